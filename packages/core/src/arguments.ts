@@ -1,0 +1,171 @@
+import { columnFamilies } from './column-family.ts'
+import { StrataError } from './errors.ts'
+import { maxTimestamp } from './timestamp.ts'
+
+/** An argument or option has the wrong type, is out of range or is unknown. The call had no effect. */
+export class InvalidArgumentError extends StrataError {
+  readonly code = 'CORE_INVALID_ARGUMENT'
+  /** Path of the invalid value, e.g. `key`, `options.timeoutMs` or `batch[2].value`. */
+  readonly argument: string
+
+  constructor(argument: string, reason: string) {
+    super(`${argument} ${reason}`)
+    this.argument = argument
+  }
+}
+
+/** Why a value failed a {@link Check}. */
+export interface Violation {
+  /** Path inside the value, e.g. `[2].key`; empty for the value itself. */
+  readonly path: string
+  /** Completes a sentence whose subject is the argument, e.g. `must be a boolean, got 1`. */
+  readonly reason: string
+}
+
+/** Validates a value at run time. Returns `undefined` if it is valid. */
+export type Check = (value: unknown) => Violation | undefined
+
+/** One check for each property of `T`, so that the compiler reports a property that has none. */
+export type Shape<T> = { readonly [K in keyof T & string]: Check }
+
+/**
+ * Validates an argument of a public function. Call it before changing any state.
+ * @throws InvalidArgumentError
+ */
+export function checkArgument(name: string, value: unknown, check: Check): void {
+  const violation = check(value)
+  if (violation !== undefined) throw new InvalidArgumentError(name + violation.path, violation.reason)
+}
+
+/** Unlike `instanceof`, this works for objects from another realm, such as a Jest sandbox. */
+const tagOf = (value: unknown): string => Object.prototype.toString.call(value).slice(8, -1)
+
+/** Long strings and the contents of objects are left out, because they may be user data or secrets. */
+function describe(value: unknown): string {
+  if (typeof value === 'string') return value.length <= 24 ? JSON.stringify(value) : 'a string'
+  if (typeof value === 'bigint') return `${value}n`
+  if (typeof value === 'function') return 'a function'
+  return typeof value === 'object' && value !== null ? `an instance of ${tagOf(value)}` : String(value)
+}
+
+const mismatch = (expected: string, value: unknown): Violation => ({
+  path: '',
+  reason: `must be ${expected}, got ${describe(value)}`,
+})
+
+const within = (step: string, { path, reason }: Violation): Violation => ({ path: step + path, reason })
+
+function satisfying(expected: string, test: (value: unknown) => boolean): Check {
+  return (value) => (test(value) ? undefined : mismatch(expected, value))
+}
+
+function integer(min: number, max = Number.MAX_SAFE_INTEGER): Check {
+  const expected = max === Number.MAX_SAFE_INTEGER ? `an integer >= ${min}` : `an integer from ${min} to ${max}`
+  return satisfying(
+    expected,
+    (value) => Number.isInteger(value) && (value as number) >= min && (value as number) <= max,
+  )
+}
+
+function number(min: number, max = Number.POSITIVE_INFINITY): Check {
+  const expected = max === Number.POSITIVE_INFINITY ? `a number >= ${min}` : `a number from ${min} to ${max}`
+  return satisfying(expected, (value) => typeof value === 'number' && value >= min && value <= max)
+}
+
+function oneOf(...allowed: readonly unknown[]): Check {
+  return satisfying(`one of ${allowed.map(describe).join(', ')}`, (value) => allowed.includes(value))
+}
+
+function optional(check: Check): Check {
+  return (value) => (value === undefined ? undefined : check(value))
+}
+
+function arrayOf(check: Check): Check {
+  return (value) => {
+    if (!Array.isArray(value)) return mismatch('an array', value)
+    for (let index = 0; index < value.length; index++) {
+      const violation = check(value[index])
+      if (violation !== undefined) return within(`[${index}]`, violation)
+    }
+    return undefined
+  }
+}
+
+function having<T = Record<string, unknown>>(shape: NoInfer<Shape<T>>): Check {
+  const checks = Object.entries<Check>(shape)
+  return (value) => {
+    if (typeof value !== 'object' || value === null) return mismatch('an object', value)
+    for (const [name, check] of checks) {
+      const violation = check((value as Record<string, unknown>)[name])
+      if (violation !== undefined) return within(`.${name}`, violation)
+    }
+    return undefined
+  }
+}
+
+function object<T>(shape: NoInfer<Shape<T>>): Check {
+  const properties = having<T>(shape)
+  return (value) => {
+    // An array, a buffer, a Map or a Promise would otherwise pass as an object without any option set.
+    if (tagOf(value) !== 'Object') return mismatch('an object', value)
+    for (const name in value as object) {
+      if (Object.hasOwn(shape, name)) continue
+      return { path: `.${name}`, reason: `is not a known property; use one of: ${Object.keys(shape).join(', ')}` }
+    }
+    return properties(value)
+  }
+}
+
+function options<T>(shape: NoInfer<Shape<T>>): Check {
+  const checks = Object.entries<Check>(shape).map(([name, check]) => [name, optional(check)])
+  return optional(object<T>(Object.fromEntries(checks)))
+}
+
+function implementing(name: string, ...methods: readonly string[]): Check {
+  return satisfying(`an implementation of ${name} (with ${methods.join(', ')})`, (value) =>
+    methods.every((method) => typeof (value as Record<string, unknown> | undefined)?.[method] === 'function'),
+  )
+}
+
+const bytes: Check = (value) =>
+  value instanceof Uint8Array || (ArrayBuffer.isView(value) && tagOf(value) === 'Uint8Array')
+    ? undefined
+    : mismatch('a Uint8Array', value)
+
+/** Checks for {@link checkArgument}. Build composite checks once, at module level. */
+export const is = {
+  /** A value for which `test` returns true. `expected` completes "must be ...". */
+  satisfying,
+  /** A safe integer in `[min, max]`. */
+  integer,
+  /** A number in `[min, max]`. Without `max` that includes `Infinity`; never `NaN`. */
+  number,
+  /** One of the given primitive values. */
+  oneOf,
+  /** `undefined`, or a value that passes `check`. */
+  optional,
+  /** An array whose elements all pass `check`. */
+  arrayOf,
+  /** An object with the properties of the shape and possibly others, such as a set of dependencies that components share. */
+  having,
+  /** An object with the properties of the shape and no others. */
+  object,
+  /** Like `object`, but the object and each of its properties may be `undefined`. */
+  options,
+  /** An object with the given methods of the interface `name`. */
+  implementing,
+  /** A `Uint8Array` or `Buffer`. */
+  bytes,
+  boolean: satisfying('a boolean', (value) => typeof value === 'boolean'),
+  string: satisfying('a string', (value) => typeof value === 'string'),
+  nonEmptyString: satisfying('a non-empty string', (value) => typeof value === 'string' && value !== ''),
+  function: satisfying('a function', (value) => typeof value === 'function'),
+  /** A `bigint` that fits in 64 unsigned bits, such as a timestamp. */
+  uint64: satisfying(
+    'a bigint from 0 to 2^64 - 1',
+    (value) => typeof value === 'bigint' && value >= 0n && value <= maxTimestamp,
+  ),
+  columnFamily: oneOf(...columnFamilies),
+  clock: implementing('Clock', 'now', 'unixMs', 'after'),
+  random: implementing('Random', 'uint32'),
+} as const

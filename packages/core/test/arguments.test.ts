@@ -1,0 +1,35 @@
+import { runInNewContext } from 'node:vm'
+import { describe, expect, it } from 'vitest'
+import { checkArgument, InvalidArgumentError, is } from '../src/index.ts'
+
+const scanOptions = is.options<{ limit?: number; keys?: Uint8Array[] }>({
+  limit: is.integer(1),
+  keys: is.arrayOf(is.bytes),
+})
+
+describe('checkArgument', () => {
+  it.each([undefined, {}, { limit: undefined }, { limit: 1, keys: [Buffer.from('a')] }])('accepts %o', (value) => {
+    expect(scanOptions(value)).toBeUndefined()
+  })
+
+  it('accepts values from another realm', () => {
+    expect(scanOptions(runInNewContext('({ keys: [new Uint8Array(1)] })'))).toBeUndefined()
+  })
+
+  it.each([
+    [null, 'options must be an object, got null'],
+    ['a', 'options must be an object, got "a"'],
+    [[], 'options must be an object, got an instance of Array'],
+    [new Map(), 'options must be an object, got an instance of Map'],
+    [{ limt: 1 }, 'options.limt is not a known property; use one of: limit, keys'],
+    [{ toString: 1 }, 'options.toString is not a known property; use one of: limit, keys'],
+    [{ limit: Number.NaN }, 'options.limit must be an integer >= 1, got NaN'],
+    [{ limit: 1n }, 'options.limit must be an integer >= 1, got 1n'],
+    [{ keys: new Array(1) }, 'options.keys[0] must be a Uint8Array, got undefined'],
+    [{ keys: [new Uint16Array(1)] }, 'options.keys[0] must be a Uint8Array, got an instance of Uint16Array'],
+  ])('rejects %o', (value, message) => {
+    const call = () => checkArgument('options', value, scanOptions)
+    expect(call).toThrow(InvalidArgumentError)
+    expect(call).toThrow(expect.objectContaining({ message, argument: message.split(' ')[0] }))
+  })
+})
