@@ -40,7 +40,8 @@ function targetOf(id: number): ApplyTarget {
   return { state, isMerged: false, onDecided: () => {}, commandAt: () => undefined, onApplied: () => {} }
 }
 
-it('applying one region is over while another is written to without a pause', async () => {
+/** An apply loop whose batches hold one entry each. */
+function heldLoop() {
   const calls = new HeldCalls()
   const engine: KvEngine = Object.assign(createMemoryEngine(), { write: () => calls.hold() })
   const onFailed = (error: Error) => {
@@ -57,13 +58,32 @@ it('applying one region is over while another is written to without a pause', as
     },
     { batchBytesMax: 1 },
   )
-  const [leaving, busy, idle] = [targetOf(1), targetOf(2), targetOf(3)]
-  const write = (target: ApplyTarget) => {
+  const add = (target: ApplyTarget) => {
     const { epoch } = target.state.region
     const change = { type: 'put', cf: 'default', key: Uint8Array.of(1), value: Uint8Array.of(1) } as const
     const data = encodeCommand({ epoch, body: { type: 'write', changes: [change] } })
     const index = target.state.progress.applied.index + 1
     loop.add({ target, entries: [{ type: 'normal', term: 5, index, data, context: new Uint8Array(0) }] })
+  }
+  return { calls, loop, add }
+}
+
+it('applied() resolves although starting a full batch decides further entries', async () => {
+  const { calls, loop, add } = heldLoop()
+  const target = targetOf(1)
+  add(target)
+  add(target)
+  const applied = loop.applied()
+  await calls.finishOldest()
+  await applied
+  expect(loop.isWaiting).toBe(true)
+})
+
+it('applying one region is over while another is written to without a pause', async () => {
+  const { calls, loop, add } = heldLoop()
+  const [leaving, busy, idle] = [targetOf(1), targetOf(2), targetOf(3)]
+  const write = (target: ApplyTarget) => {
+    add(target)
     loop.start()
   }
   write(leaving)

@@ -1,4 +1,4 @@
-import type { KeyChange, KvEngine, Region, RegionId } from '@stratakv/core'
+import { assert, type KeyChange, type KvEngine, type Region, type RegionId } from '@stratakv/core'
 import type { ConfChangeCodec, Entry } from '@stratakv/raft'
 import {
   type AppliedEntry,
@@ -154,7 +154,7 @@ export class ApplyLoop {
     if (last === undefined) return
     while (!this.#isFailed && this.#firstPending <= last.number) {
       this.start()
-      await this.#batch.catch(() => {})
+      await this.#nextBatch()
     }
   }
 
@@ -165,9 +165,16 @@ export class ApplyLoop {
 
   /** Resolves when the engine has everything that is decided by now, or when the loop has failed. */
   async applied(): Promise<void> {
-    this.start()
+    // Read before `start`, which can decide more tasks than it starts. Waiting for those would spin on a batch that has settled.
     const count = this.#decidedCount
-    while (this.#appliedCount < count && !this.#isFailed) await this.#batch.catch(() => {})
+    this.start()
+    while (this.#appliedCount < count && !this.#isFailed) await this.#nextBatch()
+  }
+
+  /** Waits for the batch in flight. Without one the caller's loop would never return to the event loop, so that is asserted. */
+  #nextBatch(): Promise<void> {
+    assert(this.#isRunning, 'a batch is in flight while a caller waits for the apply loop')
+    return this.#batch.catch(() => {})
   }
 
   async #run(): Promise<void> {
