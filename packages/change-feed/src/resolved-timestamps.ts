@@ -70,14 +70,12 @@ const scanPauseCount = 1024
  * region, and that the engine has every write that was answered before. A transaction that commits later gets a later timestamp, unless it
  * has its locks already. So the resolved timestamp is the new one, or the start of the oldest transaction that has locked a key for a change.
  *
- * For one region, the timestamps of `onAdvance` never go back. Another store that led the region before may have been further.
+ * A timestamp holds for one key range, so it is monotonic only within one term and epoch version of a region. A merge can bring older locks.
  */
 export class ResolvedTimestamps implements RegionObserver {
   readonly #deps: ResolvedTimestampsDeps
   readonly #quota: ByteQuota
   readonly #led = new Map<RegionId, LedRegion>()
-  /** What was told for regions that are led here, or were. */
-  readonly #told = new Map<RegionId, Timestamp>()
   /** For all replicas of this store. A follower learns its timestamps by messages. */
   readonly safe = new SafeTimestamps()
   readonly #listeners = new Set<(regions: readonly ResolvedRegion[]) => void>()
@@ -99,10 +97,7 @@ export class ResolvedTimestamps implements RegionObserver {
     return () => this.#listeners.delete(listener)
   }
 
-  /**
-   * What is known of the regions that are led here, to tell it to followers. After a merge a region can be behind what `onAdvance` has told,
-   * because less was known of the other region.
-   */
+  /** The current state of each region that is led here, to be sent to its followers. */
   *states(): Generator<ResolvedRegion> {
     for (const { latest } of this.#led.values()) if (latest !== undefined) yield latest
   }
@@ -117,9 +112,9 @@ export class ResolvedTimestamps implements RegionObserver {
     return this.#quota.usedBytes
   }
 
-  /** The last resolved timestamp of a region that is led here; `undefined` when there is none yet. */
+  /** The last resolved timestamp of a region that is led here; `undefined` when its current term and key range have none yet. */
   of(regionId: RegionId): Timestamp | undefined {
-    return this.#led.has(regionId) ? this.#told.get(regionId) : undefined
+    return this.#led.get(regionId)?.latest?.resolvedTs
   }
 
   /**
@@ -180,11 +175,6 @@ export class ResolvedTimestamps implements RegionObserver {
   onRegionChange(change: RegionChange): void {
     this.safe.onRegionChange(change)
     const { type, region } = change
-    if (type === 'merge') this.#told.delete(change.source.id)
-    if (type === 'split') {
-      const told = this.#told.get(region.id)
-      if (told !== undefined) for (const { id } of change.created) this.#told.set(id, told)
-    }
     const led = this.#led.get(region.id)
     if (led === undefined) return
     if (led.region.epoch.version !== region.epoch.version) led.latest = undefined
@@ -210,12 +200,6 @@ export class ResolvedTimestamps implements RegionObserver {
     }
   }
 
-  /** Forgets the regions that have left this store. To be called from time to time. */
-  keepOnly(isHere: (id: RegionId) => boolean): void {
-    this.safe.keepOnly(isHere)
-    for (const id of this.#told.keys()) if (!isHere(id)) this.#told.delete(id)
-  }
-
   close(): void {
     this.#isClosed = true
     this.#toScan.clear()
@@ -238,8 +222,6 @@ export class ResolvedTimestamps implements RegionObserver {
     if (led.latest !== undefined && led.latest.resolvedTs >= resolvedTs) return
     led.latest = { region, term, resolvedTs, appliedIndex }
     this.safe.heard(region, { appliedIndex, safeTs: resolvedTs })
-    if (resolvedTs <= (this.#told.get(region.id) ?? 0n)) return
-    this.#told.set(region.id, resolvedTs)
     moved.push(led.latest)
   }
 

@@ -6,7 +6,6 @@ import {
   type Modify,
   type Region,
   RegionError,
-  type RegionId,
   type Timestamp,
 } from '@stratakv/core'
 import { appendTs, createLock, createWrite, encodeKey, encodeLock, encodeWrite, splitTs } from '@stratakv/mvcc'
@@ -44,7 +43,7 @@ class History {
   readonly #elsewhere: Place
   /** What was said about ranges of keys: every change that is not there yet commits above the timestamp. It has to stay true for ever. */
   readonly #promises: { readonly region: Region; readonly timestamp: Timestamp }[] = []
-  readonly #told = new Map<RegionId, Timestamp>()
+  readonly #told = new Map<string, Timestamp>()
   /** Changes that broke a promise. */
   readonly #broken: string[] = []
   /** Writes that are answered, but of which the observers have not heard yet. */
@@ -75,10 +74,11 @@ class History {
       onWrite: (_region, { changes }) => this.#check(changes),
     })
     resolved.onAdvance((moved) => {
-      for (const { region, resolvedTs } of moved) {
-        const before = this.#told.get(region.id) ?? 0n
+      for (const { region, term, resolvedTs } of moved) {
+        const name = `${region.id} ${term} ${region.epoch.version}`
+        const before = this.#told.get(name) ?? 0n
         if (resolvedTs <= before) this.#broken.push(`region ${region.id} went from ${before} to ${resolvedTs}`)
-        this.#told.set(region.id, resolvedTs)
+        this.#told.set(name, resolvedTs)
         this.#promises.push({ region, timestamp: resolvedTs })
       }
     })
@@ -168,6 +168,7 @@ class History {
       await this.#pause()
       for (const region of this.world.regions.regions) {
         this.#promises.push({ region, timestamp: this.world.resolved.safe.at(region.id, 0) })
+        this.#promises.push({ region, timestamp: this.world.resolved.of(region.id) ?? 0n })
       }
     }
     await Promise.all(running)
@@ -220,7 +221,7 @@ function record(key: Uint8Array, startTs: Timestamp, commitTs: Timestamp): Modif
 }
 
 describe('a resolved timestamp', () => {
-  it('stays true whatever happens to its region, and never goes back', async () => {
+  it('stays true whatever happens to its region, and never goes back within a term and version', async () => {
     await forSeeds(300, (_seed, random) => new History(random).run())
   })
 })

@@ -68,6 +68,19 @@ describe('resolved timestamps', () => {
     expect([resolved.of(1), resolved.of(3)]).toEqual([102n, 102n])
   })
 
+  it('fall back to the oldest lock of the source region after a merge', async () => {
+    const { resolved, regions } = new LedRegions()
+    await regions.split(1, encodeKey(ascii('b')), { regionId: 3, peerIds: [4] })
+    await regions.write({ regionId: 3 }, [lock('a', 50n)])
+    await resolved.advance()
+    expect([resolved.of(3), resolved.of(1)]).toEqual([50n, 101n])
+    await regions.merge(3, 1)
+    expect(resolved.of(1)).toBeUndefined()
+    expect(resolved.safe.at(1, 0)).toBe(50n)
+    await resolved.advance()
+    expect(resolved.of(1)).toBe(50n)
+  })
+
   it('do not wait for a lock that was deleted from the engine directly', async () => {
     const { resolved, regions, engine } = new LedRegions()
     await regions.write({ regionId: 1 }, [lock('a', 50n)])

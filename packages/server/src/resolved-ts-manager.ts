@@ -121,7 +121,7 @@ export class ResolvedTsManager {
     if (this.#isClosed || store.failure !== undefined) return
     const states = [...this.timestamps.states()]
     this.#measure(states.length)
-    this.timestamps.keepOnly((id) => store.view(id) !== undefined)
+    this.timestamps.safe.keepOnly((id) => store.view(id) !== undefined)
     this.#timer = clock.after(config.current['resolved-ts.advance-ts-interval'], () => void this.#run())
     // The next step does not wait for the answers, which may take long.
     void this.#news.tell(states.filter(({ region }) => region.peers.length > 1))
