@@ -22,12 +22,12 @@ import type { ChangeBatch, HistoryFor } from './change.ts'
 import type { ChangeSource } from './change-source.ts'
 import { ChangesGoneError } from './errors.ts'
 import { EventStream } from './event-stream.ts'
-import { judgeFeedError, type Retry } from './feed-error.ts'
+import { judgeFeedError, type Retry, routeMiss } from './feed-error.ts'
 import { HistoryHold } from './history-hold.ts'
 import { MergedChanges } from './merged-changes.ts'
 import { type FollowerHost, RegionFollower } from './region-follower.ts'
 import type { RowReaderDeps } from './row-reader.ts'
-import { divideKeys, joinSpans, type Span } from './span.ts'
+import { divideKeys, isWithinRegion, joinSpans, type Span } from './span.ts'
 
 export interface ChangeFeedDeps {
   readonly rpc: Rpc
@@ -254,16 +254,19 @@ export class ChangeFeed implements FollowerHost {
     this.merged.replace([span], [...spans, ...others])
     for (const [index, { route }] of parts.entries()) this.#join(spans[index]!, route)
     // With some parts found, the rest is only the next page. Otherwise nobody knows the region, for a moment.
-    const miss = new RouteUnknownError('region of the followed keys')
-    const retry = { backoff: 'region-miss', cause: miss, retryAfterMs: 0, routes: [] } as const
-    for (const other of others) void this.#follow(other, parts.length > 0 ? undefined : retry)
+    for (const other of others) void this.#follow(other, parts.length > 0 ? undefined : routeMiss())
   }
 
   /** A merged region may be followed already, for the keys that it had before. One subscription then serves all. */
   #join(span: Span, route: RegionWithLeader): void {
     const earlier = this.#followers.get(nameOf(span, route))
     if (earlier !== undefined) this.#leave(earlier)
-    const old = [...(earlier?.spans ?? []), span]
+    const old = [span]
+    for (const other of earlier?.spans ?? []) {
+      // The region may also have lost keys since. A store silently clips a subscription to its region, so those need a new route.
+      if (isWithinRegion(other.keys, route)) old.push(other)
+      else void this.#follow(other, routeMiss())
+    }
     const spans = joinSpans(old)
     this.merged.replace(old, spans)
     const { clusterId } = this.#options

@@ -3,7 +3,7 @@ import { regionFromMessage } from '@stratakv/proto'
 import type { Error as FeedError } from '@stratakv/proto/cdcpb'
 import * as errorpb from '@stratakv/proto/errorpb'
 import type { BackoffKind } from '../backoff-curve.ts'
-import { RegionErrorMet } from '../errors.ts'
+import { RegionErrorMet, RouteUnknownError } from '../errors.ts'
 import { judgeRegionError, regionErrorMet } from '../region-verdict.ts'
 import { ChangesGoneError, ChangesUnavailableError } from './errors.ts'
 
@@ -15,6 +15,12 @@ export interface Retry {
   readonly retryAfterMs: number
   /** Where the keys are now, as far as the store knows. Empty: the placement driver is asked. */
   readonly routes: readonly RegionWithLeader[]
+}
+
+/** Backs off, and then looks the keys up in PD. */
+export function routeMiss(): Retry {
+  const cause = new RouteUnknownError('region of the followed keys')
+  return { backoff: 'region-miss', cause, retryAfterMs: 0, routes: [] }
 }
 
 /**

@@ -45,6 +45,10 @@ export function divideKeys(
   }
 }
 
+export function isWithinRegion(keys: ByteRange, route: RegionWithLeader): boolean {
+  return divideKeys(keys, [route]).rest === undefined
+}
+
 /** Joins spans that touch each other. They all count as resolved up to the lowest timestamp of any. */
 export function joinSpans(spans: readonly Span[]): readonly Span[] {
   let { resolved } = spans[0]!

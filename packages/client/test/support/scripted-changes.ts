@@ -180,9 +180,10 @@ export class ScriptedChanges {
     this.#subscriptions = this.#subscriptions.filter((one) => one.storeId !== storeId)
   }
 
-  /** To be called after regions or leaders have changed: ends the subscriptions that are not valid any more. */
-  endOutdated(): void {
+  /** To be called after regions or leaders have changed: ends the subscriptions that are not valid any more, or only those of one region. */
+  endOutdated(regionId?: number): void {
     this.#subscriptions = this.#subscriptions.filter((one) => {
+      if (regionId !== undefined && one.request.regionId !== regionId) return true
       const error = this.#check(one.storeId, one.request)
       if (error !== undefined) this.#send(one, { case: 'error', value: error })
       return error === undefined
@@ -231,7 +232,7 @@ export class ScriptedChanges {
     const storeId = 1 + below(random, this.#running.size === 0 ? 1 : 3)
     switch (below(random, 6)) {
       case 0:
-        this.cluster.split(key)
+        this.cluster.split(key, below(random, 2) === 0 ? 'left' : 'right')
         break
       case 1:
         this.cluster.merge(key)

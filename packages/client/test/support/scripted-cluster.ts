@@ -91,7 +91,7 @@ export class ScriptedCluster {
   }
 
   /** Splits a region. The right part gets a new id. */
-  split(at: Uint8Array): void {
+  split(at: Uint8Array, keepsId: 'left' | 'right' = 'left'): void {
     const left = this.regionOf(at)
     if (equalBytes(left.startKey, at)) return
     const version = left.epoch.version + 1
@@ -101,6 +101,11 @@ export class ScriptedCluster {
       startKey: at,
       epoch: { confVer: left.epoch.confVer, version },
       peers: left.peers.map((peer) => ({ ...peer, id: this.#nextId++ })),
+    }
+    if (keepsId === 'right') {
+      const { id, peers } = left
+      Object.assign(left, { id: right.id, peers: right.peers })
+      Object.assign(right, { id, peers })
     }
     left.endKey = at
     left.epoch = { ...left.epoch, version }

@@ -1,0 +1,46 @@
+import { noTelemetry, seededRandom } from '@stratakv/core'
+import { simulatedClock } from '@stratakv/testkit'
+import { encodeBytes } from '@stratakv/wasm'
+import { expect, it, onTestFinished } from 'vitest'
+import { createClient } from '../../src/index.ts'
+import { ScriptedChanges } from '../support/scripted-changes.ts'
+
+const boundary = (key: string) => encodeBytes(Buffer.from(key))
+
+/** A running feed over three regions, split at `b` and `h`. */
+async function follow(bufferBytesMax?: number) {
+  const clock = simulatedClock()
+  const store = new ScriptedChanges(clock, 3)
+  const { rpc, placementDriver } = store
+  const client = createClient({ rpc, placementDriver, clock, random: seededRandom(1), telemetry: noTelemetry() })
+  onTestFinished(() => client.close())
+  for (const key of 'bh') store.cluster.split(boundary(key))
+  const delivered: string[] = []
+  async function read() {
+    for await (const { key } of client.changes({ from: store.now, bufferBytesMax })) {
+      delivered.push(Buffer.from(key).toString())
+    }
+  }
+  async function settle() {
+    for (let round = 0; round < 10; round++) {
+      store.stepScans(1000)
+      store.sendResolved()
+      await clock.advance(1000)
+    }
+  }
+  read().catch((error: unknown) => delivered.push(String(error)))
+  await settle()
+  return { store, delivered, settle }
+}
+
+it('keeps every range subscribed when a region merges and splits before its epoch error arrives', async () => {
+  const { store, delivered, settle } = await follow()
+  const source = store.cluster.regionOf(boundary('h'))
+  store.cluster.merge(boundary('b'))
+  store.cluster.split(boundary('c'), 'right')
+  store.endOutdated(source.id)
+  await settle()
+  for (const key of 'abcz') store.write(new Map([[key, '1']]))
+  await settle()
+  expect(delivered).toEqual([...'abcz'])
+})
