@@ -50,7 +50,8 @@ export class RegionFollower implements Subscription {
   #state: 'scanning' | 'checking' | 'live' | 'ended' = 'scanning'
   /** The last timestamp that the store has told. */
   #told: Timestamp = 0n
-  #newest: Timestamp = 0n
+  /** Upper bound of the changes that this subscription will not deliver again, including those that earlier subscriptions have buffered. */
+  #newest: Timestamp
   /** True: changes above the ceiling have come, and were not kept. */
   #isCut = false
 
@@ -61,6 +62,7 @@ export class RegionFollower implements Subscription {
     this.route = route
     this.spans = spans
     this.#host = host
+    this.#newest = resolved
     this.#rows = new RowReader(source, host.rows)
     this.request = ChangeDataRequest.create({
       header: { clusterId, ticdcVersion: protocolVersion },
