@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn } from 'node:child_process'
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdir, mkdtemp, readFile, rename, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -11,7 +11,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 const loader = new URL('../../../test/run-typescript.mjs', import.meta.url).href
 const holder = fileURLToPath(new URL('./child/lock-holder.ts', import.meta.url))
 
-const cluster = fileURLToPath(new URL('./child/lock-cluster.ts', import.meta.url))
+const canUnshare = spawnSync('unshare', ['-rn', 'true']).status === 0
 
 let folder: string
 const children: ChildProcess[] = []
@@ -26,9 +26,10 @@ afterEach(async () => {
   await rm(folder, { recursive: true, force: true })
 })
 
-function startHolder(path: string, what: 'stay' | 'leave'): ChildProcess {
+function startHolder(path: string, what: 'stay' | 'leave', wrapper: readonly string[] = []): ChildProcess {
   const flags = ['--conditions=stratakv-source', '--import', loader]
-  const child = spawn(process.execPath, [...flags, holder, path, what], { stdio: ['pipe', 'pipe', 'inherit'] })
+  const [command, ...args] = [...wrapper, process.execPath, ...flags, holder, path, what]
+  const child = spawn(command!, args, { stdio: ['pipe', 'pipe', 'inherit'] })
   children.push(child)
   return child
 }
@@ -57,14 +58,10 @@ describe('the lock between processes', () => {
     await lock.release()
   })
 
-  it('goes to one worker of a cluster, whose primary would share other sockets among them', async () => {
-    const flags = ['--conditions=stratakv-source', '--import', loader]
-    const child = spawn(process.execPath, [...flags, cluster, join(folder, 'LOCK')], {
-      stdio: ['ignore', 'pipe', 'inherit'],
-    })
-    children.push(child)
-    const [said] = await once(child.stdout!, 'data')
-    expect(String(said)).toBe('FS_LOCKED,locked\n')
+  it.runIf(canUnshare)('excludes a process in another network namespace', async () => {
+    const path = join(folder, 'LOCK')
+    await untilLocked(startHolder(path, 'stay', ['unshare', '-rn']))
+    await expect(createNodeFileSystem().lock(path)).rejects.toBeInstanceOf(FileLockedError)
   })
 
   it('does not keep its process alive', async () => {
