@@ -37,6 +37,7 @@ export {
 } from './compressor.ts'
 export { AssertionError, ClosedError, StrataError } from './errors.ts'
 export { fromEscapedText, InvalidEscapeError, toEscapedText } from './escaped-text.ts'
+export { FieldBudget, messageFieldsMax, TooManyFieldsError } from './field-budget.ts'
 export {
   type DirectoryEntry,
   type DiskSpace,

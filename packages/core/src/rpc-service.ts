@@ -1,12 +1,18 @@
 import { StrataError } from './errors.ts'
+import type { FieldBudget } from './field-budget.ts'
 import type { MaybePromise } from './maybe-promise.ts'
 
 /** Encodes and decodes one type of message. */
 export interface MessageCodec<T> {
   /** Returns new bytes that the caller may keep. */
   encode(message: T): Uint8Array
-  /** The message may contain views into `bytes`, so the caller must not change them afterwards. @throws if the bytes are malformed */
-  decode(bytes: Uint8Array): T
+  /**
+   * The message may contain views into `bytes`, so the caller must not change them afterwards.
+   *
+   * @param budget given for untrusted bytes. A codec whose messages can hold any number of objects must count them against it.
+   * @throws if the bytes are malformed; TooManyFieldsError
+   */
+  decode(bytes: Uint8Array, budget?: FieldBudget): T
 }
 
 export type MethodKind = 'unary' | 'client-stream' | 'server-stream' | 'bidi'

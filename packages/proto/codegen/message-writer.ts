@@ -117,7 +117,7 @@ export class MessageWriter {
   typeName: '${typeLabel}',
   ${create.replaceAll('\n  ', '\n')},
   encode: (message) => encodeWith(write${name}, message),
-  decode: (bytes) => decodeWith('${typeLabel}', read${name}, bytes),
+  decode: (bytes, budget) => decodeWith('${typeLabel}', read${name}, bytes, budget),
   readFrom: read${name},
   writeTo: write${name},
 }`
@@ -170,7 +170,7 @@ ${leave}  return message
         tag(2),
         `        {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) ${member}.push(${this.#readValue(field)})
+          while (reader.hasElement(packedEnd)) ${member}.push(${this.#readValue(field)})
           reader.close(packedEnd)
         }
 `,

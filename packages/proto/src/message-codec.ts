@@ -1,3 +1,4 @@
+import type { FieldBudget } from '@stratakv/core'
 import { WireReader } from './wire-reader.ts'
 import { WireWriter } from './wire-writer.ts'
 
@@ -19,6 +20,7 @@ export function decodeWith<T>(
   typeName: string,
   readFrom: (reader: WireReader, end: number) => T,
   bytes: Uint8Array,
+  budget?: FieldBudget,
 ): T {
-  return readFrom(new WireReader(typeName, bytes), bytes.length)
+  return readFrom(new WireReader(typeName, bytes, budget), bytes.length)
 }

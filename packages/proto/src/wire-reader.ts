@@ -1,3 +1,4 @@
+import type { FieldBudget } from '@stratakv/core'
 import { type DecodeFault, nestingMax, ProtoDecodeError } from './errors.ts'
 import { cachedStringBytesMax, StringCache } from './string-cache.ts'
 
@@ -24,10 +25,12 @@ export class WireReader {
   pos = 0
   readonly #bytes: Uint8Array
   readonly #messageType: string
+  readonly #budget: FieldBudget | undefined
   #high = 0
   #depth = 0
 
-  constructor(messageType: string, bytes: Uint8Array) {
+  constructor(messageType: string, bytes: Uint8Array, budget?: FieldBudget) {
+    this.#budget = budget
     this.#messageType = messageType
     this.#bytes = bytes
   }
@@ -43,6 +46,7 @@ export class WireReader {
 
   /** Reads a tag: field number and wire type. */
   tag(): number {
+    this.#budget?.take(1)
     const first = this.#bytes[this.pos]!
     if (first < 0x80) {
       this.pos++
@@ -51,6 +55,13 @@ export class WireReader {
     const tag = this.#low32()
     if (this.#high !== 0) this.fail('bad-varint')
     return tag
+  }
+
+  /** True if the packed list that ends at `end` has another element. Elements have no tag, so they are counted here. */
+  hasElement(end: number): boolean {
+    if (this.pos >= end) return false
+    this.#budget?.take(1)
+    return true
   }
 
   uint32(): number {

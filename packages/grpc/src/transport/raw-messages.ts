@@ -1,4 +1,4 @@
-import { type MessageCodec, type MethodDefinition, RpcStatusError, rpcStatus } from '@stratakv/core'
+import { type FieldBudget, type MessageCodec, type MethodDefinition, RpcStatusError, rpcStatus } from '@stratakv/core'
 
 /*
  * Messages between stores are opaque here, so the three methods of TiKV's service that carry them are defined over bytes. On the wire they
@@ -32,7 +32,11 @@ function encodeFields(fields: readonly (readonly [number: number, value: Uint8Ar
 }
 
 /** Calls `take` with every field of bytes and skips all others. Values are views of `bytes`. @throws RpcStatusError INTERNAL */
-function decodeFields(bytes: Uint8Array, take: (number: number, value: Uint8Array) => void): void {
+function decodeFields(
+  bytes: Uint8Array,
+  budget: FieldBudget | undefined,
+  take: (number: number, value: Uint8Array) => void,
+): void {
   let at = 0
   const varint = (): number => {
     let value = 0
@@ -45,6 +49,7 @@ function decodeFields(bytes: Uint8Array, take: (number: number, value: Uint8Arra
     throw malformed('a number is too long')
   }
   while (at < bytes.length) {
+    budget?.take(1)
     const tag = varint()
     const wireType = tag % 8
     const number = Math.floor(tag / 8)
@@ -70,9 +75,9 @@ const opaque: MessageCodec<Uint8Array> = { encode: (bytes) => bytes, decode: (by
 /** `tikvpb.BatchRaftMessage`: the messages are in field 1. */
 const batch: MessageCodec<readonly Uint8Array[]> = {
   encode: (messages) => encodeFields(messages.map((message) => [1, message] as const)),
-  decode(bytes) {
+  decode(bytes, budget) {
     const messages: Uint8Array[] = []
-    decodeFields(bytes, (number, value) => {
+    decodeFields(bytes, budget, (number, value) => {
       if (number === 1) messages.push(value)
     })
     return messages
@@ -94,9 +99,9 @@ export const endOfSnapshot: RawSnapshotChunk = {}
 const snapshotChunk: MessageCodec<RawSnapshotChunk> = {
   encode: ({ message, data }) =>
     encodeFields([...(message ? [[1, message] as const] : []), ...(data ? [[2, data] as const] : [])]),
-  decode(bytes) {
+  decode(bytes, budget) {
     const chunk: { message?: Uint8Array; data?: Uint8Array } = {}
-    decodeFields(bytes, (number, value) => {
+    decodeFields(bytes, budget, (number, value) => {
       if (number === 1) chunk.message = value
       if (number === 2) chunk.data = value
     })

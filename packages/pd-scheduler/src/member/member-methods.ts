@@ -1,4 +1,4 @@
-import type { MessageCodec, MethodDefinition } from '@stratakv/core'
+import type { FieldBudget, MessageCodec, MethodDefinition } from '@stratakv/core'
 import type { MemberId, MemberInfo } from './member-info.ts'
 
 /** Says which member sends a packet, and to whom. */
@@ -45,10 +45,16 @@ export interface MemberAnswer {
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
+/** `JSON.parse` cannot be stopped halfway, so the text counts as the most values that it can hold: one in two bytes. */
+function jsonText(bytes: Uint8Array | undefined, budget: FieldBudget | undefined): string {
+  budget?.take((bytes?.length ?? 0) >>> 1)
+  return decoder.decode(bytes)
+}
+
 function jsonCodec<T>(): MessageCodec<T> {
   return {
     encode: (message) => encoder.encode(JSON.stringify(message)),
-    decode: (bytes) => JSON.parse(decoder.decode(bytes)) as T,
+    decode: (bytes, budget) => JSON.parse(jsonText(bytes, budget)) as T,
   }
 }
 
@@ -69,23 +75,24 @@ const framesCodec: MessageCodec<{ readonly text: string; readonly frames: readon
     }
     return bytes
   },
-  decode(bytes) {
+  decode(bytes, budget) {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
     const frames: Uint8Array[] = []
     for (let at = 0; at < bytes.length; ) {
       const end = at + 4 + view.getUint32(at, true)
       if (end > bytes.length) throw new RangeError(`a packet of ${bytes.length} bytes has a part that ends at ${end}`)
+      budget?.take(1)
       frames.push(bytes.subarray(at + 4, end))
       at = end
     }
-    return { text: decoder.decode(frames[0]), frames: frames.slice(1) }
+    return { text: jsonText(frames[0], budget), frames: frames.slice(1) }
   },
 }
 
 const raftPacketCodec: MessageCodec<RaftPacket> = {
   encode: ({ messages, ...header }) => framesCodec.encode({ text: JSON.stringify(header), frames: messages }),
-  decode(bytes) {
-    const { text, frames } = framesCodec.decode(bytes)
+  decode(bytes, budget) {
+    const { text, frames } = framesCodec.decode(bytes, budget)
     return { ...(JSON.parse(text) as PacketHeader), messages: frames }
   },
 }
@@ -95,8 +102,8 @@ const snapshotPacketCodec: MessageCodec<SnapshotPacket> = {
     const frames = message === undefined ? [record] : [record, message]
     return framesCodec.encode({ text: JSON.stringify(header), frames })
   },
-  decode(bytes) {
-    const { text, frames } = framesCodec.decode(bytes)
+  decode(bytes, budget) {
+    const { text, frames } = framesCodec.decode(bytes, budget)
     const header = JSON.parse(text) as Omit<SnapshotPacket, 'record' | 'message'>
     return { ...header, record: frames[0] ?? new Uint8Array(0), message: frames[1] }
   },

@@ -16,7 +16,7 @@ export const KeyspaceIdentity: MessageDefinition<KeyspaceIdentity> = {
     keyspaceId: init?.keyspaceId ?? 0,
   }),
   encode: (message) => encodeWith(writeKeyspaceIdentity, message),
-  decode: (bytes) => decodeWith('apipb.KeyspaceIdentity', readKeyspaceIdentity, bytes),
+  decode: (bytes, budget) => decodeWith('apipb.KeyspaceIdentity', readKeyspaceIdentity, bytes, budget),
   readFrom: readKeyspaceIdentity,
   writeTo: writeKeyspaceIdentity,
 }

@@ -80,7 +80,7 @@ export const ChangeDataRequest: MessageDefinition<ChangeDataRequest> = {
     scanPriority: init?.scanPriority ?? 0,
   }),
   encode: (message) => encodeWith(writeChangeDataRequest, message),
-  decode: (bytes) => decodeWith('cdcpb.ChangeDataRequest', readChangeDataRequest, bytes),
+  decode: (bytes, budget) => decodeWith('cdcpb.ChangeDataRequest', readChangeDataRequest, bytes, budget),
   readFrom: readChangeDataRequest,
   writeTo: writeChangeDataRequest,
 }
@@ -220,7 +220,7 @@ export const ChangeDataRequest_Register: MessageDefinition<ChangeDataRequest_Reg
   typeName: 'cdcpb.ChangeDataRequest.Register',
   create: () => ({}),
   encode: (message) => encodeWith(writeChangeDataRequest_Register, message),
-  decode: (bytes) => decodeWith('cdcpb.ChangeDataRequest.Register', readChangeDataRequest_Register, bytes),
+  decode: (bytes, budget) => decodeWith('cdcpb.ChangeDataRequest.Register', readChangeDataRequest_Register, bytes, budget),
   readFrom: readChangeDataRequest_Register,
   writeTo: writeChangeDataRequest_Register,
 }
@@ -241,7 +241,7 @@ export const ChangeDataRequest_Deregister: MessageDefinition<ChangeDataRequest_D
   typeName: 'cdcpb.ChangeDataRequest.Deregister',
   create: () => ({}),
   encode: (message) => encodeWith(writeChangeDataRequest_Deregister, message),
-  decode: (bytes) => decodeWith('cdcpb.ChangeDataRequest.Deregister', readChangeDataRequest_Deregister, bytes),
+  decode: (bytes, budget) => decodeWith('cdcpb.ChangeDataRequest.Deregister', readChangeDataRequest_Deregister, bytes, budget),
   readFrom: readChangeDataRequest_Deregister,
   writeTo: writeChangeDataRequest_Deregister,
 }
@@ -266,7 +266,7 @@ export const ChangeDataRequest_NotifyTxnStatus: MessageDefinition<ChangeDataRequ
     txnStatus: init?.txnStatus ?? [],
   }),
   encode: (message) => encodeWith(writeChangeDataRequest_NotifyTxnStatus, message),
-  decode: (bytes) => decodeWith('cdcpb.ChangeDataRequest.NotifyTxnStatus', readChangeDataRequest_NotifyTxnStatus, bytes),
+  decode: (bytes, budget) => decodeWith('cdcpb.ChangeDataRequest.NotifyTxnStatus', readChangeDataRequest_NotifyTxnStatus, bytes, budget),
   readFrom: readChangeDataRequest_NotifyTxnStatus,
   writeTo: writeChangeDataRequest_NotifyTxnStatus,
 }
@@ -311,7 +311,7 @@ export const Header: MessageDefinition<Header> = {
     ticdcVersion: init?.ticdcVersion ?? '',
   }),
   encode: (message) => encodeWith(writeHeader, message),
-  decode: (bytes) => decodeWith('cdcpb.Header', readHeader, bytes),
+  decode: (bytes, budget) => decodeWith('cdcpb.Header', readHeader, bytes, budget),
   readFrom: readHeader,
   writeTo: writeHeader,
 }
@@ -364,7 +364,7 @@ export const TxnStatus: MessageDefinition<TxnStatus> = {
     isRolledBack: init?.isRolledBack ?? false,
   }),
   encode: (message) => encodeWith(writeTxnStatus, message),
-  decode: (bytes) => decodeWith('cdcpb.TxnStatus', readTxnStatus, bytes),
+  decode: (bytes, budget) => decodeWith('cdcpb.TxnStatus', readTxnStatus, bytes, budget),
   readFrom: readTxnStatus,
   writeTo: writeTxnStatus,
 }
@@ -427,7 +427,7 @@ export const ChangeDataEvent: MessageDefinition<ChangeDataEvent> = {
     resolvedTs: init?.resolvedTs,
   }),
   encode: (message) => encodeWith(writeChangeDataEvent, message),
-  decode: (bytes) => decodeWith('cdcpb.ChangeDataEvent', readChangeDataEvent, bytes),
+  decode: (bytes, budget) => decodeWith('cdcpb.ChangeDataEvent', readChangeDataEvent, bytes, budget),
   readFrom: readChangeDataEvent,
   writeTo: writeChangeDataEvent,
 }
@@ -483,7 +483,7 @@ export const ResolvedTs: MessageDefinition<ResolvedTs> = {
     requestId: init?.requestId ?? 0,
   }),
   encode: (message) => encodeWith(writeResolvedTs, message),
-  decode: (bytes) => decodeWith('cdcpb.ResolvedTs', readResolvedTs, bytes),
+  decode: (bytes, budget) => decodeWith('cdcpb.ResolvedTs', readResolvedTs, bytes, budget),
   readFrom: readResolvedTs,
   writeTo: writeResolvedTs,
 }
@@ -501,7 +501,7 @@ function readResolvedTs(reader: WireReader, end: number, into?: ResolvedTs): Res
       case 10:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.regions.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.regions.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -559,7 +559,7 @@ export const Event: MessageDefinition<Event> = {
     requestId: init?.requestId ?? 0,
   }),
   encode: (message) => encodeWith(writeEvent, message),
-  decode: (bytes) => decodeWith('cdcpb.Event', readEvent, bytes),
+  decode: (bytes, budget) => decodeWith('cdcpb.Event', readEvent, bytes, budget),
   readFrom: readEvent,
   writeTo: writeEvent,
 }
@@ -679,7 +679,7 @@ export const Event_Row: MessageDefinition<Event_Row> = {
     generation: init?.generation ?? 0n,
   }),
   encode: (message) => encodeWith(writeEvent_Row, message),
-  decode: (bytes) => decodeWith('cdcpb.Event.Row', readEvent_Row, bytes),
+  decode: (bytes, budget) => decodeWith('cdcpb.Event.Row', readEvent_Row, bytes, budget),
   readFrom: readEvent_Row,
   writeTo: writeEvent_Row,
 }
@@ -782,7 +782,7 @@ export const Event_Entries: MessageDefinition<Event_Entries> = {
     entries: init?.entries ?? [],
   }),
   encode: (message) => encodeWith(writeEvent_Entries, message),
-  decode: (bytes) => decodeWith('cdcpb.Event.Entries', readEvent_Entries, bytes),
+  decode: (bytes, budget) => decodeWith('cdcpb.Event.Entries', readEvent_Entries, bytes, budget),
   readFrom: readEvent_Entries,
   writeTo: writeEvent_Entries,
 }
@@ -827,7 +827,7 @@ export const Event_Admin: MessageDefinition<Event_Admin> = {
     adminResponse: init?.adminResponse,
   }),
   encode: (message) => encodeWith(writeEvent_Admin, message),
-  decode: (bytes) => decodeWith('cdcpb.Event.Admin', readEvent_Admin, bytes),
+  decode: (bytes, budget) => decodeWith('cdcpb.Event.Admin', readEvent_Admin, bytes, budget),
   readFrom: readEvent_Admin,
   writeTo: writeEvent_Admin,
 }
@@ -878,7 +878,7 @@ export const Event_LongTxn: MessageDefinition<Event_LongTxn> = {
     txnInfo: init?.txnInfo ?? [],
   }),
   encode: (message) => encodeWith(writeEvent_LongTxn, message),
-  decode: (bytes) => decodeWith('cdcpb.Event.LongTxn', readEvent_LongTxn, bytes),
+  decode: (bytes, budget) => decodeWith('cdcpb.Event.LongTxn', readEvent_LongTxn, bytes, budget),
   readFrom: readEvent_LongTxn,
   writeTo: writeEvent_LongTxn,
 }
@@ -923,7 +923,7 @@ export const TxnInfo: MessageDefinition<TxnInfo> = {
     primary: init?.primary ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeTxnInfo, message),
-  decode: (bytes) => decodeWith('cdcpb.TxnInfo', readTxnInfo, bytes),
+  decode: (bytes, budget) => decodeWith('cdcpb.TxnInfo', readTxnInfo, bytes, budget),
   readFrom: readTxnInfo,
   writeTo: writeTxnInfo,
 }
@@ -986,7 +986,7 @@ export const Error: MessageDefinition<Error> = {
     changesCollected: init?.changesCollected,
   }),
   encode: (message) => encodeWith(writeError, message),
-  decode: (bytes) => decodeWith('cdcpb.Error', readError, bytes),
+  decode: (bytes, budget) => decodeWith('cdcpb.Error', readError, bytes, budget),
   readFrom: readError,
   writeTo: writeError,
 }
@@ -1100,7 +1100,7 @@ export const DuplicateRequest: MessageDefinition<DuplicateRequest> = {
     regionId: init?.regionId ?? 0,
   }),
   encode: (message) => encodeWith(writeDuplicateRequest, message),
-  decode: (bytes) => decodeWith('cdcpb.DuplicateRequest', readDuplicateRequest, bytes),
+  decode: (bytes, budget) => decodeWith('cdcpb.DuplicateRequest', readDuplicateRequest, bytes, budget),
   readFrom: readDuplicateRequest,
   writeTo: writeDuplicateRequest,
 }
@@ -1140,7 +1140,7 @@ export const Compatibility: MessageDefinition<Compatibility> = {
     requiredVersion: init?.requiredVersion ?? '',
   }),
   encode: (message) => encodeWith(writeCompatibility, message),
-  decode: (bytes) => decodeWith('cdcpb.Compatibility', readCompatibility, bytes),
+  decode: (bytes, budget) => decodeWith('cdcpb.Compatibility', readCompatibility, bytes, budget),
   readFrom: readCompatibility,
   writeTo: writeCompatibility,
 }
@@ -1182,7 +1182,7 @@ export const ClusterIDMismatch: MessageDefinition<ClusterIDMismatch> = {
     request: init?.request ?? 0n,
   }),
   encode: (message) => encodeWith(writeClusterIDMismatch, message),
-  decode: (bytes) => decodeWith('cdcpb.ClusterIDMismatch', readClusterIDMismatch, bytes),
+  decode: (bytes, budget) => decodeWith('cdcpb.ClusterIDMismatch', readClusterIDMismatch, bytes, budget),
   readFrom: readClusterIDMismatch,
   writeTo: writeClusterIDMismatch,
 }
@@ -1229,7 +1229,7 @@ export const Congested: MessageDefinition<Congested> = {
     regionId: init?.regionId ?? 0,
   }),
   encode: (message) => encodeWith(writeCongested, message),
-  decode: (bytes) => decodeWith('cdcpb.Congested', readCongested, bytes),
+  decode: (bytes, budget) => decodeWith('cdcpb.Congested', readCongested, bytes, budget),
   readFrom: readCongested,
   writeTo: writeCongested,
 }
@@ -1273,7 +1273,7 @@ export const ChangesCollected: MessageDefinition<ChangesCollected> = {
     safePoint: init?.safePoint ?? 0n,
   }),
   encode: (message) => encodeWith(writeChangesCollected, message),
-  decode: (bytes) => decodeWith('cdcpb.ChangesCollected', readChangesCollected, bytes),
+  decode: (bytes, budget) => decodeWith('cdcpb.ChangesCollected', readChangesCollected, bytes, budget),
   readFrom: readChangesCollected,
   writeTo: writeChangesCollected,
 }

@@ -37,7 +37,7 @@ export const BatchRequest: MessageDefinition<BatchRequest> = {
     tableShardInfos: init?.tableShardInfos ?? [],
   }),
   encode: (message) => encodeWith(writeBatchRequest, message),
-  decode: (bytes) => decodeWith('coprocessor.BatchRequest', readBatchRequest, bytes),
+  decode: (bytes, budget) => decodeWith('coprocessor.BatchRequest', readBatchRequest, bytes, budget),
   readFrom: readBatchRequest,
   writeTo: writeBatchRequest,
 }
@@ -162,7 +162,7 @@ export const RegionInfo: MessageDefinition<RegionInfo> = {
     ranges: init?.ranges ?? [],
   }),
   encode: (message) => encodeWith(writeRegionInfo, message),
-  decode: (bytes) => decodeWith('coprocessor.RegionInfo', readRegionInfo, bytes),
+  decode: (bytes, budget) => decodeWith('coprocessor.RegionInfo', readRegionInfo, bytes, budget),
   readFrom: readRegionInfo,
   writeTo: writeRegionInfo,
 }
@@ -223,7 +223,7 @@ export const KeyRange: MessageDefinition<KeyRange> = {
     end: init?.end ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeKeyRange, message),
-  decode: (bytes) => decodeWith('coprocessor.KeyRange', readKeyRange, bytes),
+  decode: (bytes, budget) => decodeWith('coprocessor.KeyRange', readKeyRange, bytes, budget),
   readFrom: readKeyRange,
   writeTo: writeKeyRange,
 }
@@ -272,7 +272,7 @@ export const TableRegions: MessageDefinition<TableRegions> = {
     regions: init?.regions ?? [],
   }),
   encode: (message) => encodeWith(writeTableRegions, message),
-  decode: (bytes) => decodeWith('coprocessor.TableRegions', readTableRegions, bytes),
+  decode: (bytes, budget) => decodeWith('coprocessor.TableRegions', readTableRegions, bytes, budget),
   readFrom: readTableRegions,
   writeTo: writeTableRegions,
 }
@@ -324,7 +324,7 @@ export const TableShardInfos: MessageDefinition<TableShardInfos> = {
     shardInfos: init?.shardInfos ?? [],
   }),
   encode: (message) => encodeWith(writeTableShardInfos, message),
-  decode: (bytes) => decodeWith('coprocessor.TableShardInfos', readTableShardInfos, bytes),
+  decode: (bytes, budget) => decodeWith('coprocessor.TableShardInfos', readTableShardInfos, bytes, budget),
   readFrom: readTableShardInfos,
   writeTo: writeTableShardInfos,
 }
@@ -378,7 +378,7 @@ export const ShardInfo: MessageDefinition<ShardInfo> = {
     ranges: init?.ranges ?? [],
   }),
   encode: (message) => encodeWith(writeShardInfo, message),
-  decode: (bytes) => decodeWith('coprocessor.ShardInfo', readShardInfo, bytes),
+  decode: (bytes, budget) => decodeWith('coprocessor.ShardInfo', readShardInfo, bytes, budget),
   readFrom: readShardInfo,
   writeTo: writeShardInfo,
 }
@@ -443,7 +443,7 @@ export const BatchResponse: MessageDefinition<BatchResponse> = {
     retryShards: init?.retryShards ?? [],
   }),
   encode: (message) => encodeWith(writeBatchResponse, message),
-  decode: (bytes) => decodeWith('coprocessor.BatchResponse', readBatchResponse, bytes),
+  decode: (bytes, budget) => decodeWith('coprocessor.BatchResponse', readBatchResponse, bytes, budget),
   readFrom: readBatchResponse,
   writeTo: writeBatchResponse,
 }
@@ -527,7 +527,7 @@ export const DelegateRequest: MessageDefinition<DelegateRequest> = {
     snapshotSequence: init?.snapshotSequence ?? 0,
   }),
   encode: (message) => encodeWith(writeDelegateRequest, message),
-  decode: (bytes) => decodeWith('coprocessor.DelegateRequest', readDelegateRequest, bytes),
+  decode: (bytes, budget) => decodeWith('coprocessor.DelegateRequest', readDelegateRequest, bytes, budget),
   readFrom: readDelegateRequest,
   writeTo: writeDelegateRequest,
 }
@@ -610,7 +610,7 @@ export const DelegateResponse: MessageDefinition<DelegateResponse> = {
     memTableSequence: init?.memTableSequence ?? 0,
   }),
   encode: (message) => encodeWith(writeDelegateResponse, message),
-  decode: (bytes) => decodeWith('coprocessor.DelegateResponse', readDelegateResponse, bytes),
+  decode: (bytes, budget) => decodeWith('coprocessor.DelegateResponse', readDelegateResponse, bytes, budget),
   readFrom: readDelegateResponse,
   writeTo: writeDelegateResponse,
 }
@@ -725,7 +725,7 @@ export const Request: MessageDefinition<Request> = {
     executeBatchTasksSerially: init?.executeBatchTasksSerially ?? false,
   }),
   encode: (message) => encodeWith(writeRequest, message),
-  decode: (bytes) => decodeWith('coprocessor.Request', readRequest, bytes),
+  decode: (bytes, budget) => decodeWith('coprocessor.Request', readRequest, bytes, budget),
   readFrom: readRequest,
   writeTo: writeRequest,
 }
@@ -917,7 +917,7 @@ export const StoreBatchTask: MessageDefinition<StoreBatchTask> = {
     bucketsVersion: init?.bucketsVersion ?? 0,
   }),
   encode: (message) => encodeWith(writeStoreBatchTask, message),
-  decode: (bytes) => decodeWith('coprocessor.StoreBatchTask', readStoreBatchTask, bytes),
+  decode: (bytes, budget) => decodeWith('coprocessor.StoreBatchTask', readStoreBatchTask, bytes, budget),
   readFrom: readStoreBatchTask,
   writeTo: writeStoreBatchTask,
 }
@@ -1011,7 +1011,7 @@ export const VersionedKeyRange: MessageDefinition<VersionedKeyRange> = {
     readTs: init?.readTs ?? 0n,
   }),
   encode: (message) => encodeWith(writeVersionedKeyRange, message),
-  decode: (bytes) => decodeWith('coprocessor.VersionedKeyRange', readVersionedKeyRange, bytes),
+  decode: (bytes, budget) => decodeWith('coprocessor.VersionedKeyRange', readVersionedKeyRange, bytes, budget),
   readFrom: readVersionedKeyRange,
   writeTo: writeVersionedKeyRange,
 }
@@ -1082,7 +1082,7 @@ export const Response: MessageDefinition<Response> = {
     batchResponses: init?.batchResponses ?? [],
   }),
   encode: (message) => encodeWith(writeResponse, message),
-  decode: (bytes) => decodeWith('coprocessor.Response', readResponse, bytes),
+  decode: (bytes, budget) => decodeWith('coprocessor.Response', readResponse, bytes, budget),
   readFrom: readResponse,
   writeTo: writeResponse,
 }
@@ -1224,7 +1224,7 @@ export const StoreBatchTaskResponse: MessageDefinition<StoreBatchTaskResponse> =
     dataMergedIntoResponse: init?.dataMergedIntoResponse ?? false,
   }),
   encode: (message) => encodeWith(writeStoreBatchTaskResponse, message),
-  decode: (bytes) => decodeWith('coprocessor.StoreBatchTaskResponse', readStoreBatchTaskResponse, bytes),
+  decode: (bytes, budget) => decodeWith('coprocessor.StoreBatchTaskResponse', readStoreBatchTaskResponse, bytes, budget),
   readFrom: readStoreBatchTaskResponse,
   writeTo: writeStoreBatchTaskResponse,
 }
@@ -1326,7 +1326,7 @@ export const TiCIEstimateCountRequest: MessageDefinition<TiCIEstimateCountReques
     shardInfos: init?.shardInfos ?? [],
   }),
   encode: (message) => encodeWith(writeTiCIEstimateCountRequest, message),
-  decode: (bytes) => decodeWith('coprocessor.TiCIEstimateCountRequest', readTiCIEstimateCountRequest, bytes),
+  decode: (bytes, budget) => decodeWith('coprocessor.TiCIEstimateCountRequest', readTiCIEstimateCountRequest, bytes, budget),
   readFrom: readTiCIEstimateCountRequest,
   writeTo: writeTiCIEstimateCountRequest,
 }
@@ -1422,7 +1422,7 @@ export const TiCIEstimateCountResponse: MessageDefinition<TiCIEstimateCountRespo
     otherError: init?.otherError ?? '',
   }),
   encode: (message) => encodeWith(writeTiCIEstimateCountResponse, message),
-  decode: (bytes) => decodeWith('coprocessor.TiCIEstimateCountResponse', readTiCIEstimateCountResponse, bytes),
+  decode: (bytes, budget) => decodeWith('coprocessor.TiCIEstimateCountResponse', readTiCIEstimateCountResponse, bytes, budget),
   readFrom: readTiCIEstimateCountResponse,
   writeTo: writeTiCIEstimateCountResponse,
 }

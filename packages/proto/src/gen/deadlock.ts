@@ -26,7 +26,7 @@ export const DeadlockRequest: MessageDefinition<DeadlockRequest> = {
     replaceLocksByKeys: init?.replaceLocksByKeys,
   }),
   encode: (message) => encodeWith(writeDeadlockRequest, message),
-  decode: (bytes) => decodeWith('deadlock.DeadlockRequest', readDeadlockRequest, bytes),
+  decode: (bytes, budget) => decodeWith('deadlock.DeadlockRequest', readDeadlockRequest, bytes, budget),
   readFrom: readDeadlockRequest,
   writeTo: writeDeadlockRequest,
 }
@@ -94,7 +94,7 @@ export const WaitForEntry: MessageDefinition<WaitForEntry> = {
     waitTime: init?.waitTime ?? 0,
   }),
   encode: (message) => encodeWith(writeWaitForEntry, message),
-  decode: (bytes) => decodeWith('deadlock.WaitForEntry', readWaitForEntry, bytes),
+  decode: (bytes, budget) => decodeWith('deadlock.WaitForEntry', readWaitForEntry, bytes, budget),
   readFrom: readWaitForEntry,
   writeTo: writeWaitForEntry,
 }
@@ -169,7 +169,7 @@ export const ReplaceLocksByKeysRequest: MessageDefinition<ReplaceLocksByKeysRequ
     items: init?.items ?? [],
   }),
   encode: (message) => encodeWith(writeReplaceLocksByKeysRequest, message),
-  decode: (bytes) => decodeWith('deadlock.ReplaceLocksByKeysRequest', readReplaceLocksByKeysRequest, bytes),
+  decode: (bytes, budget) => decodeWith('deadlock.ReplaceLocksByKeysRequest', readReplaceLocksByKeysRequest, bytes, budget),
   readFrom: readReplaceLocksByKeysRequest,
   writeTo: writeReplaceLocksByKeysRequest,
 }
@@ -218,7 +218,7 @@ export const ReplaceLockByKeyItem: MessageDefinition<ReplaceLockByKeyItem> = {
     newLockTs: init?.newLockTs ?? 0n,
   }),
   encode: (message) => encodeWith(writeReplaceLockByKeyItem, message),
-  decode: (bytes) => decodeWith('deadlock.ReplaceLockByKeyItem', readReplaceLockByKeyItem, bytes),
+  decode: (bytes, budget) => decodeWith('deadlock.ReplaceLockByKeyItem', readReplaceLockByKeyItem, bytes, budget),
   readFrom: readReplaceLockByKeyItem,
   writeTo: writeReplaceLockByKeyItem,
 }
@@ -285,7 +285,7 @@ export const DeadlockResponse: MessageDefinition<DeadlockResponse> = {
     deadlockKey: init?.deadlockKey ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeDeadlockResponse, message),
-  decode: (bytes) => decodeWith('deadlock.DeadlockResponse', readDeadlockResponse, bytes),
+  decode: (bytes, budget) => decodeWith('deadlock.DeadlockResponse', readDeadlockResponse, bytes, budget),
   readFrom: readDeadlockResponse,
   writeTo: writeDeadlockResponse,
 }
@@ -347,7 +347,7 @@ export const WaitForEntriesRequest: MessageDefinition<WaitForEntriesRequest> = {
   typeName: 'deadlock.WaitForEntriesRequest',
   create: () => ({}),
   encode: (message) => encodeWith(writeWaitForEntriesRequest, message),
-  decode: (bytes) => decodeWith('deadlock.WaitForEntriesRequest', readWaitForEntriesRequest, bytes),
+  decode: (bytes, budget) => decodeWith('deadlock.WaitForEntriesRequest', readWaitForEntriesRequest, bytes, budget),
   readFrom: readWaitForEntriesRequest,
   writeTo: writeWaitForEntriesRequest,
 }
@@ -372,7 +372,7 @@ export const WaitForEntriesResponse: MessageDefinition<WaitForEntriesResponse> =
     entries: init?.entries ?? [],
   }),
   encode: (message) => encodeWith(writeWaitForEntriesResponse, message),
-  decode: (bytes) => decodeWith('deadlock.WaitForEntriesResponse', readWaitForEntriesResponse, bytes),
+  decode: (bytes, budget) => decodeWith('deadlock.WaitForEntriesResponse', readWaitForEntriesResponse, bytes, budget),
   readFrom: readWaitForEntriesResponse,
   writeTo: writeWaitForEntriesResponse,
 }

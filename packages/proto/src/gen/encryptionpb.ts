@@ -31,7 +31,7 @@ export const DataKey: MessageDefinition<DataKey> = {
     wasExposed: init?.wasExposed ?? false,
   }),
   encode: (message) => encodeWith(writeDataKey, message),
-  decode: (bytes) => decodeWith('encryptionpb.DataKey', readDataKey, bytes),
+  decode: (bytes, budget) => decodeWith('encryptionpb.DataKey', readDataKey, bytes, budget),
   readFrom: readDataKey,
   writeTo: writeDataKey,
 }
@@ -94,7 +94,7 @@ export const EncryptionMeta: MessageDefinition<EncryptionMeta> = {
     iv: init?.iv ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeEncryptionMeta, message),
-  decode: (bytes) => decodeWith('encryptionpb.EncryptionMeta', readEncryptionMeta, bytes),
+  decode: (bytes, budget) => decodeWith('encryptionpb.EncryptionMeta', readEncryptionMeta, bytes, budget),
   readFrom: readEncryptionMeta,
   writeTo: writeEncryptionMeta,
 }

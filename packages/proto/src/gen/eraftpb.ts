@@ -68,7 +68,7 @@ export const ConfChange: MessageDefinition<ConfChange> = {
     context: init?.context ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeConfChange, message),
-  decode: (bytes) => decodeWith('eraftpb.ConfChange', readConfChange, bytes),
+  decode: (bytes, budget) => decodeWith('eraftpb.ConfChange', readConfChange, bytes, budget),
   readFrom: readConfChange,
   writeTo: writeConfChange,
 }
@@ -133,7 +133,7 @@ export const ConfChangeV2: MessageDefinition<ConfChangeV2> = {
     context: init?.context ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeConfChangeV2, message),
-  decode: (bytes) => decodeWith('eraftpb.ConfChangeV2', readConfChangeV2, bytes),
+  decode: (bytes, budget) => decodeWith('eraftpb.ConfChangeV2', readConfChangeV2, bytes, budget),
   readFrom: readConfChangeV2,
   writeTo: writeConfChangeV2,
 }
@@ -192,7 +192,7 @@ export const ConfChangeSingle: MessageDefinition<ConfChangeSingle> = {
     nodeId: init?.nodeId ?? 0,
   }),
   encode: (message) => encodeWith(writeConfChangeSingle, message),
-  decode: (bytes) => decodeWith('eraftpb.ConfChangeSingle', readConfChangeSingle, bytes),
+  decode: (bytes, budget) => decodeWith('eraftpb.ConfChangeSingle', readConfChangeSingle, bytes, budget),
   readFrom: readConfChangeSingle,
   writeTo: writeConfChangeSingle,
 }
@@ -243,7 +243,7 @@ export const HardState: MessageDefinition<HardState> = {
     commit: init?.commit ?? 0,
   }),
   encode: (message) => encodeWith(writeHardState, message),
-  decode: (bytes) => decodeWith('eraftpb.HardState', readHardState, bytes),
+  decode: (bytes, budget) => decodeWith('eraftpb.HardState', readHardState, bytes, budget),
   readFrom: readHardState,
   writeTo: writeHardState,
 }
@@ -325,7 +325,7 @@ export const Message: MessageDefinition<Message> = {
     priority: init?.priority ?? 0,
   }),
   encode: (message) => encodeWith(writeMessage, message),
-  decode: (bytes) => decodeWith('eraftpb.Message', readMessage, bytes),
+  decode: (bytes, budget) => decodeWith('eraftpb.Message', readMessage, bytes, budget),
   readFrom: readMessage,
   writeTo: writeMessage,
 }
@@ -478,7 +478,7 @@ export const Entry: MessageDefinition<Entry> = {
     context: init?.context ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeEntry, message),
-  decode: (bytes) => decodeWith('eraftpb.Entry', readEntry, bytes),
+  decode: (bytes, budget) => decodeWith('eraftpb.Entry', readEntry, bytes, budget),
   readFrom: readEntry,
   writeTo: writeEntry,
 }
@@ -555,7 +555,7 @@ export const Snapshot: MessageDefinition<Snapshot> = {
     metadata: init?.metadata,
   }),
   encode: (message) => encodeWith(writeSnapshot, message),
-  decode: (bytes) => decodeWith('eraftpb.Snapshot', readSnapshot, bytes),
+  decode: (bytes, budget) => decodeWith('eraftpb.Snapshot', readSnapshot, bytes, budget),
   readFrom: readSnapshot,
   writeTo: writeSnapshot,
 }
@@ -608,7 +608,7 @@ export const SnapshotMetadata: MessageDefinition<SnapshotMetadata> = {
     term: init?.term ?? 0,
   }),
   encode: (message) => encodeWith(writeSnapshotMetadata, message),
-  decode: (bytes) => decodeWith('eraftpb.SnapshotMetadata', readSnapshotMetadata, bytes),
+  decode: (bytes, budget) => decodeWith('eraftpb.SnapshotMetadata', readSnapshotMetadata, bytes, budget),
   readFrom: readSnapshotMetadata,
   writeTo: writeSnapshotMetadata,
 }
@@ -672,7 +672,7 @@ export const ConfState: MessageDefinition<ConfState> = {
     autoLeave: init?.autoLeave ?? false,
   }),
   encode: (message) => encodeWith(writeConfState, message),
-  decode: (bytes) => decodeWith('eraftpb.ConfState', readConfState, bytes),
+  decode: (bytes, budget) => decodeWith('eraftpb.ConfState', readConfState, bytes, budget),
   readFrom: readConfState,
   writeTo: writeConfState,
 }
@@ -690,7 +690,7 @@ function readConfState(reader: WireReader, end: number, into?: ConfState): ConfS
       case 10:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.voters.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.voters.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -700,7 +700,7 @@ function readConfState(reader: WireReader, end: number, into?: ConfState): ConfS
       case 18:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.learners.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.learners.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -710,7 +710,7 @@ function readConfState(reader: WireReader, end: number, into?: ConfState): ConfS
       case 26:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.votersOutgoing.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.votersOutgoing.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -720,7 +720,7 @@ function readConfState(reader: WireReader, end: number, into?: ConfState): ConfS
       case 34:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.learnersNext.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.learnersNext.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break

@@ -57,7 +57,7 @@ export const Error: MessageDefinition<Error> = {
     undeterminedResult: init?.undeterminedResult,
   }),
   encode: (message) => encodeWith(writeError, message),
-  decode: (bytes) => decodeWith('errorpb.Error', readError, bytes),
+  decode: (bytes, budget) => decodeWith('errorpb.Error', readError, bytes, budget),
   readFrom: readError,
   writeTo: writeError,
 }
@@ -288,7 +288,7 @@ export const NotLeader: MessageDefinition<NotLeader> = {
     leader: init?.leader,
   }),
   encode: (message) => encodeWith(writeNotLeader, message),
-  decode: (bytes) => decodeWith('errorpb.NotLeader', readNotLeader, bytes),
+  decode: (bytes, budget) => decodeWith('errorpb.NotLeader', readNotLeader, bytes, budget),
   readFrom: readNotLeader,
   writeTo: writeNotLeader,
 }
@@ -337,7 +337,7 @@ export const RegionNotFound: MessageDefinition<RegionNotFound> = {
     regionId: init?.regionId ?? 0,
   }),
   encode: (message) => encodeWith(writeRegionNotFound, message),
-  decode: (bytes) => decodeWith('errorpb.RegionNotFound', readRegionNotFound, bytes),
+  decode: (bytes, budget) => decodeWith('errorpb.RegionNotFound', readRegionNotFound, bytes, budget),
   readFrom: readRegionNotFound,
   writeTo: writeRegionNotFound,
 }
@@ -383,7 +383,7 @@ export const KeyNotInRegion: MessageDefinition<KeyNotInRegion> = {
     endKey: init?.endKey ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeKeyNotInRegion, message),
-  decode: (bytes) => decodeWith('errorpb.KeyNotInRegion', readKeyNotInRegion, bytes),
+  decode: (bytes, budget) => decodeWith('errorpb.KeyNotInRegion', readKeyNotInRegion, bytes, budget),
   readFrom: readKeyNotInRegion,
   writeTo: writeKeyNotInRegion,
 }
@@ -444,7 +444,7 @@ export const EpochNotMatch: MessageDefinition<EpochNotMatch> = {
     currentRegions: init?.currentRegions ?? [],
   }),
   encode: (message) => encodeWith(writeEpochNotMatch, message),
-  decode: (bytes) => decodeWith('errorpb.EpochNotMatch', readEpochNotMatch, bytes),
+  decode: (bytes, budget) => decodeWith('errorpb.EpochNotMatch', readEpochNotMatch, bytes, budget),
   readFrom: readEpochNotMatch,
   writeTo: writeEpochNotMatch,
 }
@@ -493,7 +493,7 @@ export const ServerIsBusy: MessageDefinition<ServerIsBusy> = {
     appliedIndex: init?.appliedIndex ?? 0,
   }),
   encode: (message) => encodeWith(writeServerIsBusy, message),
-  decode: (bytes) => decodeWith('errorpb.ServerIsBusy', readServerIsBusy, bytes),
+  decode: (bytes, budget) => decodeWith('errorpb.ServerIsBusy', readServerIsBusy, bytes, budget),
   readFrom: readServerIsBusy,
   writeTo: writeServerIsBusy,
 }
@@ -550,7 +550,7 @@ export const StaleCommand: MessageDefinition<StaleCommand> = {
   typeName: 'errorpb.StaleCommand',
   create: () => ({}),
   encode: (message) => encodeWith(writeStaleCommand, message),
-  decode: (bytes) => decodeWith('errorpb.StaleCommand', readStaleCommand, bytes),
+  decode: (bytes, budget) => decodeWith('errorpb.StaleCommand', readStaleCommand, bytes, budget),
   readFrom: readStaleCommand,
   writeTo: writeStaleCommand,
 }
@@ -577,7 +577,7 @@ export const StoreNotMatch: MessageDefinition<StoreNotMatch> = {
     actualStoreId: init?.actualStoreId ?? 0,
   }),
   encode: (message) => encodeWith(writeStoreNotMatch, message),
-  decode: (bytes) => decodeWith('errorpb.StoreNotMatch', readStoreNotMatch, bytes),
+  decode: (bytes, budget) => decodeWith('errorpb.StoreNotMatch', readStoreNotMatch, bytes, budget),
   readFrom: readStoreNotMatch,
   writeTo: writeStoreNotMatch,
 }
@@ -626,7 +626,7 @@ export const RaftEntryTooLarge: MessageDefinition<RaftEntryTooLarge> = {
     entrySize: init?.entrySize ?? 0,
   }),
   encode: (message) => encodeWith(writeRaftEntryTooLarge, message),
-  decode: (bytes) => decodeWith('errorpb.RaftEntryTooLarge', readRaftEntryTooLarge, bytes),
+  decode: (bytes, budget) => decodeWith('errorpb.RaftEntryTooLarge', readRaftEntryTooLarge, bytes, budget),
   readFrom: readRaftEntryTooLarge,
   writeTo: writeRaftEntryTooLarge,
 }
@@ -669,7 +669,7 @@ export const MaxTimestampNotSynced: MessageDefinition<MaxTimestampNotSynced> = {
   typeName: 'errorpb.MaxTimestampNotSynced',
   create: () => ({}),
   encode: (message) => encodeWith(writeMaxTimestampNotSynced, message),
-  decode: (bytes) => decodeWith('errorpb.MaxTimestampNotSynced', readMaxTimestampNotSynced, bytes),
+  decode: (bytes, budget) => decodeWith('errorpb.MaxTimestampNotSynced', readMaxTimestampNotSynced, bytes, budget),
   readFrom: readMaxTimestampNotSynced,
   writeTo: writeMaxTimestampNotSynced,
 }
@@ -696,7 +696,7 @@ export const ReadIndexNotReady: MessageDefinition<ReadIndexNotReady> = {
     regionId: init?.regionId ?? 0,
   }),
   encode: (message) => encodeWith(writeReadIndexNotReady, message),
-  decode: (bytes) => decodeWith('errorpb.ReadIndexNotReady', readReadIndexNotReady, bytes),
+  decode: (bytes, budget) => decodeWith('errorpb.ReadIndexNotReady', readReadIndexNotReady, bytes, budget),
   readFrom: readReadIndexNotReady,
   writeTo: writeReadIndexNotReady,
 }
@@ -743,7 +743,7 @@ export const ProposalInMergingMode: MessageDefinition<ProposalInMergingMode> = {
     regionId: init?.regionId ?? 0,
   }),
   encode: (message) => encodeWith(writeProposalInMergingMode, message),
-  decode: (bytes) => decodeWith('errorpb.ProposalInMergingMode', readProposalInMergingMode, bytes),
+  decode: (bytes, budget) => decodeWith('errorpb.ProposalInMergingMode', readProposalInMergingMode, bytes, budget),
   readFrom: readProposalInMergingMode,
   writeTo: writeProposalInMergingMode,
 }
@@ -787,7 +787,7 @@ export const DataIsNotReady: MessageDefinition<DataIsNotReady> = {
     safeTs: init?.safeTs ?? 0n,
   }),
   encode: (message) => encodeWith(writeDataIsNotReady, message),
-  decode: (bytes) => decodeWith('errorpb.DataIsNotReady', readDataIsNotReady, bytes),
+  decode: (bytes, budget) => decodeWith('errorpb.DataIsNotReady', readDataIsNotReady, bytes, budget),
   readFrom: readDataIsNotReady,
   writeTo: writeDataIsNotReady,
 }
@@ -841,7 +841,7 @@ export const RegionNotInitialized: MessageDefinition<RegionNotInitialized> = {
     regionId: init?.regionId ?? 0,
   }),
   encode: (message) => encodeWith(writeRegionNotInitialized, message),
-  decode: (bytes) => decodeWith('errorpb.RegionNotInitialized', readRegionNotInitialized, bytes),
+  decode: (bytes, budget) => decodeWith('errorpb.RegionNotInitialized', readRegionNotInitialized, bytes, budget),
   readFrom: readRegionNotInitialized,
   writeTo: writeRegionNotInitialized,
 }
@@ -883,7 +883,7 @@ export const DiskFull: MessageDefinition<DiskFull> = {
     reason: init?.reason ?? '',
   }),
   encode: (message) => encodeWith(writeDiskFull, message),
-  decode: (bytes) => decodeWith('errorpb.DiskFull', readDiskFull, bytes),
+  decode: (bytes, budget) => decodeWith('errorpb.DiskFull', readDiskFull, bytes, budget),
   readFrom: readDiskFull,
   writeTo: writeDiskFull,
 }
@@ -901,7 +901,7 @@ function readDiskFull(reader: WireReader, end: number, into?: DiskFull): DiskFul
       case 10:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.storeId.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.storeId.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -939,7 +939,7 @@ export const RecoveryInProgress: MessageDefinition<RecoveryInProgress> = {
     regionId: init?.regionId ?? 0,
   }),
   encode: (message) => encodeWith(writeRecoveryInProgress, message),
-  decode: (bytes) => decodeWith('errorpb.RecoveryInProgress', readRecoveryInProgress, bytes),
+  decode: (bytes, budget) => decodeWith('errorpb.RecoveryInProgress', readRecoveryInProgress, bytes, budget),
   readFrom: readRecoveryInProgress,
   writeTo: writeRecoveryInProgress,
 }
@@ -981,7 +981,7 @@ export const FlashbackInProgress: MessageDefinition<FlashbackInProgress> = {
     flashbackStartTs: init?.flashbackStartTs ?? 0n,
   }),
   encode: (message) => encodeWith(writeFlashbackInProgress, message),
-  decode: (bytes) => decodeWith('errorpb.FlashbackInProgress', readFlashbackInProgress, bytes),
+  decode: (bytes, budget) => decodeWith('errorpb.FlashbackInProgress', readFlashbackInProgress, bytes, budget),
   readFrom: readFlashbackInProgress,
   writeTo: writeFlashbackInProgress,
 }
@@ -1028,7 +1028,7 @@ export const FlashbackNotPrepared: MessageDefinition<FlashbackNotPrepared> = {
     regionId: init?.regionId ?? 0,
   }),
   encode: (message) => encodeWith(writeFlashbackNotPrepared, message),
-  decode: (bytes) => decodeWith('errorpb.FlashbackNotPrepared', readFlashbackNotPrepared, bytes),
+  decode: (bytes, budget) => decodeWith('errorpb.FlashbackNotPrepared', readFlashbackNotPrepared, bytes, budget),
   readFrom: readFlashbackNotPrepared,
   writeTo: writeFlashbackNotPrepared,
 }
@@ -1068,7 +1068,7 @@ export const IsWitness: MessageDefinition<IsWitness> = {
     regionId: init?.regionId ?? 0,
   }),
   encode: (message) => encodeWith(writeIsWitness, message),
-  decode: (bytes) => decodeWith('errorpb.IsWitness', readIsWitness, bytes),
+  decode: (bytes, budget) => decodeWith('errorpb.IsWitness', readIsWitness, bytes, budget),
   readFrom: readIsWitness,
   writeTo: writeIsWitness,
 }
@@ -1110,7 +1110,7 @@ export const MismatchPeerId: MessageDefinition<MismatchPeerId> = {
     storePeerId: init?.storePeerId ?? 0,
   }),
   encode: (message) => encodeWith(writeMismatchPeerId, message),
-  decode: (bytes) => decodeWith('errorpb.MismatchPeerId', readMismatchPeerId, bytes),
+  decode: (bytes, budget) => decodeWith('errorpb.MismatchPeerId', readMismatchPeerId, bytes, budget),
   readFrom: readMismatchPeerId,
   writeTo: writeMismatchPeerId,
 }
@@ -1159,7 +1159,7 @@ export const BucketVersionNotMatch: MessageDefinition<BucketVersionNotMatch> = {
     keys: init?.keys ?? [],
   }),
   encode: (message) => encodeWith(writeBucketVersionNotMatch, message),
-  decode: (bytes) => decodeWith('errorpb.BucketVersionNotMatch', readBucketVersionNotMatch, bytes),
+  decode: (bytes, budget) => decodeWith('errorpb.BucketVersionNotMatch', readBucketVersionNotMatch, bytes, budget),
   readFrom: readBucketVersionNotMatch,
   writeTo: writeBucketVersionNotMatch,
 }
@@ -1207,7 +1207,7 @@ export const UndeterminedResult: MessageDefinition<UndeterminedResult> = {
     message: init?.message ?? '',
   }),
   encode: (message) => encodeWith(writeUndeterminedResult, message),
-  decode: (bytes) => decodeWith('errorpb.UndeterminedResult', readUndeterminedResult, bytes),
+  decode: (bytes, budget) => decodeWith('errorpb.UndeterminedResult', readUndeterminedResult, bytes, budget),
   readFrom: readUndeterminedResult,
   writeTo: writeUndeterminedResult,
 }

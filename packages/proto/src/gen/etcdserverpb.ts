@@ -99,7 +99,7 @@ export const RangeRequest: MessageDefinition<RangeRequest> = {
     maxCreateRevision: init?.maxCreateRevision ?? 0,
   }),
   encode: (message) => encodeWith(writeRangeRequest, message),
-  decode: (bytes) => decodeWith('etcdserverpb.RangeRequest', readRangeRequest, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.RangeRequest', readRangeRequest, bytes, budget),
   readFrom: readRangeRequest,
   writeTo: writeRangeRequest,
 }
@@ -229,7 +229,7 @@ export const RangeResponse: MessageDefinition<RangeResponse> = {
     count: init?.count ?? 0,
   }),
   encode: (message) => encodeWith(writeRangeResponse, message),
-  decode: (bytes) => decodeWith('etcdserverpb.RangeResponse', readRangeResponse, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.RangeResponse', readRangeResponse, bytes, budget),
   readFrom: readRangeResponse,
   writeTo: writeRangeResponse,
 }
@@ -301,7 +301,7 @@ export const ResponseHeader: MessageDefinition<ResponseHeader> = {
     raftTerm: init?.raftTerm ?? 0,
   }),
   encode: (message) => encodeWith(writeResponseHeader, message),
-  decode: (bytes) => decodeWith('etcdserverpb.ResponseHeader', readResponseHeader, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.ResponseHeader', readResponseHeader, bytes, budget),
   readFrom: readResponseHeader,
   writeTo: writeResponseHeader,
 }
@@ -372,7 +372,7 @@ export const PutRequest: MessageDefinition<PutRequest> = {
     ignoreLease: init?.ignoreLease ?? false,
   }),
   encode: (message) => encodeWith(writePutRequest, message),
-  decode: (bytes) => decodeWith('etcdserverpb.PutRequest', readPutRequest, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.PutRequest', readPutRequest, bytes, budget),
   readFrom: readPutRequest,
   writeTo: writePutRequest,
 }
@@ -449,7 +449,7 @@ export const PutResponse: MessageDefinition<PutResponse> = {
     prevKv: init?.prevKv,
   }),
   encode: (message) => encodeWith(writePutResponse, message),
-  decode: (bytes) => decodeWith('etcdserverpb.PutResponse', readPutResponse, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.PutResponse', readPutResponse, bytes, budget),
   readFrom: readPutResponse,
   writeTo: writePutResponse,
 }
@@ -504,7 +504,7 @@ export const DeleteRangeRequest: MessageDefinition<DeleteRangeRequest> = {
     prevKv: init?.prevKv ?? false,
   }),
   encode: (message) => encodeWith(writeDeleteRangeRequest, message),
-  decode: (bytes) => decodeWith('etcdserverpb.DeleteRangeRequest', readDeleteRangeRequest, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.DeleteRangeRequest', readDeleteRangeRequest, bytes, budget),
   readFrom: readDeleteRangeRequest,
   writeTo: writeDeleteRangeRequest,
 }
@@ -562,7 +562,7 @@ export const DeleteRangeResponse: MessageDefinition<DeleteRangeResponse> = {
     prevKvs: init?.prevKvs ?? [],
   }),
   encode: (message) => encodeWith(writeDeleteRangeResponse, message),
-  decode: (bytes) => decodeWith('etcdserverpb.DeleteRangeResponse', readDeleteRangeResponse, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.DeleteRangeResponse', readDeleteRangeResponse, bytes, budget),
   readFrom: readDeleteRangeResponse,
   writeTo: writeDeleteRangeResponse,
 }
@@ -625,7 +625,7 @@ export const TxnRequest: MessageDefinition<TxnRequest> = {
     failure: init?.failure ?? [],
   }),
   encode: (message) => encodeWith(writeTxnRequest, message),
-  decode: (bytes) => decodeWith('etcdserverpb.TxnRequest', readTxnRequest, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.TxnRequest', readTxnRequest, bytes, budget),
   readFrom: readTxnRequest,
   writeTo: writeTxnRequest,
 }
@@ -705,7 +705,7 @@ export const Compare: MessageDefinition<Compare> = {
     rangeEnd: init?.rangeEnd ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeCompare, message),
-  decode: (bytes) => decodeWith('etcdserverpb.Compare', readCompare, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.Compare', readCompare, bytes, budget),
   readFrom: readCompare,
   writeTo: writeCompare,
 }
@@ -812,7 +812,7 @@ export const RequestOp: MessageDefinition<RequestOp> = {
     request: init?.request,
   }),
   encode: (message) => encodeWith(writeRequestOp, message),
-  decode: (bytes) => decodeWith('etcdserverpb.RequestOp', readRequestOp, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.RequestOp', readRequestOp, bytes, budget),
   readFrom: readRequestOp,
   writeTo: writeRequestOp,
 }
@@ -891,7 +891,7 @@ export const TxnResponse: MessageDefinition<TxnResponse> = {
     responses: init?.responses ?? [],
   }),
   encode: (message) => encodeWith(writeTxnResponse, message),
-  decode: (bytes) => decodeWith('etcdserverpb.TxnResponse', readTxnResponse, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.TxnResponse', readTxnResponse, bytes, budget),
   readFrom: readTxnResponse,
   writeTo: writeTxnResponse,
 }
@@ -958,7 +958,7 @@ export const ResponseOp: MessageDefinition<ResponseOp> = {
     response: init?.response,
   }),
   encode: (message) => encodeWith(writeResponseOp, message),
-  decode: (bytes) => decodeWith('etcdserverpb.ResponseOp', readResponseOp, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.ResponseOp', readResponseOp, bytes, budget),
   readFrom: readResponseOp,
   writeTo: writeResponseOp,
 }
@@ -1035,7 +1035,7 @@ export const CompactionRequest: MessageDefinition<CompactionRequest> = {
     physical: init?.physical ?? false,
   }),
   encode: (message) => encodeWith(writeCompactionRequest, message),
-  decode: (bytes) => decodeWith('etcdserverpb.CompactionRequest', readCompactionRequest, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.CompactionRequest', readCompactionRequest, bytes, budget),
   readFrom: readCompactionRequest,
   writeTo: writeCompactionRequest,
 }
@@ -1082,7 +1082,7 @@ export const CompactionResponse: MessageDefinition<CompactionResponse> = {
     header: init?.header,
   }),
   encode: (message) => encodeWith(writeCompactionResponse, message),
-  decode: (bytes) => decodeWith('etcdserverpb.CompactionResponse', readCompactionResponse, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.CompactionResponse', readCompactionResponse, bytes, budget),
   readFrom: readCompactionResponse,
   writeTo: writeCompactionResponse,
 }
@@ -1126,7 +1126,7 @@ export const LeaseGrantRequest: MessageDefinition<LeaseGrantRequest> = {
     id: init?.id ?? 0n,
   }),
   encode: (message) => encodeWith(writeLeaseGrantRequest, message),
-  decode: (bytes) => decodeWith('etcdserverpb.LeaseGrantRequest', readLeaseGrantRequest, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.LeaseGrantRequest', readLeaseGrantRequest, bytes, budget),
   readFrom: readLeaseGrantRequest,
   writeTo: writeLeaseGrantRequest,
 }
@@ -1179,7 +1179,7 @@ export const LeaseGrantResponse: MessageDefinition<LeaseGrantResponse> = {
     error: init?.error ?? '',
   }),
   encode: (message) => encodeWith(writeLeaseGrantResponse, message),
-  decode: (bytes) => decodeWith('etcdserverpb.LeaseGrantResponse', readLeaseGrantResponse, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.LeaseGrantResponse', readLeaseGrantResponse, bytes, budget),
   readFrom: readLeaseGrantResponse,
   writeTo: writeLeaseGrantResponse,
 }
@@ -1242,7 +1242,7 @@ export const LeaseRevokeRequest: MessageDefinition<LeaseRevokeRequest> = {
     id: init?.id ?? 0n,
   }),
   encode: (message) => encodeWith(writeLeaseRevokeRequest, message),
-  decode: (bytes) => decodeWith('etcdserverpb.LeaseRevokeRequest', readLeaseRevokeRequest, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.LeaseRevokeRequest', readLeaseRevokeRequest, bytes, budget),
   readFrom: readLeaseRevokeRequest,
   writeTo: writeLeaseRevokeRequest,
 }
@@ -1282,7 +1282,7 @@ export const LeaseRevokeResponse: MessageDefinition<LeaseRevokeResponse> = {
     header: init?.header,
   }),
   encode: (message) => encodeWith(writeLeaseRevokeResponse, message),
-  decode: (bytes) => decodeWith('etcdserverpb.LeaseRevokeResponse', readLeaseRevokeResponse, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.LeaseRevokeResponse', readLeaseRevokeResponse, bytes, budget),
   readFrom: readLeaseRevokeResponse,
   writeTo: writeLeaseRevokeResponse,
 }
@@ -1324,7 +1324,7 @@ export const LeaseKeepAliveRequest: MessageDefinition<LeaseKeepAliveRequest> = {
     id: init?.id ?? 0n,
   }),
   encode: (message) => encodeWith(writeLeaseKeepAliveRequest, message),
-  decode: (bytes) => decodeWith('etcdserverpb.LeaseKeepAliveRequest', readLeaseKeepAliveRequest, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.LeaseKeepAliveRequest', readLeaseKeepAliveRequest, bytes, budget),
   readFrom: readLeaseKeepAliveRequest,
   writeTo: writeLeaseKeepAliveRequest,
 }
@@ -1368,7 +1368,7 @@ export const LeaseKeepAliveResponse: MessageDefinition<LeaseKeepAliveResponse> =
     ttl: init?.ttl ?? 0,
   }),
   encode: (message) => encodeWith(writeLeaseKeepAliveResponse, message),
-  decode: (bytes) => decodeWith('etcdserverpb.LeaseKeepAliveResponse', readLeaseKeepAliveResponse, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.LeaseKeepAliveResponse', readLeaseKeepAliveResponse, bytes, budget),
   readFrom: readLeaseKeepAliveResponse,
   writeTo: writeLeaseKeepAliveResponse,
 }
@@ -1426,7 +1426,7 @@ export const LeaseTimeToLiveRequest: MessageDefinition<LeaseTimeToLiveRequest> =
     keys: init?.keys ?? false,
   }),
   encode: (message) => encodeWith(writeLeaseTimeToLiveRequest, message),
-  decode: (bytes) => decodeWith('etcdserverpb.LeaseTimeToLiveRequest', readLeaseTimeToLiveRequest, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.LeaseTimeToLiveRequest', readLeaseTimeToLiveRequest, bytes, budget),
   readFrom: readLeaseTimeToLiveRequest,
   writeTo: writeLeaseTimeToLiveRequest,
 }
@@ -1481,7 +1481,7 @@ export const LeaseTimeToLiveResponse: MessageDefinition<LeaseTimeToLiveResponse>
     keys: init?.keys ?? [],
   }),
   encode: (message) => encodeWith(writeLeaseTimeToLiveResponse, message),
-  decode: (bytes) => decodeWith('etcdserverpb.LeaseTimeToLiveResponse', readLeaseTimeToLiveResponse, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.LeaseTimeToLiveResponse', readLeaseTimeToLiveResponse, bytes, budget),
   readFrom: readLeaseTimeToLiveResponse,
   writeTo: writeLeaseTimeToLiveResponse,
 }
@@ -1548,7 +1548,7 @@ export const LeaseLeasesRequest: MessageDefinition<LeaseLeasesRequest> = {
   typeName: 'etcdserverpb.LeaseLeasesRequest',
   create: () => ({}),
   encode: (message) => encodeWith(writeLeaseLeasesRequest, message),
-  decode: (bytes) => decodeWith('etcdserverpb.LeaseLeasesRequest', readLeaseLeasesRequest, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.LeaseLeasesRequest', readLeaseLeasesRequest, bytes, budget),
   readFrom: readLeaseLeasesRequest,
   writeTo: writeLeaseLeasesRequest,
 }
@@ -1575,7 +1575,7 @@ export const LeaseLeasesResponse: MessageDefinition<LeaseLeasesResponse> = {
     leases: init?.leases ?? [],
   }),
   encode: (message) => encodeWith(writeLeaseLeasesResponse, message),
-  decode: (bytes) => decodeWith('etcdserverpb.LeaseLeasesResponse', readLeaseLeasesResponse, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.LeaseLeasesResponse', readLeaseLeasesResponse, bytes, budget),
   readFrom: readLeaseLeasesResponse,
   writeTo: writeLeaseLeasesResponse,
 }
@@ -1627,7 +1627,7 @@ export const LeaseStatus: MessageDefinition<LeaseStatus> = {
     id: init?.id ?? 0n,
   }),
   encode: (message) => encodeWith(writeLeaseStatus, message),
-  decode: (bytes) => decodeWith('etcdserverpb.LeaseStatus', readLeaseStatus, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.LeaseStatus', readLeaseStatus, bytes, budget),
   readFrom: readLeaseStatus,
   writeTo: writeLeaseStatus,
 }
@@ -1672,7 +1672,7 @@ export const WatchRequest: MessageDefinition<WatchRequest> = {
     requestUnion: init?.requestUnion,
   }),
   encode: (message) => encodeWith(writeWatchRequest, message),
-  decode: (bytes) => decodeWith('etcdserverpb.WatchRequest', readWatchRequest, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.WatchRequest', readWatchRequest, bytes, budget),
   readFrom: readWatchRequest,
   writeTo: writeWatchRequest,
 }
@@ -1749,7 +1749,7 @@ export const WatchCreateRequest: MessageDefinition<WatchCreateRequest> = {
     fragment: init?.fragment ?? false,
   }),
   encode: (message) => encodeWith(writeWatchCreateRequest, message),
-  decode: (bytes) => decodeWith('etcdserverpb.WatchCreateRequest', readWatchCreateRequest, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.WatchCreateRequest', readWatchCreateRequest, bytes, budget),
   readFrom: readWatchCreateRequest,
   writeTo: writeWatchCreateRequest,
 }
@@ -1779,7 +1779,7 @@ function readWatchCreateRequest(reader: WireReader, end: number, into?: WatchCre
       case 42:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.filters.push(reader.int32() as WatchCreateRequest_FilterType)
+          while (reader.hasElement(packedEnd)) message.filters.push(reader.int32() as WatchCreateRequest_FilterType)
           reader.close(packedEnd)
         }
         break
@@ -1847,7 +1847,7 @@ export const WatchCancelRequest: MessageDefinition<WatchCancelRequest> = {
     watchId: init?.watchId ?? 0,
   }),
   encode: (message) => encodeWith(writeWatchCancelRequest, message),
-  decode: (bytes) => decodeWith('etcdserverpb.WatchCancelRequest', readWatchCancelRequest, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.WatchCancelRequest', readWatchCancelRequest, bytes, budget),
   readFrom: readWatchCancelRequest,
   writeTo: writeWatchCancelRequest,
 }
@@ -1883,7 +1883,7 @@ export const WatchProgressRequest: MessageDefinition<WatchProgressRequest> = {
   typeName: 'etcdserverpb.WatchProgressRequest',
   create: () => ({}),
   encode: (message) => encodeWith(writeWatchProgressRequest, message),
-  decode: (bytes) => decodeWith('etcdserverpb.WatchProgressRequest', readWatchProgressRequest, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.WatchProgressRequest', readWatchProgressRequest, bytes, budget),
   readFrom: readWatchProgressRequest,
   writeTo: writeWatchProgressRequest,
 }
@@ -1922,7 +1922,7 @@ export const WatchResponse: MessageDefinition<WatchResponse> = {
     events: init?.events ?? [],
   }),
   encode: (message) => encodeWith(writeWatchResponse, message),
-  decode: (bytes) => decodeWith('etcdserverpb.WatchResponse', readWatchResponse, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.WatchResponse', readWatchResponse, bytes, budget),
   readFrom: readWatchResponse,
   writeTo: writeWatchResponse,
 }
@@ -2016,7 +2016,7 @@ export const MemberListRequest: MessageDefinition<MemberListRequest> = {
     linearizable: init?.linearizable ?? false,
   }),
   encode: (message) => encodeWith(writeMemberListRequest, message),
-  decode: (bytes) => decodeWith('etcdserverpb.MemberListRequest', readMemberListRequest, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.MemberListRequest', readMemberListRequest, bytes, budget),
   readFrom: readMemberListRequest,
   writeTo: writeMemberListRequest,
 }
@@ -2058,7 +2058,7 @@ export const MemberListResponse: MessageDefinition<MemberListResponse> = {
     members: init?.members ?? [],
   }),
   encode: (message) => encodeWith(writeMemberListResponse, message),
-  decode: (bytes) => decodeWith('etcdserverpb.MemberListResponse', readMemberListResponse, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.MemberListResponse', readMemberListResponse, bytes, budget),
   readFrom: readMemberListResponse,
   writeTo: writeMemberListResponse,
 }
@@ -2118,7 +2118,7 @@ export const Member: MessageDefinition<Member> = {
     isLearner: init?.isLearner ?? false,
   }),
   encode: (message) => encodeWith(writeMember, message),
-  decode: (bytes) => decodeWith('etcdserverpb.Member', readMember, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.Member', readMember, bytes, budget),
   readFrom: readMember,
   writeTo: writeMember,
 }
@@ -2190,7 +2190,7 @@ export const MemberAddRequest: MessageDefinition<MemberAddRequest> = {
     isLearner: init?.isLearner ?? false,
   }),
   encode: (message) => encodeWith(writeMemberAddRequest, message),
-  decode: (bytes) => decodeWith('etcdserverpb.MemberAddRequest', readMemberAddRequest, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.MemberAddRequest', readMemberAddRequest, bytes, budget),
   readFrom: readMemberAddRequest,
   writeTo: writeMemberAddRequest,
 }
@@ -2242,7 +2242,7 @@ export const MemberAddResponse: MessageDefinition<MemberAddResponse> = {
     members: init?.members ?? [],
   }),
   encode: (message) => encodeWith(writeMemberAddResponse, message),
-  decode: (bytes) => decodeWith('etcdserverpb.MemberAddResponse', readMemberAddResponse, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.MemberAddResponse', readMemberAddResponse, bytes, budget),
   readFrom: readMemberAddResponse,
   writeTo: writeMemberAddResponse,
 }
@@ -2303,7 +2303,7 @@ export const MemberRemoveRequest: MessageDefinition<MemberRemoveRequest> = {
     id: init?.id ?? 0n,
   }),
   encode: (message) => encodeWith(writeMemberRemoveRequest, message),
-  decode: (bytes) => decodeWith('etcdserverpb.MemberRemoveRequest', readMemberRemoveRequest, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.MemberRemoveRequest', readMemberRemoveRequest, bytes, budget),
   readFrom: readMemberRemoveRequest,
   writeTo: writeMemberRemoveRequest,
 }
@@ -2345,7 +2345,7 @@ export const MemberRemoveResponse: MessageDefinition<MemberRemoveResponse> = {
     members: init?.members ?? [],
   }),
   encode: (message) => encodeWith(writeMemberRemoveResponse, message),
-  decode: (bytes) => decodeWith('etcdserverpb.MemberRemoveResponse', readMemberRemoveResponse, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.MemberRemoveResponse', readMemberRemoveResponse, bytes, budget),
   readFrom: readMemberRemoveResponse,
   writeTo: writeMemberRemoveResponse,
 }
@@ -2399,7 +2399,7 @@ export const MemberUpdateRequest: MessageDefinition<MemberUpdateRequest> = {
     peerURLs: init?.peerURLs ?? [],
   }),
   encode: (message) => encodeWith(writeMemberUpdateRequest, message),
-  decode: (bytes) => decodeWith('etcdserverpb.MemberUpdateRequest', readMemberUpdateRequest, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.MemberUpdateRequest', readMemberUpdateRequest, bytes, budget),
   readFrom: readMemberUpdateRequest,
   writeTo: writeMemberUpdateRequest,
 }
@@ -2449,7 +2449,7 @@ export const MemberUpdateResponse: MessageDefinition<MemberUpdateResponse> = {
     members: init?.members ?? [],
   }),
   encode: (message) => encodeWith(writeMemberUpdateResponse, message),
-  decode: (bytes) => decodeWith('etcdserverpb.MemberUpdateResponse', readMemberUpdateResponse, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.MemberUpdateResponse', readMemberUpdateResponse, bytes, budget),
   readFrom: readMemberUpdateResponse,
   writeTo: writeMemberUpdateResponse,
 }
@@ -2501,7 +2501,7 @@ export const MemberPromoteRequest: MessageDefinition<MemberPromoteRequest> = {
     id: init?.id ?? 0n,
   }),
   encode: (message) => encodeWith(writeMemberPromoteRequest, message),
-  decode: (bytes) => decodeWith('etcdserverpb.MemberPromoteRequest', readMemberPromoteRequest, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.MemberPromoteRequest', readMemberPromoteRequest, bytes, budget),
   readFrom: readMemberPromoteRequest,
   writeTo: writeMemberPromoteRequest,
 }
@@ -2543,7 +2543,7 @@ export const MemberPromoteResponse: MessageDefinition<MemberPromoteResponse> = {
     members: init?.members ?? [],
   }),
   encode: (message) => encodeWith(writeMemberPromoteResponse, message),
-  decode: (bytes) => decodeWith('etcdserverpb.MemberPromoteResponse', readMemberPromoteResponse, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.MemberPromoteResponse', readMemberPromoteResponse, bytes, budget),
   readFrom: readMemberPromoteResponse,
   writeTo: writeMemberPromoteResponse,
 }
@@ -2591,7 +2591,7 @@ export const StatusRequest: MessageDefinition<StatusRequest> = {
   typeName: 'etcdserverpb.StatusRequest',
   create: () => ({}),
   encode: (message) => encodeWith(writeStatusRequest, message),
-  decode: (bytes) => decodeWith('etcdserverpb.StatusRequest', readStatusRequest, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.StatusRequest', readStatusRequest, bytes, budget),
   readFrom: readStatusRequest,
   writeTo: writeStatusRequest,
 }
@@ -2640,7 +2640,7 @@ export const StatusResponse: MessageDefinition<StatusResponse> = {
     downgradeInfo: init?.downgradeInfo,
   }),
   encode: (message) => encodeWith(writeStatusResponse, message),
-  decode: (bytes) => decodeWith('etcdserverpb.StatusResponse', readStatusResponse, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.StatusResponse', readStatusResponse, bytes, budget),
   readFrom: readStatusResponse,
   writeTo: writeStatusResponse,
 }
@@ -2771,7 +2771,7 @@ export const DowngradeInfo: MessageDefinition<DowngradeInfo> = {
     targetVersion: init?.targetVersion ?? '',
   }),
   encode: (message) => encodeWith(writeDowngradeInfo, message),
-  decode: (bytes) => decodeWith('etcdserverpb.DowngradeInfo', readDowngradeInfo, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.DowngradeInfo', readDowngradeInfo, bytes, budget),
   readFrom: readDowngradeInfo,
   writeTo: writeDowngradeInfo,
 }
@@ -2822,7 +2822,7 @@ export const AlarmRequest: MessageDefinition<AlarmRequest> = {
     alarm: init?.alarm ?? 0,
   }),
   encode: (message) => encodeWith(writeAlarmRequest, message),
-  decode: (bytes) => decodeWith('etcdserverpb.AlarmRequest', readAlarmRequest, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.AlarmRequest', readAlarmRequest, bytes, budget),
   readFrom: readAlarmRequest,
   writeTo: writeAlarmRequest,
 }
@@ -2878,7 +2878,7 @@ export const AlarmResponse: MessageDefinition<AlarmResponse> = {
     alarms: init?.alarms ?? [],
   }),
   encode: (message) => encodeWith(writeAlarmResponse, message),
-  decode: (bytes) => decodeWith('etcdserverpb.AlarmResponse', readAlarmResponse, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.AlarmResponse', readAlarmResponse, bytes, budget),
   readFrom: readAlarmResponse,
   writeTo: writeAlarmResponse,
 }
@@ -2932,7 +2932,7 @@ export const AlarmMember: MessageDefinition<AlarmMember> = {
     alarm: init?.alarm ?? 0,
   }),
   encode: (message) => encodeWith(writeAlarmMember, message),
-  decode: (bytes) => decodeWith('etcdserverpb.AlarmMember', readAlarmMember, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.AlarmMember', readAlarmMember, bytes, budget),
   readFrom: readAlarmMember,
   writeTo: writeAlarmMember,
 }
@@ -2975,7 +2975,7 @@ export const DefragmentRequest: MessageDefinition<DefragmentRequest> = {
   typeName: 'etcdserverpb.DefragmentRequest',
   create: () => ({}),
   encode: (message) => encodeWith(writeDefragmentRequest, message),
-  decode: (bytes) => decodeWith('etcdserverpb.DefragmentRequest', readDefragmentRequest, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.DefragmentRequest', readDefragmentRequest, bytes, budget),
   readFrom: readDefragmentRequest,
   writeTo: writeDefragmentRequest,
 }
@@ -3000,7 +3000,7 @@ export const DefragmentResponse: MessageDefinition<DefragmentResponse> = {
     header: init?.header,
   }),
   encode: (message) => encodeWith(writeDefragmentResponse, message),
-  decode: (bytes) => decodeWith('etcdserverpb.DefragmentResponse', readDefragmentResponse, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.DefragmentResponse', readDefragmentResponse, bytes, budget),
   readFrom: readDefragmentResponse,
   writeTo: writeDefragmentResponse,
 }
@@ -3042,7 +3042,7 @@ export const MoveLeaderRequest: MessageDefinition<MoveLeaderRequest> = {
     targetID: init?.targetID ?? 0n,
   }),
   encode: (message) => encodeWith(writeMoveLeaderRequest, message),
-  decode: (bytes) => decodeWith('etcdserverpb.MoveLeaderRequest', readMoveLeaderRequest, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.MoveLeaderRequest', readMoveLeaderRequest, bytes, budget),
   readFrom: readMoveLeaderRequest,
   writeTo: writeMoveLeaderRequest,
 }
@@ -3082,7 +3082,7 @@ export const MoveLeaderResponse: MessageDefinition<MoveLeaderResponse> = {
     header: init?.header,
   }),
   encode: (message) => encodeWith(writeMoveLeaderResponse, message),
-  decode: (bytes) => decodeWith('etcdserverpb.MoveLeaderResponse', readMoveLeaderResponse, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.MoveLeaderResponse', readMoveLeaderResponse, bytes, budget),
   readFrom: readMoveLeaderResponse,
   writeTo: writeMoveLeaderResponse,
 }
@@ -3124,7 +3124,7 @@ export const HashKVRequest: MessageDefinition<HashKVRequest> = {
     revision: init?.revision ?? 0,
   }),
   encode: (message) => encodeWith(writeHashKVRequest, message),
-  decode: (bytes) => decodeWith('etcdserverpb.HashKVRequest', readHashKVRequest, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.HashKVRequest', readHashKVRequest, bytes, budget),
   readFrom: readHashKVRequest,
   writeTo: writeHashKVRequest,
 }
@@ -3170,7 +3170,7 @@ export const HashKVResponse: MessageDefinition<HashKVResponse> = {
     hashRevision: init?.hashRevision ?? 0,
   }),
   encode: (message) => encodeWith(writeHashKVResponse, message),
-  decode: (bytes) => decodeWith('etcdserverpb.HashKVResponse', readHashKVResponse, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.HashKVResponse', readHashKVResponse, bytes, budget),
   readFrom: readHashKVResponse,
   writeTo: writeHashKVResponse,
 }
@@ -3229,7 +3229,7 @@ export const SnapshotRequest: MessageDefinition<SnapshotRequest> = {
   typeName: 'etcdserverpb.SnapshotRequest',
   create: () => ({}),
   encode: (message) => encodeWith(writeSnapshotRequest, message),
-  decode: (bytes) => decodeWith('etcdserverpb.SnapshotRequest', readSnapshotRequest, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.SnapshotRequest', readSnapshotRequest, bytes, budget),
   readFrom: readSnapshotRequest,
   writeTo: writeSnapshotRequest,
 }
@@ -3260,7 +3260,7 @@ export const SnapshotResponse: MessageDefinition<SnapshotResponse> = {
     version: init?.version ?? '',
   }),
   encode: (message) => encodeWith(writeSnapshotResponse, message),
-  decode: (bytes) => decodeWith('etcdserverpb.SnapshotResponse', readSnapshotResponse, bytes),
+  decode: (bytes, budget) => decodeWith('etcdserverpb.SnapshotResponse', readSnapshotResponse, bytes, budget),
   readFrom: readSnapshotResponse,
   writeTo: writeSnapshotResponse,
 }

@@ -23,7 +23,7 @@ export const HealthCheckRequest: MessageDefinition<HealthCheckRequest> = {
     service: init?.service ?? '',
   }),
   encode: (message) => encodeWith(writeHealthCheckRequest, message),
-  decode: (bytes) => decodeWith('grpc.health.v1.HealthCheckRequest', readHealthCheckRequest, bytes),
+  decode: (bytes, budget) => decodeWith('grpc.health.v1.HealthCheckRequest', readHealthCheckRequest, bytes, budget),
   readFrom: readHealthCheckRequest,
   writeTo: writeHealthCheckRequest,
 }
@@ -63,7 +63,7 @@ export const HealthCheckResponse: MessageDefinition<HealthCheckResponse> = {
     status: init?.status ?? 0,
   }),
   encode: (message) => encodeWith(writeHealthCheckResponse, message),
-  decode: (bytes) => decodeWith('grpc.health.v1.HealthCheckResponse', readHealthCheckResponse, bytes),
+  decode: (bytes, budget) => decodeWith('grpc.health.v1.HealthCheckResponse', readHealthCheckResponse, bytes, budget),
   readFrom: readHealthCheckResponse,
   writeTo: writeHealthCheckResponse,
 }

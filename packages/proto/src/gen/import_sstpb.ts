@@ -38,7 +38,7 @@ export const SSTMeta: MessageDefinition<SSTMeta> = {
     cipherIv: init?.cipherIv ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeSSTMeta, message),
-  decode: (bytes) => decodeWith('import_sstpb.SSTMeta', readSSTMeta, bytes),
+  decode: (bytes, budget) => decodeWith('import_sstpb.SSTMeta', readSSTMeta, bytes, budget),
   readFrom: readSSTMeta,
   writeTo: writeSSTMeta,
 }
@@ -161,7 +161,7 @@ export const Range: MessageDefinition<Range> = {
     end: init?.end ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeRange, message),
-  decode: (bytes) => decodeWith('import_sstpb.Range', readRange, bytes),
+  decode: (bytes, budget) => decodeWith('import_sstpb.Range', readRange, bytes, budget),
   readFrom: readRange,
   writeTo: writeRange,
 }

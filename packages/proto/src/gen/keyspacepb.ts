@@ -35,7 +35,7 @@ export const GetAllKeyspacesRequest: MessageDefinition<GetAllKeyspacesRequest> =
     namespace: init?.namespace,
   }),
   encode: (message) => encodeWith(writeGetAllKeyspacesRequest, message),
-  decode: (bytes) => decodeWith('keyspacepb.GetAllKeyspacesRequest', readGetAllKeyspacesRequest, bytes),
+  decode: (bytes, budget) => decodeWith('keyspacepb.GetAllKeyspacesRequest', readGetAllKeyspacesRequest, bytes, budget),
   readFrom: readGetAllKeyspacesRequest,
   writeTo: writeGetAllKeyspacesRequest,
 }
@@ -115,7 +115,7 @@ export const NamespaceRef: MessageDefinition<NamespaceRef> = {
     namespace: init?.namespace,
   }),
   encode: (message) => encodeWith(writeNamespaceRef, message),
-  decode: (bytes) => decodeWith('keyspacepb.NamespaceRef', readNamespaceRef, bytes),
+  decode: (bytes, budget) => decodeWith('keyspacepb.NamespaceRef', readNamespaceRef, bytes, budget),
   readFrom: readNamespaceRef,
   writeTo: writeNamespaceRef,
 }
@@ -166,7 +166,7 @@ export const GetAllKeyspacesResponse: MessageDefinition<GetAllKeyspacesResponse>
     keyspaces: init?.keyspaces ?? [],
   }),
   encode: (message) => encodeWith(writeGetAllKeyspacesResponse, message),
-  decode: (bytes) => decodeWith('keyspacepb.GetAllKeyspacesResponse', readGetAllKeyspacesResponse, bytes),
+  decode: (bytes, budget) => decodeWith('keyspacepb.GetAllKeyspacesResponse', readGetAllKeyspacesResponse, bytes, budget),
   readFrom: readGetAllKeyspacesResponse,
   writeTo: writeGetAllKeyspacesResponse,
 }
@@ -232,7 +232,7 @@ export const KeyspaceMeta: MessageDefinition<KeyspaceMeta> = {
     config: init?.config ?? new Map(),
   }),
   encode: (message) => encodeWith(writeKeyspaceMeta, message),
-  decode: (bytes) => decodeWith('keyspacepb.KeyspaceMeta', readKeyspaceMeta, bytes),
+  decode: (bytes, budget) => decodeWith('keyspacepb.KeyspaceMeta', readKeyspaceMeta, bytes, budget),
   readFrom: readKeyspaceMeta,
   writeTo: writeKeyspaceMeta,
 }
@@ -339,7 +339,7 @@ export const LoadKeyspaceRequest: MessageDefinition<LoadKeyspaceRequest> = {
     namespace: init?.namespace,
   }),
   encode: (message) => encodeWith(writeLoadKeyspaceRequest, message),
-  decode: (bytes) => decodeWith('keyspacepb.LoadKeyspaceRequest', readLoadKeyspaceRequest, bytes),
+  decode: (bytes, budget) => decodeWith('keyspacepb.LoadKeyspaceRequest', readLoadKeyspaceRequest, bytes, budget),
   readFrom: readLoadKeyspaceRequest,
   writeTo: writeLoadKeyspaceRequest,
 }
@@ -399,7 +399,7 @@ export const LoadKeyspaceResponse: MessageDefinition<LoadKeyspaceResponse> = {
     keyspace: init?.keyspace,
   }),
   encode: (message) => encodeWith(writeLoadKeyspaceResponse, message),
-  decode: (bytes) => decodeWith('keyspacepb.LoadKeyspaceResponse', readLoadKeyspaceResponse, bytes),
+  decode: (bytes, budget) => decodeWith('keyspacepb.LoadKeyspaceResponse', readLoadKeyspaceResponse, bytes, budget),
   readFrom: readLoadKeyspaceResponse,
   writeTo: writeLoadKeyspaceResponse,
 }
@@ -456,7 +456,7 @@ export const LoadKeyspaceByIDRequest: MessageDefinition<LoadKeyspaceByIDRequest>
     keyspace: init?.keyspace,
   }),
   encode: (message) => encodeWith(writeLoadKeyspaceByIDRequest, message),
-  decode: (bytes) => decodeWith('keyspacepb.LoadKeyspaceByIDRequest', readLoadKeyspaceByIDRequest, bytes),
+  decode: (bytes, budget) => decodeWith('keyspacepb.LoadKeyspaceByIDRequest', readLoadKeyspaceByIDRequest, bytes, budget),
   readFrom: readLoadKeyspaceByIDRequest,
   writeTo: writeLoadKeyspaceByIDRequest,
 }
@@ -518,7 +518,7 @@ export const LookupKeyspaceRequest: MessageDefinition<LookupKeyspaceRequest> = {
     name: init?.name ?? '',
   }),
   encode: (message) => encodeWith(writeLookupKeyspaceRequest, message),
-  decode: (bytes) => decodeWith('keyspacepb.LookupKeyspaceRequest', readLookupKeyspaceRequest, bytes),
+  decode: (bytes, budget) => decodeWith('keyspacepb.LookupKeyspaceRequest', readLookupKeyspaceRequest, bytes, budget),
   readFrom: readLookupKeyspaceRequest,
   writeTo: writeLookupKeyspaceRequest,
 }
@@ -569,7 +569,7 @@ export const LookupKeyspaceResponse: MessageDefinition<LookupKeyspaceResponse> =
     keyspaces: init?.keyspaces ?? [],
   }),
   encode: (message) => encodeWith(writeLookupKeyspaceResponse, message),
-  decode: (bytes) => decodeWith('keyspacepb.LookupKeyspaceResponse', readLookupKeyspaceResponse, bytes),
+  decode: (bytes, budget) => decodeWith('keyspacepb.LookupKeyspaceResponse', readLookupKeyspaceResponse, bytes, budget),
   readFrom: readLookupKeyspaceResponse,
   writeTo: writeLookupKeyspaceResponse,
 }
@@ -629,7 +629,7 @@ export const UpdateKeyspaceStateRequest: MessageDefinition<UpdateKeyspaceStateRe
     state: init?.state ?? 0,
   }),
   encode: (message) => encodeWith(writeUpdateKeyspaceStateRequest, message),
-  decode: (bytes) => decodeWith('keyspacepb.UpdateKeyspaceStateRequest', readUpdateKeyspaceStateRequest, bytes),
+  decode: (bytes, budget) => decodeWith('keyspacepb.UpdateKeyspaceStateRequest', readUpdateKeyspaceStateRequest, bytes, budget),
   readFrom: readUpdateKeyspaceStateRequest,
   writeTo: writeUpdateKeyspaceStateRequest,
 }
@@ -698,7 +698,7 @@ export const UpdateKeyspaceStateResponse: MessageDefinition<UpdateKeyspaceStateR
     keyspace: init?.keyspace,
   }),
   encode: (message) => encodeWith(writeUpdateKeyspaceStateResponse, message),
-  decode: (bytes) => decodeWith('keyspacepb.UpdateKeyspaceStateResponse', readUpdateKeyspaceStateResponse, bytes),
+  decode: (bytes, budget) => decodeWith('keyspacepb.UpdateKeyspaceStateResponse', readUpdateKeyspaceStateResponse, bytes, budget),
   readFrom: readUpdateKeyspaceStateResponse,
   writeTo: writeUpdateKeyspaceStateResponse,
 }
@@ -749,7 +749,7 @@ export const WatchKeyspacesRequest: MessageDefinition<WatchKeyspacesRequest> = {
     header: init?.header,
   }),
   encode: (message) => encodeWith(writeWatchKeyspacesRequest, message),
-  decode: (bytes) => decodeWith('keyspacepb.WatchKeyspacesRequest', readWatchKeyspacesRequest, bytes),
+  decode: (bytes, budget) => decodeWith('keyspacepb.WatchKeyspacesRequest', readWatchKeyspacesRequest, bytes, budget),
   readFrom: readWatchKeyspacesRequest,
   writeTo: writeWatchKeyspacesRequest,
 }
@@ -793,7 +793,7 @@ export const WatchKeyspacesResponse: MessageDefinition<WatchKeyspacesResponse> =
     keyspaces: init?.keyspaces ?? [],
   }),
   encode: (message) => encodeWith(writeWatchKeyspacesResponse, message),
-  decode: (bytes) => decodeWith('keyspacepb.WatchKeyspacesResponse', readWatchKeyspacesResponse, bytes),
+  decode: (bytes, budget) => decodeWith('keyspacepb.WatchKeyspacesResponse', readWatchKeyspacesResponse, bytes, budget),
   readFrom: readWatchKeyspacesResponse,
   writeTo: writeWatchKeyspacesResponse,
 }
@@ -849,7 +849,7 @@ export const CreateNamespaceRequest: MessageDefinition<CreateNamespaceRequest> =
     config: init?.config ?? new Map(),
   }),
   encode: (message) => encodeWith(writeCreateNamespaceRequest, message),
-  decode: (bytes) => decodeWith('keyspacepb.CreateNamespaceRequest', readCreateNamespaceRequest, bytes),
+  decode: (bytes, budget) => decodeWith('keyspacepb.CreateNamespaceRequest', readCreateNamespaceRequest, bytes, budget),
   readFrom: readCreateNamespaceRequest,
   writeTo: writeCreateNamespaceRequest,
 }
@@ -924,7 +924,7 @@ export const CreateNamespaceResponse: MessageDefinition<CreateNamespaceResponse>
     namespace: init?.namespace,
   }),
   encode: (message) => encodeWith(writeCreateNamespaceResponse, message),
-  decode: (bytes) => decodeWith('keyspacepb.CreateNamespaceResponse', readCreateNamespaceResponse, bytes),
+  decode: (bytes, budget) => decodeWith('keyspacepb.CreateNamespaceResponse', readCreateNamespaceResponse, bytes, budget),
   readFrom: readCreateNamespaceResponse,
   writeTo: writeCreateNamespaceResponse,
 }
@@ -985,7 +985,7 @@ export const NamespaceMeta: MessageDefinition<NamespaceMeta> = {
     config: init?.config ?? new Map(),
   }),
   encode: (message) => encodeWith(writeNamespaceMeta, message),
-  decode: (bytes) => decodeWith('keyspacepb.NamespaceMeta', readNamespaceMeta, bytes),
+  decode: (bytes, budget) => decodeWith('keyspacepb.NamespaceMeta', readNamespaceMeta, bytes, budget),
   readFrom: readNamespaceMeta,
   writeTo: writeNamespaceMeta,
 }
@@ -1081,7 +1081,7 @@ export const GetAllNamespacesRequest: MessageDefinition<GetAllNamespacesRequest>
     limit: init?.limit ?? 0,
   }),
   encode: (message) => encodeWith(writeGetAllNamespacesRequest, message),
-  decode: (bytes) => decodeWith('keyspacepb.GetAllNamespacesRequest', readGetAllNamespacesRequest, bytes),
+  decode: (bytes, budget) => decodeWith('keyspacepb.GetAllNamespacesRequest', readGetAllNamespacesRequest, bytes, budget),
   readFrom: readGetAllNamespacesRequest,
   writeTo: writeGetAllNamespacesRequest,
 }
@@ -1139,7 +1139,7 @@ export const GetAllNamespacesResponse: MessageDefinition<GetAllNamespacesRespons
     namespaces: init?.namespaces ?? [],
   }),
   encode: (message) => encodeWith(writeGetAllNamespacesResponse, message),
-  decode: (bytes) => decodeWith('keyspacepb.GetAllNamespacesResponse', readGetAllNamespacesResponse, bytes),
+  decode: (bytes, budget) => decodeWith('keyspacepb.GetAllNamespacesResponse', readGetAllNamespacesResponse, bytes, budget),
   readFrom: readGetAllNamespacesResponse,
   writeTo: writeGetAllNamespacesResponse,
 }
@@ -1193,7 +1193,7 @@ export const LoadNamespaceRequest: MessageDefinition<LoadNamespaceRequest> = {
     namespace: init?.namespace,
   }),
   encode: (message) => encodeWith(writeLoadNamespaceRequest, message),
-  decode: (bytes) => decodeWith('keyspacepb.LoadNamespaceRequest', readLoadNamespaceRequest, bytes),
+  decode: (bytes, budget) => decodeWith('keyspacepb.LoadNamespaceRequest', readLoadNamespaceRequest, bytes, budget),
   readFrom: readLoadNamespaceRequest,
   writeTo: writeLoadNamespaceRequest,
 }
@@ -1246,7 +1246,7 @@ export const LoadNamespaceResponse: MessageDefinition<LoadNamespaceResponse> = {
     namespace: init?.namespace,
   }),
   encode: (message) => encodeWith(writeLoadNamespaceResponse, message),
-  decode: (bytes) => decodeWith('keyspacepb.LoadNamespaceResponse', readLoadNamespaceResponse, bytes),
+  decode: (bytes, budget) => decodeWith('keyspacepb.LoadNamespaceResponse', readLoadNamespaceResponse, bytes, budget),
   readFrom: readLoadNamespaceResponse,
   writeTo: writeLoadNamespaceResponse,
 }
@@ -1301,7 +1301,7 @@ export const UpdateNamespaceStateRequest: MessageDefinition<UpdateNamespaceState
     state: init?.state ?? 0,
   }),
   encode: (message) => encodeWith(writeUpdateNamespaceStateRequest, message),
-  decode: (bytes) => decodeWith('keyspacepb.UpdateNamespaceStateRequest', readUpdateNamespaceStateRequest, bytes),
+  decode: (bytes, budget) => decodeWith('keyspacepb.UpdateNamespaceStateRequest', readUpdateNamespaceStateRequest, bytes, budget),
   readFrom: readUpdateNamespaceStateRequest,
   writeTo: writeUpdateNamespaceStateRequest,
 }
@@ -1361,7 +1361,7 @@ export const UpdateNamespaceStateResponse: MessageDefinition<UpdateNamespaceStat
     namespace: init?.namespace,
   }),
   encode: (message) => encodeWith(writeUpdateNamespaceStateResponse, message),
-  decode: (bytes) => decodeWith('keyspacepb.UpdateNamespaceStateResponse', readUpdateNamespaceStateResponse, bytes),
+  decode: (bytes, budget) => decodeWith('keyspacepb.UpdateNamespaceStateResponse', readUpdateNamespaceStateResponse, bytes, budget),
   readFrom: readUpdateNamespaceStateResponse,
   writeTo: writeUpdateNamespaceStateResponse,
 }

@@ -171,7 +171,7 @@ export const BatchGetRequest: MessageDefinition<BatchGetRequest> = {
     needCommitTs: init?.needCommitTs ?? false,
   }),
   encode: (message) => encodeWith(writeBatchGetRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.BatchGetRequest', readBatchGetRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.BatchGetRequest', readBatchGetRequest, bytes, budget),
   readFrom: readBatchGetRequest,
   writeTo: writeBatchGetRequest,
 }
@@ -305,7 +305,7 @@ export const Context: MessageDefinition<Context> = {
     traceControlFlags: init?.traceControlFlags ?? 0n,
   }),
   encode: (message) => encodeWith(writeContext, message),
-  decode: (bytes) => decodeWith('kvrpcpb.Context', readContext, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.Context', readContext, bytes, budget),
   readFrom: readContext,
   writeTo: writeContext,
 }
@@ -356,7 +356,7 @@ function readContext(reader: WireReader, end: number, into?: Context): Context {
       case 106:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.resolvedLocks.push(reader.uint64())
+          while (reader.hasElement(packedEnd)) message.resolvedLocks.push(reader.uint64())
           reader.close(packedEnd)
         }
         break
@@ -390,7 +390,7 @@ function readContext(reader: WireReader, end: number, into?: Context): Context {
       case 178:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.committedLocks.push(reader.uint64())
+          while (reader.hasElement(packedEnd)) message.committedLocks.push(reader.uint64())
           reader.close(packedEnd)
         }
         break
@@ -619,7 +619,7 @@ export const ResourceControlContext: MessageDefinition<ResourceControlContext> =
     overridePriority: init?.overridePriority ?? 0,
   }),
   encode: (message) => encodeWith(writeResourceControlContext, message),
-  decode: (bytes) => decodeWith('kvrpcpb.ResourceControlContext', readResourceControlContext, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.ResourceControlContext', readResourceControlContext, bytes, budget),
   readFrom: readResourceControlContext,
   writeTo: writeResourceControlContext,
 }
@@ -681,7 +681,7 @@ export const SourceStmt: MessageDefinition<SourceStmt> = {
     sessionAlias: init?.sessionAlias ?? '',
   }),
   encode: (message) => encodeWith(writeSourceStmt, message),
-  decode: (bytes) => decodeWith('kvrpcpb.SourceStmt', readSourceStmt, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.SourceStmt', readSourceStmt, bytes, budget),
   readFrom: readSourceStmt,
   writeTo: writeSourceStmt,
 }
@@ -748,7 +748,7 @@ export const BatchGetResponse: MessageDefinition<BatchGetResponse> = {
     error: init?.error,
   }),
   encode: (message) => encodeWith(writeBatchGetResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.BatchGetResponse', readBatchGetResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.BatchGetResponse', readBatchGetResponse, bytes, budget),
   readFrom: readBatchGetResponse,
   writeTo: writeBatchGetResponse,
 }
@@ -824,7 +824,7 @@ export const KvPair: MessageDefinition<KvPair> = {
     commitTs: init?.commitTs ?? 0n,
   }),
   encode: (message) => encodeWith(writeKvPair, message),
-  decode: (bytes) => decodeWith('kvrpcpb.KvPair', readKvPair, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.KvPair', readKvPair, bytes, budget),
   readFrom: readKvPair,
   writeTo: writeKvPair,
 }
@@ -915,7 +915,7 @@ export const KeyError: MessageDefinition<KeyError> = {
     debugInfo: init?.debugInfo,
   }),
   encode: (message) => encodeWith(writeKeyError, message),
-  decode: (bytes) => decodeWith('kvrpcpb.KeyError', readKeyError, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.KeyError', readKeyError, bytes, budget),
   readFrom: readKeyError,
   writeTo: writeKeyError,
 }
@@ -1103,7 +1103,7 @@ export const LockInfo: MessageDefinition<LockInfo> = {
     isTxnFile: init?.isTxnFile ?? false,
   }),
   encode: (message) => encodeWith(writeLockInfo, message),
-  decode: (bytes) => decodeWith('kvrpcpb.LockInfo', readLockInfo, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.LockInfo', readLockInfo, bytes, budget),
   readFrom: readLockInfo,
   writeTo: writeLockInfo,
 }
@@ -1243,7 +1243,7 @@ export const WriteConflict: MessageDefinition<WriteConflict> = {
     reason: init?.reason ?? 0,
   }),
   encode: (message) => encodeWith(writeWriteConflict, message),
-  decode: (bytes) => decodeWith('kvrpcpb.WriteConflict', readWriteConflict, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.WriteConflict', readWriteConflict, bytes, budget),
   readFrom: readWriteConflict,
   writeTo: writeWriteConflict,
 }
@@ -1318,7 +1318,7 @@ export const AlreadyExist: MessageDefinition<AlreadyExist> = {
     key: init?.key ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeAlreadyExist, message),
-  decode: (bytes) => decodeWith('kvrpcpb.AlreadyExist', readAlreadyExist, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.AlreadyExist', readAlreadyExist, bytes, budget),
   readFrom: readAlreadyExist,
   writeTo: writeAlreadyExist,
 }
@@ -1366,7 +1366,7 @@ export const Deadlock: MessageDefinition<Deadlock> = {
     deadlockKey: init?.deadlockKey ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeDeadlock, message),
-  decode: (bytes) => decodeWith('kvrpcpb.Deadlock', readDeadlock, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.Deadlock', readDeadlock, bytes, budget),
   readFrom: readDeadlock,
   writeTo: writeDeadlock,
 }
@@ -1443,7 +1443,7 @@ export const CommitTsExpired: MessageDefinition<CommitTsExpired> = {
     minCommitTs: init?.minCommitTs ?? 0n,
   }),
   encode: (message) => encodeWith(writeCommitTsExpired, message),
-  decode: (bytes) => decodeWith('kvrpcpb.CommitTsExpired', readCommitTsExpired, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.CommitTsExpired', readCommitTsExpired, bytes, budget),
   readFrom: readCommitTsExpired,
   writeTo: writeCommitTsExpired,
 }
@@ -1506,7 +1506,7 @@ export const TxnNotFound: MessageDefinition<TxnNotFound> = {
     primaryKey: init?.primaryKey ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeTxnNotFound, message),
-  decode: (bytes) => decodeWith('kvrpcpb.TxnNotFound', readTxnNotFound, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.TxnNotFound', readTxnNotFound, bytes, budget),
   readFrom: readTxnNotFound,
   writeTo: writeTxnNotFound,
 }
@@ -1553,7 +1553,7 @@ export const CommitTsTooLarge: MessageDefinition<CommitTsTooLarge> = {
     commitTs: init?.commitTs ?? 0n,
   }),
   encode: (message) => encodeWith(writeCommitTsTooLarge, message),
-  decode: (bytes) => decodeWith('kvrpcpb.CommitTsTooLarge', readCommitTsTooLarge, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.CommitTsTooLarge', readCommitTsTooLarge, bytes, budget),
   readFrom: readCommitTsTooLarge,
   writeTo: writeCommitTsTooLarge,
 }
@@ -1601,7 +1601,7 @@ export const AssertionFailed: MessageDefinition<AssertionFailed> = {
     existingCommitTs: init?.existingCommitTs ?? 0n,
   }),
   encode: (message) => encodeWith(writeAssertionFailed, message),
-  decode: (bytes) => decodeWith('kvrpcpb.AssertionFailed', readAssertionFailed, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.AssertionFailed', readAssertionFailed, bytes, budget),
   readFrom: readAssertionFailed,
   writeTo: writeAssertionFailed,
 }
@@ -1669,7 +1669,7 @@ export const PrimaryMismatch: MessageDefinition<PrimaryMismatch> = {
     lockInfo: init?.lockInfo,
   }),
   encode: (message) => encodeWith(writePrimaryMismatch, message),
-  decode: (bytes) => decodeWith('kvrpcpb.PrimaryMismatch', readPrimaryMismatch, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.PrimaryMismatch', readPrimaryMismatch, bytes, budget),
   readFrom: readPrimaryMismatch,
   writeTo: writePrimaryMismatch,
 }
@@ -1711,7 +1711,7 @@ export const TxnLockNotFound: MessageDefinition<TxnLockNotFound> = {
     key: init?.key ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeTxnLockNotFound, message),
-  decode: (bytes) => decodeWith('kvrpcpb.TxnLockNotFound', readTxnLockNotFound, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.TxnLockNotFound', readTxnLockNotFound, bytes, budget),
   readFrom: readTxnLockNotFound,
   writeTo: writeTxnLockNotFound,
 }
@@ -1757,7 +1757,7 @@ export const LockUpgradeConflict: MessageDefinition<LockUpgradeConflict> = {
     reason: init?.reason ?? 0,
   }),
   encode: (message) => encodeWith(writeLockUpgradeConflict, message),
-  decode: (bytes) => decodeWith('kvrpcpb.LockUpgradeConflict', readLockUpgradeConflict, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.LockUpgradeConflict', readLockUpgradeConflict, bytes, budget),
   readFrom: readLockUpgradeConflict,
   writeTo: writeLockUpgradeConflict,
 }
@@ -1820,7 +1820,7 @@ export const SharedLockLost: MessageDefinition<SharedLockLost> = {
     startTs: init?.startTs ?? 0n,
   }),
   encode: (message) => encodeWith(writeSharedLockLost, message),
-  decode: (bytes) => decodeWith('kvrpcpb.SharedLockLost', readSharedLockLost, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.SharedLockLost', readSharedLockLost, bytes, budget),
   readFrom: readSharedLockLost,
   writeTo: writeSharedLockLost,
 }
@@ -1867,7 +1867,7 @@ export const DebugInfo: MessageDefinition<DebugInfo> = {
     mvccInfo: init?.mvccInfo ?? [],
   }),
   encode: (message) => encodeWith(writeDebugInfo, message),
-  decode: (bytes) => decodeWith('kvrpcpb.DebugInfo', readDebugInfo, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.DebugInfo', readDebugInfo, bytes, budget),
   readFrom: readDebugInfo,
   writeTo: writeDebugInfo,
 }
@@ -1912,7 +1912,7 @@ export const MvccDebugInfo: MessageDefinition<MvccDebugInfo> = {
     mvcc: init?.mvcc,
   }),
   encode: (message) => encodeWith(writeMvccDebugInfo, message),
-  decode: (bytes) => decodeWith('kvrpcpb.MvccDebugInfo', readMvccDebugInfo, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.MvccDebugInfo', readMvccDebugInfo, bytes, budget),
   readFrom: readMvccDebugInfo,
   writeTo: writeMvccDebugInfo,
 }
@@ -1965,7 +1965,7 @@ export const MvccInfo: MessageDefinition<MvccInfo> = {
     values: init?.values ?? [],
   }),
   encode: (message) => encodeWith(writeMvccInfo, message),
-  decode: (bytes) => decodeWith('kvrpcpb.MvccInfo', readMvccInfo, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.MvccInfo', readMvccInfo, bytes, budget),
   readFrom: readMvccInfo,
   writeTo: writeMvccInfo,
 }
@@ -2049,7 +2049,7 @@ export const MvccLock: MessageDefinition<MvccLock> = {
     versionsToLastChange: init?.versionsToLastChange ?? 0,
   }),
   encode: (message) => encodeWith(writeMvccLock, message),
-  decode: (bytes) => decodeWith('kvrpcpb.MvccLock', readMvccLock, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.MvccLock', readMvccLock, bytes, budget),
   readFrom: readMvccLock,
   writeTo: writeMvccLock,
 }
@@ -2094,7 +2094,7 @@ function readMvccLock(reader: WireReader, end: number, into?: MvccLock): MvccLoc
       case 82:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.rollbackTs.push(reader.uint64())
+          while (reader.hasElement(packedEnd)) message.rollbackTs.push(reader.uint64())
           reader.close(packedEnd)
         }
         break
@@ -2192,7 +2192,7 @@ export const MvccWrite: MessageDefinition<MvccWrite> = {
     versionsToLastChange: init?.versionsToLastChange ?? 0,
   }),
   encode: (message) => encodeWith(writeMvccWrite, message),
-  decode: (bytes) => decodeWith('kvrpcpb.MvccWrite', readMvccWrite, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.MvccWrite', readMvccWrite, bytes, budget),
   readFrom: readMvccWrite,
   writeTo: writeMvccWrite,
 }
@@ -2290,7 +2290,7 @@ export const MvccValue: MessageDefinition<MvccValue> = {
     value: init?.value ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeMvccValue, message),
-  decode: (bytes) => decodeWith('kvrpcpb.MvccValue', readMvccValue, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.MvccValue', readMvccValue, bytes, budget),
   readFrom: readMvccValue,
   writeTo: writeMvccValue,
 }
@@ -2347,7 +2347,7 @@ export const ExecDetailsV2: MessageDefinition<ExecDetailsV2> = {
     readPoolTaskDetails: init?.readPoolTaskDetails,
   }),
   encode: (message) => encodeWith(writeExecDetailsV2, message),
-  decode: (bytes) => decodeWith('kvrpcpb.ExecDetailsV2', readExecDetailsV2, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.ExecDetailsV2', readExecDetailsV2, bytes, budget),
   readFrom: readExecDetailsV2,
   writeTo: writeExecDetailsV2,
 }
@@ -2440,7 +2440,7 @@ export const TimeDetail: MessageDefinition<TimeDetail> = {
     totalRpcWallTimeNs: init?.totalRpcWallTimeNs ?? 0,
   }),
   encode: (message) => encodeWith(writeTimeDetail, message),
-  decode: (bytes) => decodeWith('kvrpcpb.TimeDetail', readTimeDetail, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.TimeDetail', readTimeDetail, bytes, budget),
   readFrom: readTimeDetail,
   writeTo: writeTimeDetail,
 }
@@ -2535,7 +2535,7 @@ export const ScanDetailV2: MessageDefinition<ScanDetailV2> = {
     iaRemoteReadSegmentNanos: init?.iaRemoteReadSegmentNanos ?? 0,
   }),
   encode: (message) => encodeWith(writeScanDetailV2, message),
-  decode: (bytes) => decodeWith('kvrpcpb.ScanDetailV2', readScanDetailV2, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.ScanDetailV2', readScanDetailV2, bytes, budget),
   readFrom: readScanDetailV2,
   writeTo: writeScanDetailV2,
 }
@@ -2726,7 +2726,7 @@ export const WriteDetail: MessageDefinition<WriteDetail> = {
     pessimisticLockWaitNanos: init?.pessimisticLockWaitNanos ?? 0,
   }),
   encode: (message) => encodeWith(writeWriteDetail, message),
-  decode: (bytes) => decodeWith('kvrpcpb.WriteDetail', readWriteDetail, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.WriteDetail', readWriteDetail, bytes, budget),
   readFrom: readWriteDetail,
   writeTo: writeWriteDetail,
 }
@@ -2890,7 +2890,7 @@ export const TimeDetailV2: MessageDefinition<TimeDetailV2> = {
     kvGrpcWaitTimeNs: init?.kvGrpcWaitTimeNs ?? 0,
   }),
   encode: (message) => encodeWith(writeTimeDetailV2, message),
-  decode: (bytes) => decodeWith('kvrpcpb.TimeDetailV2', readTimeDetailV2, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.TimeDetailV2', readTimeDetailV2, bytes, budget),
   readFrom: readTimeDetailV2,
   writeTo: writeTimeDetailV2,
 }
@@ -2988,7 +2988,7 @@ export const RUV2: MessageDefinition<RUV2> = {
     writeRpcCount: init?.writeRpcCount ?? 0,
   }),
   encode: (message) => encodeWith(writeRUV2, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RUV2', readRUV2, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RUV2', readRUV2, bytes, budget),
   readFrom: readRUV2,
   writeTo: writeRUV2,
 }
@@ -3098,7 +3098,7 @@ export const ExecutorInputs: MessageDefinition<ExecutorInputs> = {
     tikvCoprocessorExecutorWorkTotalBatchFastHashAggr: init?.tikvCoprocessorExecutorWorkTotalBatchFastHashAggr ?? 0,
   }),
   encode: (message) => encodeWith(writeExecutorInputs, message),
-  decode: (bytes) => decodeWith('kvrpcpb.ExecutorInputs', readExecutorInputs, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.ExecutorInputs', readExecutorInputs, bytes, budget),
   readFrom: readExecutorInputs,
   writeTo: writeExecutorInputs,
 }
@@ -3216,7 +3216,7 @@ export const PoolTaskDetails: MessageDefinition<PoolTaskDetails> = {
     maxPollWallNanos: init?.maxPollWallNanos ?? 0,
   }),
   encode: (message) => encodeWith(writePoolTaskDetails, message),
-  decode: (bytes) => decodeWith('kvrpcpb.PoolTaskDetails', readPoolTaskDetails, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.PoolTaskDetails', readPoolTaskDetails, bytes, budget),
   readFrom: readPoolTaskDetails,
   writeTo: writePoolTaskDetails,
 }
@@ -3388,7 +3388,7 @@ export const BatchRollbackRequest: MessageDefinition<BatchRollbackRequest> = {
     isTxnFile: init?.isTxnFile ?? false,
   }),
   encode: (message) => encodeWith(writeBatchRollbackRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.BatchRollbackRequest', readBatchRollbackRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.BatchRollbackRequest', readBatchRollbackRequest, bytes, budget),
   readFrom: readBatchRollbackRequest,
   writeTo: writeBatchRollbackRequest,
 }
@@ -3456,7 +3456,7 @@ export const BatchRollbackResponse: MessageDefinition<BatchRollbackResponse> = {
     execDetailsV2: init?.execDetailsV2,
   }),
   encode: (message) => encodeWith(writeBatchRollbackResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.BatchRollbackResponse', readBatchRollbackResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.BatchRollbackResponse', readBatchRollbackResponse, bytes, budget),
   readFrom: readBatchRollbackResponse,
   writeTo: writeBatchRollbackResponse,
 }
@@ -3518,7 +3518,7 @@ export const BroadcastTxnStatusRequest: MessageDefinition<BroadcastTxnStatusRequ
     txnStatus: init?.txnStatus ?? [],
   }),
   encode: (message) => encodeWith(writeBroadcastTxnStatusRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.BroadcastTxnStatusRequest', readBroadcastTxnStatusRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.BroadcastTxnStatusRequest', readBroadcastTxnStatusRequest, bytes, budget),
   readFrom: readBroadcastTxnStatusRequest,
   writeTo: writeBroadcastTxnStatusRequest,
 }
@@ -3578,7 +3578,7 @@ export const TxnStatus: MessageDefinition<TxnStatus> = {
     isCompleted: init?.isCompleted ?? false,
   }),
   encode: (message) => encodeWith(writeTxnStatus, message),
-  decode: (bytes) => decodeWith('kvrpcpb.TxnStatus', readTxnStatus, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.TxnStatus', readTxnStatus, bytes, budget),
   readFrom: readTxnStatus,
   writeTo: writeTxnStatus,
 }
@@ -3642,7 +3642,7 @@ export const BroadcastTxnStatusResponse: MessageDefinition<BroadcastTxnStatusRes
   typeName: 'kvrpcpb.BroadcastTxnStatusResponse',
   create: () => ({}),
   encode: (message) => encodeWith(writeBroadcastTxnStatusResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.BroadcastTxnStatusResponse', readBroadcastTxnStatusResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.BroadcastTxnStatusResponse', readBroadcastTxnStatusResponse, bytes, budget),
   readFrom: readBroadcastTxnStatusResponse,
   writeTo: writeBroadcastTxnStatusResponse,
 }
@@ -3671,7 +3671,7 @@ export const BufferBatchGetRequest: MessageDefinition<BufferBatchGetRequest> = {
     version: init?.version ?? 0n,
   }),
   encode: (message) => encodeWith(writeBufferBatchGetRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.BufferBatchGetRequest', readBufferBatchGetRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.BufferBatchGetRequest', readBufferBatchGetRequest, bytes, budget),
   readFrom: readBufferBatchGetRequest,
   writeTo: writeBufferBatchGetRequest,
 }
@@ -3734,7 +3734,7 @@ export const BufferBatchGetResponse: MessageDefinition<BufferBatchGetResponse> =
     execDetailsV2: init?.execDetailsV2,
   }),
   encode: (message) => encodeWith(writeBufferBatchGetResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.BufferBatchGetResponse', readBufferBatchGetResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.BufferBatchGetResponse', readBufferBatchGetResponse, bytes, budget),
   readFrom: readBufferBatchGetResponse,
   writeTo: writeBufferBatchGetResponse,
 }
@@ -3806,7 +3806,7 @@ export const CheckLeaderRequest: MessageDefinition<CheckLeaderRequest> = {
     ts: init?.ts ?? 0n,
   }),
   encode: (message) => encodeWith(writeCheckLeaderRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.CheckLeaderRequest', readCheckLeaderRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.CheckLeaderRequest', readCheckLeaderRequest, bytes, budget),
   readFrom: readCheckLeaderRequest,
   writeTo: writeCheckLeaderRequest,
 }
@@ -3864,7 +3864,7 @@ export const LeaderInfo: MessageDefinition<LeaderInfo> = {
     readState: init?.readState,
   }),
   encode: (message) => encodeWith(writeLeaderInfo, message),
-  decode: (bytes) => decodeWith('kvrpcpb.LeaderInfo', readLeaderInfo, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.LeaderInfo', readLeaderInfo, bytes, budget),
   readFrom: readLeaderInfo,
   writeTo: writeLeaderInfo,
 }
@@ -3938,7 +3938,7 @@ export const ReadState: MessageDefinition<ReadState> = {
     safeTs: init?.safeTs ?? 0n,
   }),
   encode: (message) => encodeWith(writeReadState, message),
-  decode: (bytes) => decodeWith('kvrpcpb.ReadState', readReadState, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.ReadState', readReadState, bytes, budget),
   readFrom: readReadState,
   writeTo: writeReadState,
 }
@@ -3987,7 +3987,7 @@ export const CheckLeaderResponse: MessageDefinition<CheckLeaderResponse> = {
     ts: init?.ts ?? 0n,
   }),
   encode: (message) => encodeWith(writeCheckLeaderResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.CheckLeaderResponse', readCheckLeaderResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.CheckLeaderResponse', readCheckLeaderResponse, bytes, budget),
   readFrom: readCheckLeaderResponse,
   writeTo: writeCheckLeaderResponse,
 }
@@ -4005,7 +4005,7 @@ function readCheckLeaderResponse(reader: WireReader, end: number, into?: CheckLe
       case 10:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.regions.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.regions.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -4045,7 +4045,7 @@ export const CheckLockObserverRequest: MessageDefinition<CheckLockObserverReques
     maxTs: init?.maxTs ?? 0n,
   }),
   encode: (message) => encodeWith(writeCheckLockObserverRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.CheckLockObserverRequest', readCheckLockObserverRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.CheckLockObserverRequest', readCheckLockObserverRequest, bytes, budget),
   readFrom: readCheckLockObserverRequest,
   writeTo: writeCheckLockObserverRequest,
 }
@@ -4098,7 +4098,7 @@ export const CheckLockObserverResponse: MessageDefinition<CheckLockObserverRespo
     locks: init?.locks ?? [],
   }),
   encode: (message) => encodeWith(writeCheckLockObserverResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.CheckLockObserverResponse', readCheckLockObserverResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.CheckLockObserverResponse', readCheckLockObserverResponse, bytes, budget),
   readFrom: readCheckLockObserverResponse,
   writeTo: writeCheckLockObserverResponse,
 }
@@ -4159,7 +4159,7 @@ export const CheckSecondaryLocksRequest: MessageDefinition<CheckSecondaryLocksRe
     startVersion: init?.startVersion ?? 0n,
   }),
   encode: (message) => encodeWith(writeCheckSecondaryLocksRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.CheckSecondaryLocksRequest', readCheckSecondaryLocksRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.CheckSecondaryLocksRequest', readCheckSecondaryLocksRequest, bytes, budget),
   readFrom: readCheckSecondaryLocksRequest,
   writeTo: writeCheckSecondaryLocksRequest,
 }
@@ -4224,7 +4224,7 @@ export const CheckSecondaryLocksResponse: MessageDefinition<CheckSecondaryLocksR
     execDetailsV2: init?.execDetailsV2,
   }),
   encode: (message) => encodeWith(writeCheckSecondaryLocksResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.CheckSecondaryLocksResponse', readCheckSecondaryLocksResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.CheckSecondaryLocksResponse', readCheckSecondaryLocksResponse, bytes, budget),
   readFrom: readCheckSecondaryLocksResponse,
   writeTo: writeCheckSecondaryLocksResponse,
 }
@@ -4319,7 +4319,7 @@ export const CheckTxnStatusRequest: MessageDefinition<CheckTxnStatusRequest> = {
     isTxnFile: init?.isTxnFile ?? false,
   }),
   encode: (message) => encodeWith(writeCheckTxnStatusRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.CheckTxnStatusRequest', readCheckTxnStatusRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.CheckTxnStatusRequest', readCheckTxnStatusRequest, bytes, budget),
   readFrom: readCheckTxnStatusRequest,
   writeTo: writeCheckTxnStatusRequest,
 }
@@ -4436,7 +4436,7 @@ export const CheckTxnStatusResponse: MessageDefinition<CheckTxnStatusResponse> =
     execDetailsV2: init?.execDetailsV2,
   }),
   encode: (message) => encodeWith(writeCheckTxnStatusResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.CheckTxnStatusResponse', readCheckTxnStatusResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.CheckTxnStatusResponse', readCheckTxnStatusResponse, bytes, budget),
   readFrom: readCheckTxnStatusResponse,
   writeTo: writeCheckTxnStatusResponse,
 }
@@ -4532,7 +4532,7 @@ export const CleanupRequest: MessageDefinition<CleanupRequest> = {
     currentTs: init?.currentTs ?? 0n,
   }),
   encode: (message) => encodeWith(writeCleanupRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.CleanupRequest', readCleanupRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.CleanupRequest', readCleanupRequest, bytes, budget),
   readFrom: readCleanupRequest,
   writeTo: writeCleanupRequest,
 }
@@ -4599,7 +4599,7 @@ export const CleanupResponse: MessageDefinition<CleanupResponse> = {
     commitVersion: init?.commitVersion ?? 0n,
   }),
   encode: (message) => encodeWith(writeCleanupResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.CleanupResponse', readCleanupResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.CleanupResponse', readCleanupResponse, bytes, budget),
   readFrom: readCleanupResponse,
   writeTo: writeCleanupResponse,
 }
@@ -4671,7 +4671,7 @@ export const CommitRequest: MessageDefinition<CommitRequest> = {
     isTxnFile: init?.isTxnFile ?? false,
   }),
   encode: (message) => encodeWith(writeCommitRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.CommitRequest', readCommitRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.CommitRequest', readCommitRequest, bytes, budget),
   readFrom: readCommitRequest,
   writeTo: writeCommitRequest,
 }
@@ -4769,7 +4769,7 @@ export const CommitResponse: MessageDefinition<CommitResponse> = {
     execDetailsV2: init?.execDetailsV2,
   }),
   encode: (message) => encodeWith(writeCommitResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.CommitResponse', readCommitResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.CommitResponse', readCommitResponse, bytes, budget),
   readFrom: readCommitResponse,
   writeTo: writeCommitResponse,
 }
@@ -4832,7 +4832,7 @@ export const CompactErrorCompactInProgress: MessageDefinition<CompactErrorCompac
   typeName: 'kvrpcpb.CompactErrorCompactInProgress',
   create: () => ({}),
   encode: (message) => encodeWith(writeCompactErrorCompactInProgress, message),
-  decode: (bytes) => decodeWith('kvrpcpb.CompactErrorCompactInProgress', readCompactErrorCompactInProgress, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.CompactErrorCompactInProgress', readCompactErrorCompactInProgress, bytes, budget),
   readFrom: readCompactErrorCompactInProgress,
   writeTo: writeCompactErrorCompactInProgress,
 }
@@ -4853,7 +4853,7 @@ export const CompactErrorInvalidStartKey: MessageDefinition<CompactErrorInvalidS
   typeName: 'kvrpcpb.CompactErrorInvalidStartKey',
   create: () => ({}),
   encode: (message) => encodeWith(writeCompactErrorInvalidStartKey, message),
-  decode: (bytes) => decodeWith('kvrpcpb.CompactErrorInvalidStartKey', readCompactErrorInvalidStartKey, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.CompactErrorInvalidStartKey', readCompactErrorInvalidStartKey, bytes, budget),
   readFrom: readCompactErrorInvalidStartKey,
   writeTo: writeCompactErrorInvalidStartKey,
 }
@@ -4874,7 +4874,7 @@ export const CompactErrorPhysicalTableNotExist: MessageDefinition<CompactErrorPh
   typeName: 'kvrpcpb.CompactErrorPhysicalTableNotExist',
   create: () => ({}),
   encode: (message) => encodeWith(writeCompactErrorPhysicalTableNotExist, message),
-  decode: (bytes) => decodeWith('kvrpcpb.CompactErrorPhysicalTableNotExist', readCompactErrorPhysicalTableNotExist, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.CompactErrorPhysicalTableNotExist', readCompactErrorPhysicalTableNotExist, bytes, budget),
   readFrom: readCompactErrorPhysicalTableNotExist,
   writeTo: writeCompactErrorPhysicalTableNotExist,
 }
@@ -4895,7 +4895,7 @@ export const CompactErrorTooManyPendingTasks: MessageDefinition<CompactErrorTooM
   typeName: 'kvrpcpb.CompactErrorTooManyPendingTasks',
   create: () => ({}),
   encode: (message) => encodeWith(writeCompactErrorTooManyPendingTasks, message),
-  decode: (bytes) => decodeWith('kvrpcpb.CompactErrorTooManyPendingTasks', readCompactErrorTooManyPendingTasks, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.CompactErrorTooManyPendingTasks', readCompactErrorTooManyPendingTasks, bytes, budget),
   readFrom: readCompactErrorTooManyPendingTasks,
   writeTo: writeCompactErrorTooManyPendingTasks,
 }
@@ -4932,7 +4932,7 @@ export const CompactRequest: MessageDefinition<CompactRequest> = {
     keyspace: init?.keyspace,
   }),
   encode: (message) => encodeWith(writeCompactRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.CompactRequest', readCompactRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.CompactRequest', readCompactRequest, bytes, budget),
   readFrom: readCompactRequest,
   writeTo: writeCompactRequest,
 }
@@ -5017,7 +5017,7 @@ export const CompactResponse: MessageDefinition<CompactResponse> = {
     compactedEndKey: init?.compactedEndKey ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeCompactResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.CompactResponse', readCompactResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.CompactResponse', readCompactResponse, bytes, budget),
   readFrom: readCompactResponse,
   writeTo: writeCompactResponse,
 }
@@ -5086,7 +5086,7 @@ export const CompactError: MessageDefinition<CompactError> = {
     error: init?.error,
   }),
   encode: (message) => encodeWith(writeCompactError, message),
-  decode: (bytes) => decodeWith('kvrpcpb.CompactError', readCompactError, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.CompactError', readCompactError, bytes, budget),
   readFrom: readCompactError,
   writeTo: writeCompactError,
 }
@@ -5165,7 +5165,7 @@ export const DeleteRangeRequest: MessageDefinition<DeleteRangeRequest> = {
     notifyOnly: init?.notifyOnly ?? false,
   }),
   encode: (message) => encodeWith(writeDeleteRangeRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.DeleteRangeRequest', readDeleteRangeRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.DeleteRangeRequest', readDeleteRangeRequest, bytes, budget),
   readFrom: readDeleteRangeRequest,
   writeTo: writeDeleteRangeRequest,
 }
@@ -5230,7 +5230,7 @@ export const DeleteRangeResponse: MessageDefinition<DeleteRangeResponse> = {
     error: init?.error ?? '',
   }),
   encode: (message) => encodeWith(writeDeleteRangeResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.DeleteRangeResponse', readDeleteRangeResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.DeleteRangeResponse', readDeleteRangeResponse, bytes, budget),
   readFrom: readDeleteRangeResponse,
   writeTo: writeDeleteRangeResponse,
 }
@@ -5281,7 +5281,7 @@ export const ExecDetails: MessageDefinition<ExecDetails> = {
     scanDetail: init?.scanDetail,
   }),
   encode: (message) => encodeWith(writeExecDetails, message),
-  decode: (bytes) => decodeWith('kvrpcpb.ExecDetails', readExecDetails, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.ExecDetails', readExecDetails, bytes, budget),
   readFrom: readExecDetails,
   writeTo: writeExecDetails,
 }
@@ -5336,7 +5336,7 @@ export const ScanDetail: MessageDefinition<ScanDetail> = {
     data: init?.data,
   }),
   encode: (message) => encodeWith(writeScanDetail, message),
-  decode: (bytes) => decodeWith('kvrpcpb.ScanDetail', readScanDetail, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.ScanDetail', readScanDetail, bytes, budget),
   readFrom: readScanDetail,
   writeTo: writeScanDetail,
 }
@@ -5400,7 +5400,7 @@ export const ScanInfo: MessageDefinition<ScanInfo> = {
     readBytes: init?.readBytes ?? 0,
   }),
   encode: (message) => encodeWith(writeScanInfo, message),
-  decode: (bytes) => decodeWith('kvrpcpb.ScanInfo', readScanInfo, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.ScanInfo', readScanInfo, bytes, budget),
   readFrom: readScanInfo,
   writeTo: writeScanInfo,
 }
@@ -5464,7 +5464,7 @@ export const FlashbackToVersionRequest: MessageDefinition<FlashbackToVersionRequ
     commitTs: init?.commitTs ?? 0n,
   }),
   encode: (message) => encodeWith(writeFlashbackToVersionRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.FlashbackToVersionRequest', readFlashbackToVersionRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.FlashbackToVersionRequest', readFlashbackToVersionRequest, bytes, budget),
   readFrom: readFlashbackToVersionRequest,
   writeTo: writeFlashbackToVersionRequest,
 }
@@ -5543,7 +5543,7 @@ export const FlashbackToVersionResponse: MessageDefinition<FlashbackToVersionRes
     error: init?.error ?? '',
   }),
   encode: (message) => encodeWith(writeFlashbackToVersionResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.FlashbackToVersionResponse', readFlashbackToVersionResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.FlashbackToVersionResponse', readFlashbackToVersionResponse, bytes, budget),
   readFrom: readFlashbackToVersionResponse,
   writeTo: writeFlashbackToVersionResponse,
 }
@@ -5606,7 +5606,7 @@ export const FlushRequest: MessageDefinition<FlushRequest> = {
     assertionLevel: init?.assertionLevel ?? 0,
   }),
   encode: (message) => encodeWith(writeFlushRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.FlushRequest', readFlushRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.FlushRequest', readFlushRequest, bytes, budget),
   readFrom: readFlushRequest,
   writeTo: writeFlushRequest,
 }
@@ -5706,7 +5706,7 @@ export const Mutation: MessageDefinition<Mutation> = {
     assertion: init?.assertion ?? 0,
   }),
   encode: (message) => encodeWith(writeMutation, message),
-  decode: (bytes) => decodeWith('kvrpcpb.Mutation', readMutation, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.Mutation', readMutation, bytes, budget),
   readFrom: readMutation,
   writeTo: writeMutation,
 }
@@ -5771,7 +5771,7 @@ export const FlushResponse: MessageDefinition<FlushResponse> = {
     execDetailsV2: init?.execDetailsV2,
   }),
   encode: (message) => encodeWith(writeFlushResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.FlushResponse', readFlushResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.FlushResponse', readFlushResponse, bytes, budget),
   readFrom: readFlushResponse,
   writeTo: writeFlushResponse,
 }
@@ -5834,7 +5834,7 @@ export const GCRequest: MessageDefinition<GCRequest> = {
     safePoint: init?.safePoint ?? 0n,
   }),
   encode: (message) => encodeWith(writeGCRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.GCRequest', readGCRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.GCRequest', readGCRequest, bytes, budget),
   readFrom: readGCRequest,
   writeTo: writeGCRequest,
 }
@@ -5885,7 +5885,7 @@ export const GCResponse: MessageDefinition<GCResponse> = {
     error: init?.error,
   }),
   encode: (message) => encodeWith(writeGCResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.GCResponse', readGCResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.GCResponse', readGCResponse, bytes, budget),
   readFrom: readGCResponse,
   writeTo: writeGCResponse,
 }
@@ -5936,7 +5936,7 @@ export const GetHealthFeedbackRequest: MessageDefinition<GetHealthFeedbackReques
     context: init?.context,
   }),
   encode: (message) => encodeWith(writeGetHealthFeedbackRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.GetHealthFeedbackRequest', readGetHealthFeedbackRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.GetHealthFeedbackRequest', readGetHealthFeedbackRequest, bytes, budget),
   readFrom: readGetHealthFeedbackRequest,
   writeTo: writeGetHealthFeedbackRequest,
 }
@@ -5980,7 +5980,7 @@ export const GetHealthFeedbackResponse: MessageDefinition<GetHealthFeedbackRespo
     healthFeedback: init?.healthFeedback,
   }),
   encode: (message) => encodeWith(writeGetHealthFeedbackResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.GetHealthFeedbackResponse', readGetHealthFeedbackResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.GetHealthFeedbackResponse', readGetHealthFeedbackResponse, bytes, budget),
   readFrom: readGetHealthFeedbackResponse,
   writeTo: writeGetHealthFeedbackResponse,
 }
@@ -6035,7 +6035,7 @@ export const HealthFeedback: MessageDefinition<HealthFeedback> = {
     slowScore: init?.slowScore ?? 0,
   }),
   encode: (message) => encodeWith(writeHealthFeedback, message),
-  decode: (bytes) => decodeWith('kvrpcpb.HealthFeedback', readHealthFeedback, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.HealthFeedback', readHealthFeedback, bytes, budget),
   readFrom: readHealthFeedback,
   writeTo: writeHealthFeedback,
 }
@@ -6089,7 +6089,7 @@ export const GetLockWaitHistoryRequest: MessageDefinition<GetLockWaitHistoryRequ
     context: init?.context,
   }),
   encode: (message) => encodeWith(writeGetLockWaitHistoryRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.GetLockWaitHistoryRequest', readGetLockWaitHistoryRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.GetLockWaitHistoryRequest', readGetLockWaitHistoryRequest, bytes, budget),
   readFrom: readGetLockWaitHistoryRequest,
   writeTo: writeGetLockWaitHistoryRequest,
 }
@@ -6135,7 +6135,7 @@ export const GetLockWaitHistoryResponse: MessageDefinition<GetLockWaitHistoryRes
     entries: init?.entries ?? [],
   }),
   encode: (message) => encodeWith(writeGetLockWaitHistoryResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.GetLockWaitHistoryResponse', readGetLockWaitHistoryResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.GetLockWaitHistoryResponse', readGetLockWaitHistoryResponse, bytes, budget),
   readFrom: readGetLockWaitHistoryResponse,
   writeTo: writeGetLockWaitHistoryResponse,
 }
@@ -6194,7 +6194,7 @@ export const GetLockWaitInfoRequest: MessageDefinition<GetLockWaitInfoRequest> =
     context: init?.context,
   }),
   encode: (message) => encodeWith(writeGetLockWaitInfoRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.GetLockWaitInfoRequest', readGetLockWaitInfoRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.GetLockWaitInfoRequest', readGetLockWaitInfoRequest, bytes, budget),
   readFrom: readGetLockWaitInfoRequest,
   writeTo: writeGetLockWaitInfoRequest,
 }
@@ -6240,7 +6240,7 @@ export const GetLockWaitInfoResponse: MessageDefinition<GetLockWaitInfoResponse>
     entries: init?.entries ?? [],
   }),
   encode: (message) => encodeWith(writeGetLockWaitInfoResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.GetLockWaitInfoResponse', readGetLockWaitInfoResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.GetLockWaitInfoResponse', readGetLockWaitInfoResponse, bytes, budget),
   readFrom: readGetLockWaitInfoResponse,
   writeTo: writeGetLockWaitInfoResponse,
 }
@@ -6305,7 +6305,7 @@ export const GetRequest: MessageDefinition<GetRequest> = {
     needCommitTs: init?.needCommitTs ?? false,
   }),
   encode: (message) => encodeWith(writeGetRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.GetRequest', readGetRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.GetRequest', readGetRequest, bytes, budget),
   readFrom: readGetRequest,
   writeTo: writeGetRequest,
 }
@@ -6378,7 +6378,7 @@ export const GetResponse: MessageDefinition<GetResponse> = {
     commitTs: init?.commitTs ?? 0n,
   }),
   encode: (message) => encodeWith(writeGetResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.GetResponse', readGetResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.GetResponse', readGetResponse, bytes, budget),
   readFrom: readGetResponse,
   writeTo: writeGetResponse,
 }
@@ -6461,7 +6461,7 @@ export const ImportRequest: MessageDefinition<ImportRequest> = {
     commitVersion: init?.commitVersion ?? 0n,
   }),
   encode: (message) => encodeWith(writeImportRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.ImportRequest', readImportRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.ImportRequest', readImportRequest, bytes, budget),
   readFrom: readImportRequest,
   writeTo: writeImportRequest,
 }
@@ -6513,7 +6513,7 @@ export const ImportResponse: MessageDefinition<ImportResponse> = {
     error: init?.error ?? '',
   }),
   encode: (message) => encodeWith(writeImportResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.ImportResponse', readImportResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.ImportResponse', readImportResponse, bytes, budget),
   readFrom: readImportResponse,
   writeTo: writeImportResponse,
 }
@@ -6564,7 +6564,7 @@ export const MvccGetByKeyRequest: MessageDefinition<MvccGetByKeyRequest> = {
     key: init?.key ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeMvccGetByKeyRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.MvccGetByKeyRequest', readMvccGetByKeyRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.MvccGetByKeyRequest', readMvccGetByKeyRequest, bytes, budget),
   readFrom: readMvccGetByKeyRequest,
   writeTo: writeMvccGetByKeyRequest,
 }
@@ -6617,7 +6617,7 @@ export const MvccGetByKeyResponse: MessageDefinition<MvccGetByKeyResponse> = {
     info: init?.info,
   }),
   encode: (message) => encodeWith(writeMvccGetByKeyResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.MvccGetByKeyResponse', readMvccGetByKeyResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.MvccGetByKeyResponse', readMvccGetByKeyResponse, bytes, budget),
   readFrom: readMvccGetByKeyResponse,
   writeTo: writeMvccGetByKeyResponse,
 }
@@ -6677,7 +6677,7 @@ export const MvccGetByStartTsRequest: MessageDefinition<MvccGetByStartTsRequest>
     startTs: init?.startTs ?? 0n,
   }),
   encode: (message) => encodeWith(writeMvccGetByStartTsRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.MvccGetByStartTsRequest', readMvccGetByStartTsRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.MvccGetByStartTsRequest', readMvccGetByStartTsRequest, bytes, budget),
   readFrom: readMvccGetByStartTsRequest,
   writeTo: writeMvccGetByStartTsRequest,
 }
@@ -6732,7 +6732,7 @@ export const MvccGetByStartTsResponse: MessageDefinition<MvccGetByStartTsRespons
     info: init?.info,
   }),
   encode: (message) => encodeWith(writeMvccGetByStartTsResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.MvccGetByStartTsResponse', readMvccGetByStartTsResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.MvccGetByStartTsResponse', readMvccGetByStartTsResponse, bytes, budget),
   readFrom: readMvccGetByStartTsResponse,
   writeTo: writeMvccGetByStartTsResponse,
 }
@@ -6823,7 +6823,7 @@ export const PessimisticLockRequest: MessageDefinition<PessimisticLockRequest> =
     wakeUpMode: init?.wakeUpMode ?? 0,
   }),
   encode: (message) => encodeWith(writePessimisticLockRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.PessimisticLockRequest', readPessimisticLockRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.PessimisticLockRequest', readPessimisticLockRequest, bytes, budget),
   readFrom: readPessimisticLockRequest,
   writeTo: writePessimisticLockRequest,
 }
@@ -6973,7 +6973,7 @@ export const PessimisticLockResponse: MessageDefinition<PessimisticLockResponse>
     results: init?.results ?? [],
   }),
   encode: (message) => encodeWith(writePessimisticLockResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.PessimisticLockResponse', readPessimisticLockResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.PessimisticLockResponse', readPessimisticLockResponse, bytes, budget),
   readFrom: readPessimisticLockResponse,
   writeTo: writePessimisticLockResponse,
 }
@@ -7006,7 +7006,7 @@ function readPessimisticLockResponse(reader: WireReader, end: number, into?: Pes
       case 50:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.notFounds.push(reader.bool())
+          while (reader.hasElement(packedEnd)) message.notFounds.push(reader.bool())
           reader.close(packedEnd)
         }
         break
@@ -7090,7 +7090,7 @@ export const PessimisticLockKeyResult: MessageDefinition<PessimisticLockKeyResul
     skipResolvingLock: init?.skipResolvingLock ?? false,
   }),
   encode: (message) => encodeWith(writePessimisticLockKeyResult, message),
-  decode: (bytes) => decodeWith('kvrpcpb.PessimisticLockKeyResult', readPessimisticLockKeyResult, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.PessimisticLockKeyResult', readPessimisticLockKeyResult, bytes, budget),
   readFrom: readPessimisticLockKeyResult,
   writeTo: writePessimisticLockKeyResult,
 }
@@ -7164,7 +7164,7 @@ export const PessimisticRollbackRequest: MessageDefinition<PessimisticRollbackRe
     keys: init?.keys ?? [],
   }),
   encode: (message) => encodeWith(writePessimisticRollbackRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.PessimisticRollbackRequest', readPessimisticRollbackRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.PessimisticRollbackRequest', readPessimisticRollbackRequest, bytes, budget),
   readFrom: readPessimisticRollbackRequest,
   writeTo: writePessimisticRollbackRequest,
 }
@@ -7232,7 +7232,7 @@ export const PessimisticRollbackResponse: MessageDefinition<PessimisticRollbackR
     execDetailsV2: init?.execDetailsV2,
   }),
   encode: (message) => encodeWith(writePessimisticRollbackResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.PessimisticRollbackResponse', readPessimisticRollbackResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.PessimisticRollbackResponse', readPessimisticRollbackResponse, bytes, budget),
   readFrom: readPessimisticRollbackResponse,
   writeTo: writePessimisticRollbackResponse,
 }
@@ -7299,7 +7299,7 @@ export const PhysicalScanLockRequest: MessageDefinition<PhysicalScanLockRequest>
     limit: init?.limit ?? 0,
   }),
   encode: (message) => encodeWith(writePhysicalScanLockRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.PhysicalScanLockRequest', readPhysicalScanLockRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.PhysicalScanLockRequest', readPhysicalScanLockRequest, bytes, budget),
   readFrom: readPhysicalScanLockRequest,
   writeTo: writePhysicalScanLockRequest,
 }
@@ -7364,7 +7364,7 @@ export const PhysicalScanLockResponse: MessageDefinition<PhysicalScanLockRespons
     locks: init?.locks ?? [],
   }),
   encode: (message) => encodeWith(writePhysicalScanLockResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.PhysicalScanLockResponse', readPhysicalScanLockResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.PhysicalScanLockResponse', readPhysicalScanLockResponse, bytes, budget),
   readFrom: readPhysicalScanLockResponse,
   writeTo: writePhysicalScanLockResponse,
 }
@@ -7422,7 +7422,7 @@ export const PrepareFlashbackToVersionRequest: MessageDefinition<PrepareFlashbac
     version: init?.version ?? 0n,
   }),
   encode: (message) => encodeWith(writePrepareFlashbackToVersionRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.PrepareFlashbackToVersionRequest', readPrepareFlashbackToVersionRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.PrepareFlashbackToVersionRequest', readPrepareFlashbackToVersionRequest, bytes, budget),
   readFrom: readPrepareFlashbackToVersionRequest,
   writeTo: writePrepareFlashbackToVersionRequest,
 }
@@ -7494,7 +7494,7 @@ export const PrepareFlashbackToVersionResponse: MessageDefinition<PrepareFlashba
     error: init?.error ?? '',
   }),
   encode: (message) => encodeWith(writePrepareFlashbackToVersionResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.PrepareFlashbackToVersionResponse', readPrepareFlashbackToVersionResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.PrepareFlashbackToVersionResponse', readPrepareFlashbackToVersionResponse, bytes, budget),
   readFrom: readPrepareFlashbackToVersionResponse,
   writeTo: writePrepareFlashbackToVersionResponse,
 }
@@ -7575,7 +7575,7 @@ export const PrewriteRequest: MessageDefinition<PrewriteRequest> = {
     txnFileChunks: init?.txnFileChunks ?? [],
   }),
   encode: (message) => encodeWith(writePrewriteRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.PrewriteRequest', readPrewriteRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.PrewriteRequest', readPrewriteRequest, bytes, budget),
   readFrom: readPrewriteRequest,
   writeTo: writePrewriteRequest,
 }
@@ -7611,7 +7611,7 @@ function readPrewriteRequest(reader: WireReader, end: number, into?: PrewriteReq
       case 58:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.pessimisticActions.push(reader.int32() as PrewriteRequest_PessimisticAction)
+          while (reader.hasElement(packedEnd)) message.pessimisticActions.push(reader.int32() as PrewriteRequest_PessimisticAction)
           reader.close(packedEnd)
         }
         break
@@ -7648,7 +7648,7 @@ function readPrewriteRequest(reader: WireReader, end: number, into?: PrewriteReq
       case 802:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.txnFileChunks.push(reader.uint64())
+          while (reader.hasElement(packedEnd)) message.txnFileChunks.push(reader.uint64())
           reader.close(packedEnd)
         }
         break
@@ -7756,7 +7756,7 @@ export const PrewriteRequest_ForUpdateTSConstraint: MessageDefinition<PrewriteRe
     expectedForUpdateTs: init?.expectedForUpdateTs ?? 0n,
   }),
   encode: (message) => encodeWith(writePrewriteRequest_ForUpdateTSConstraint, message),
-  decode: (bytes) => decodeWith('kvrpcpb.PrewriteRequest.ForUpdateTSConstraint', readPrewriteRequest_ForUpdateTSConstraint, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.PrewriteRequest.ForUpdateTSConstraint', readPrewriteRequest_ForUpdateTSConstraint, bytes, budget),
   readFrom: readPrewriteRequest_ForUpdateTSConstraint,
   writeTo: writePrewriteRequest_ForUpdateTSConstraint,
 }
@@ -7811,7 +7811,7 @@ export const PrewriteResponse: MessageDefinition<PrewriteResponse> = {
     execDetailsV2: init?.execDetailsV2,
   }),
   encode: (message) => encodeWith(writePrewriteResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.PrewriteResponse', readPrewriteResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.PrewriteResponse', readPrewriteResponse, bytes, budget),
   readFrom: readPrewriteResponse,
   writeTo: writePrewriteResponse,
 }
@@ -7892,7 +7892,7 @@ export const RawBatchDeleteRequest: MessageDefinition<RawBatchDeleteRequest> = {
     forCas: init?.forCas ?? false,
   }),
   encode: (message) => encodeWith(writeRawBatchDeleteRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RawBatchDeleteRequest', readRawBatchDeleteRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RawBatchDeleteRequest', readRawBatchDeleteRequest, bytes, budget),
   readFrom: readRawBatchDeleteRequest,
   writeTo: writeRawBatchDeleteRequest,
 }
@@ -7958,7 +7958,7 @@ export const RawBatchDeleteResponse: MessageDefinition<RawBatchDeleteResponse> =
     error: init?.error ?? '',
   }),
   encode: (message) => encodeWith(writeRawBatchDeleteResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RawBatchDeleteResponse', readRawBatchDeleteResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RawBatchDeleteResponse', readRawBatchDeleteResponse, bytes, budget),
   readFrom: readRawBatchDeleteResponse,
   writeTo: writeRawBatchDeleteResponse,
 }
@@ -8011,7 +8011,7 @@ export const RawBatchGetRequest: MessageDefinition<RawBatchGetRequest> = {
     cf: init?.cf ?? '',
   }),
   encode: (message) => encodeWith(writeRawBatchGetRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RawBatchGetRequest', readRawBatchGetRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RawBatchGetRequest', readRawBatchGetRequest, bytes, budget),
   readFrom: readRawBatchGetRequest,
   writeTo: writeRawBatchGetRequest,
 }
@@ -8070,7 +8070,7 @@ export const RawBatchGetResponse: MessageDefinition<RawBatchGetResponse> = {
     pairs: init?.pairs ?? [],
   }),
   encode: (message) => encodeWith(writeRawBatchGetResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RawBatchGetResponse', readRawBatchGetResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RawBatchGetResponse', readRawBatchGetResponse, bytes, budget),
   readFrom: readRawBatchGetResponse,
   writeTo: writeRawBatchGetResponse,
 }
@@ -8132,7 +8132,7 @@ export const RawBatchPutRequest: MessageDefinition<RawBatchPutRequest> = {
     ttls: init?.ttls ?? [],
   }),
   encode: (message) => encodeWith(writeRawBatchPutRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RawBatchPutRequest', readRawBatchPutRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RawBatchPutRequest', readRawBatchPutRequest, bytes, budget),
   readFrom: readRawBatchPutRequest,
   writeTo: writeRawBatchPutRequest,
 }
@@ -8165,7 +8165,7 @@ function readRawBatchPutRequest(reader: WireReader, end: number, into?: RawBatch
       case 50:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.ttls.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.ttls.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -8223,7 +8223,7 @@ export const RawBatchPutResponse: MessageDefinition<RawBatchPutResponse> = {
     error: init?.error ?? '',
   }),
   encode: (message) => encodeWith(writeRawBatchPutResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RawBatchPutResponse', readRawBatchPutResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RawBatchPutResponse', readRawBatchPutResponse, bytes, budget),
   readFrom: readRawBatchPutResponse,
   writeTo: writeRawBatchPutResponse,
 }
@@ -8282,7 +8282,7 @@ export const RawBatchScanRequest: MessageDefinition<RawBatchScanRequest> = {
     reverse: init?.reverse ?? false,
   }),
   encode: (message) => encodeWith(writeRawBatchScanRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RawBatchScanRequest', readRawBatchScanRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RawBatchScanRequest', readRawBatchScanRequest, bytes, budget),
   readFrom: readRawBatchScanRequest,
   writeTo: writeRawBatchScanRequest,
 }
@@ -8364,7 +8364,7 @@ export const KeyRange: MessageDefinition<KeyRange> = {
     endKey: init?.endKey ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeKeyRange, message),
-  decode: (bytes) => decodeWith('kvrpcpb.KeyRange', readKeyRange, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.KeyRange', readKeyRange, bytes, budget),
   readFrom: readKeyRange,
   writeTo: writeKeyRange,
 }
@@ -8413,7 +8413,7 @@ export const RawBatchScanResponse: MessageDefinition<RawBatchScanResponse> = {
     kvs: init?.kvs ?? [],
   }),
   encode: (message) => encodeWith(writeRawBatchScanResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RawBatchScanResponse', readRawBatchScanResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RawBatchScanResponse', readRawBatchScanResponse, bytes, budget),
   readFrom: readRawBatchScanResponse,
   writeTo: writeRawBatchScanResponse,
 }
@@ -8479,7 +8479,7 @@ export const RawCASRequest: MessageDefinition<RawCASRequest> = {
     delete: init?.delete ?? false,
   }),
   encode: (message) => encodeWith(writeRawCASRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RawCASRequest', readRawCASRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RawCASRequest', readRawCASRequest, bytes, budget),
   readFrom: readRawCASRequest,
   writeTo: writeRawCASRequest,
 }
@@ -8578,7 +8578,7 @@ export const RawCASResponse: MessageDefinition<RawCASResponse> = {
     previousValue: init?.previousValue ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeRawCASResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RawCASResponse', readRawCASResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RawCASResponse', readRawCASResponse, bytes, budget),
   readFrom: readRawCASResponse,
   writeTo: writeRawCASResponse,
 }
@@ -8652,7 +8652,7 @@ export const RawChecksumRequest: MessageDefinition<RawChecksumRequest> = {
     ranges: init?.ranges ?? [],
   }),
   encode: (message) => encodeWith(writeRawChecksumRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RawChecksumRequest', readRawChecksumRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RawChecksumRequest', readRawChecksumRequest, bytes, budget),
   readFrom: readRawChecksumRequest,
   writeTo: writeRawChecksumRequest,
 }
@@ -8719,7 +8719,7 @@ export const RawChecksumResponse: MessageDefinition<RawChecksumResponse> = {
     totalBytes: init?.totalBytes ?? 0,
   }),
   encode: (message) => encodeWith(writeRawChecksumResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RawChecksumResponse', readRawChecksumResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RawChecksumResponse', readRawChecksumResponse, bytes, budget),
   readFrom: readRawChecksumResponse,
   writeTo: writeRawChecksumResponse,
 }
@@ -8797,7 +8797,7 @@ export const RawCoprocessorRequest: MessageDefinition<RawCoprocessorRequest> = {
     data: init?.data ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeRawCoprocessorRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RawCoprocessorRequest', readRawCoprocessorRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RawCoprocessorRequest', readRawCoprocessorRequest, bytes, budget),
   readFrom: readRawCoprocessorRequest,
   writeTo: writeRawCoprocessorRequest,
 }
@@ -8874,7 +8874,7 @@ export const RawCoprocessorResponse: MessageDefinition<RawCoprocessorResponse> =
     data: init?.data ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeRawCoprocessorResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RawCoprocessorResponse', readRawCoprocessorResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RawCoprocessorResponse', readRawCoprocessorResponse, bytes, budget),
   readFrom: readRawCoprocessorResponse,
   writeTo: writeRawCoprocessorResponse,
 }
@@ -8936,7 +8936,7 @@ export const RawDeleteRangeRequest: MessageDefinition<RawDeleteRangeRequest> = {
     cf: init?.cf ?? '',
   }),
   encode: (message) => encodeWith(writeRawDeleteRangeRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RawDeleteRangeRequest', readRawDeleteRangeRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RawDeleteRangeRequest', readRawDeleteRangeRequest, bytes, budget),
   readFrom: readRawDeleteRangeRequest,
   writeTo: writeRawDeleteRangeRequest,
 }
@@ -9001,7 +9001,7 @@ export const RawDeleteRangeResponse: MessageDefinition<RawDeleteRangeResponse> =
     error: init?.error ?? '',
   }),
   encode: (message) => encodeWith(writeRawDeleteRangeResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RawDeleteRangeResponse', readRawDeleteRangeResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RawDeleteRangeResponse', readRawDeleteRangeResponse, bytes, budget),
   readFrom: readRawDeleteRangeResponse,
   writeTo: writeRawDeleteRangeResponse,
 }
@@ -9056,7 +9056,7 @@ export const RawDeleteRequest: MessageDefinition<RawDeleteRequest> = {
     forCas: init?.forCas ?? false,
   }),
   encode: (message) => encodeWith(writeRawDeleteRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RawDeleteRequest', readRawDeleteRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RawDeleteRequest', readRawDeleteRequest, bytes, budget),
   readFrom: readRawDeleteRequest,
   writeTo: writeRawDeleteRequest,
 }
@@ -9121,7 +9121,7 @@ export const RawDeleteResponse: MessageDefinition<RawDeleteResponse> = {
     error: init?.error ?? '',
   }),
   encode: (message) => encodeWith(writeRawDeleteResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RawDeleteResponse', readRawDeleteResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RawDeleteResponse', readRawDeleteResponse, bytes, budget),
   readFrom: readRawDeleteResponse,
   writeTo: writeRawDeleteResponse,
 }
@@ -9174,7 +9174,7 @@ export const RawGetKeyTTLRequest: MessageDefinition<RawGetKeyTTLRequest> = {
     cf: init?.cf ?? '',
   }),
   encode: (message) => encodeWith(writeRawGetKeyTTLRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RawGetKeyTTLRequest', readRawGetKeyTTLRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RawGetKeyTTLRequest', readRawGetKeyTTLRequest, bytes, budget),
   readFrom: readRawGetKeyTTLRequest,
   writeTo: writeRawGetKeyTTLRequest,
 }
@@ -9236,7 +9236,7 @@ export const RawGetKeyTTLResponse: MessageDefinition<RawGetKeyTTLResponse> = {
     notFound: init?.notFound ?? false,
   }),
   encode: (message) => encodeWith(writeRawGetKeyTTLResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RawGetKeyTTLResponse', readRawGetKeyTTLResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RawGetKeyTTLResponse', readRawGetKeyTTLResponse, bytes, budget),
   readFrom: readRawGetKeyTTLResponse,
   writeTo: writeRawGetKeyTTLResponse,
 }
@@ -9303,7 +9303,7 @@ export const RawGetRequest: MessageDefinition<RawGetRequest> = {
     cf: init?.cf ?? '',
   }),
   encode: (message) => encodeWith(writeRawGetRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RawGetRequest', readRawGetRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RawGetRequest', readRawGetRequest, bytes, budget),
   readFrom: readRawGetRequest,
   writeTo: writeRawGetRequest,
 }
@@ -9365,7 +9365,7 @@ export const RawGetResponse: MessageDefinition<RawGetResponse> = {
     notFound: init?.notFound ?? false,
   }),
   encode: (message) => encodeWith(writeRawGetResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RawGetResponse', readRawGetResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RawGetResponse', readRawGetResponse, bytes, budget),
   readFrom: readRawGetResponse,
   writeTo: writeRawGetResponse,
 }
@@ -9438,7 +9438,7 @@ export const RawPutRequest: MessageDefinition<RawPutRequest> = {
     forCas: init?.forCas ?? false,
   }),
   encode: (message) => encodeWith(writeRawPutRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RawPutRequest', readRawPutRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RawPutRequest', readRawPutRequest, bytes, budget),
   readFrom: readRawPutRequest,
   writeTo: writeRawPutRequest,
 }
@@ -9517,7 +9517,7 @@ export const RawPutResponse: MessageDefinition<RawPutResponse> = {
     error: init?.error ?? '',
   }),
   encode: (message) => encodeWith(writeRawPutResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RawPutResponse', readRawPutResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RawPutResponse', readRawPutResponse, bytes, budget),
   readFrom: readRawPutResponse,
   writeTo: writeRawPutResponse,
 }
@@ -9578,7 +9578,7 @@ export const RawScanRequest: MessageDefinition<RawScanRequest> = {
     endKey: init?.endKey ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeRawScanRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RawScanRequest', readRawScanRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RawScanRequest', readRawScanRequest, bytes, budget),
   readFrom: readRawScanRequest,
   writeTo: writeRawScanRequest,
 }
@@ -9664,7 +9664,7 @@ export const RawScanResponse: MessageDefinition<RawScanResponse> = {
     kvs: init?.kvs ?? [],
   }),
   encode: (message) => encodeWith(writeRawScanResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RawScanResponse', readRawScanResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RawScanResponse', readRawScanResponse, bytes, budget),
   readFrom: readRawScanResponse,
   writeTo: writeRawScanResponse,
 }
@@ -9720,7 +9720,7 @@ export const ReadIndexRequest: MessageDefinition<ReadIndexRequest> = {
     ranges: init?.ranges ?? [],
   }),
   encode: (message) => encodeWith(writeReadIndexRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.ReadIndexRequest', readReadIndexRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.ReadIndexRequest', readReadIndexRequest, bytes, budget),
   readFrom: readReadIndexRequest,
   writeTo: writeReadIndexRequest,
 }
@@ -9783,7 +9783,7 @@ export const ReadIndexResponse: MessageDefinition<ReadIndexResponse> = {
     locked: init?.locked,
   }),
   encode: (message) => encodeWith(writeReadIndexResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.ReadIndexResponse', readReadIndexResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.ReadIndexResponse', readReadIndexResponse, bytes, budget),
   readFrom: readReadIndexResponse,
   writeTo: writeReadIndexResponse,
 }
@@ -9843,7 +9843,7 @@ export const RegisterLockObserverRequest: MessageDefinition<RegisterLockObserver
     maxTs: init?.maxTs ?? 0n,
   }),
   encode: (message) => encodeWith(writeRegisterLockObserverRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RegisterLockObserverRequest', readRegisterLockObserverRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RegisterLockObserverRequest', readRegisterLockObserverRequest, bytes, budget),
   readFrom: readRegisterLockObserverRequest,
   writeTo: writeRegisterLockObserverRequest,
 }
@@ -9892,7 +9892,7 @@ export const RegisterLockObserverResponse: MessageDefinition<RegisterLockObserve
     error: init?.error ?? '',
   }),
   encode: (message) => encodeWith(writeRegisterLockObserverResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RegisterLockObserverResponse', readRegisterLockObserverResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RegisterLockObserverResponse', readRegisterLockObserverResponse, bytes, budget),
   readFrom: readRegisterLockObserverResponse,
   writeTo: writeRegisterLockObserverResponse,
 }
@@ -9934,7 +9934,7 @@ export const RemoveLockObserverRequest: MessageDefinition<RemoveLockObserverRequ
     maxTs: init?.maxTs ?? 0n,
   }),
   encode: (message) => encodeWith(writeRemoveLockObserverRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RemoveLockObserverRequest', readRemoveLockObserverRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RemoveLockObserverRequest', readRemoveLockObserverRequest, bytes, budget),
   readFrom: readRemoveLockObserverRequest,
   writeTo: writeRemoveLockObserverRequest,
 }
@@ -9983,7 +9983,7 @@ export const RemoveLockObserverResponse: MessageDefinition<RemoveLockObserverRes
     error: init?.error ?? '',
   }),
   encode: (message) => encodeWith(writeRemoveLockObserverResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.RemoveLockObserverResponse', readRemoveLockObserverResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.RemoveLockObserverResponse', readRemoveLockObserverResponse, bytes, budget),
   readFrom: readRemoveLockObserverResponse,
   writeTo: writeRemoveLockObserverResponse,
 }
@@ -10035,7 +10035,7 @@ export const ResolveLockRequest: MessageDefinition<ResolveLockRequest> = {
     isTxnFile: init?.isTxnFile ?? false,
   }),
   encode: (message) => encodeWith(writeResolveLockRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.ResolveLockRequest', readResolveLockRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.ResolveLockRequest', readResolveLockRequest, bytes, budget),
   readFrom: readResolveLockRequest,
   writeTo: writeResolveLockRequest,
 }
@@ -10127,7 +10127,7 @@ export const TxnInfo: MessageDefinition<TxnInfo> = {
     isTxnFile: init?.isTxnFile ?? false,
   }),
   encode: (message) => encodeWith(writeTxnInfo, message),
-  decode: (bytes) => decodeWith('kvrpcpb.TxnInfo', readTxnInfo, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.TxnInfo', readTxnInfo, bytes, budget),
   readFrom: readTxnInfo,
   writeTo: writeTxnInfo,
 }
@@ -10185,7 +10185,7 @@ export const ResolveLockResponse: MessageDefinition<ResolveLockResponse> = {
     execDetailsV2: init?.execDetailsV2,
   }),
   encode: (message) => encodeWith(writeResolveLockResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.ResolveLockResponse', readResolveLockResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.ResolveLockResponse', readResolveLockResponse, bytes, budget),
   readFrom: readResolveLockResponse,
   writeTo: writeResolveLockResponse,
 }
@@ -10253,7 +10253,7 @@ export const ScanLockRequest: MessageDefinition<ScanLockRequest> = {
     endKey: init?.endKey ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeScanLockRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.ScanLockRequest', readScanLockRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.ScanLockRequest', readScanLockRequest, bytes, budget),
   readFrom: readScanLockRequest,
   writeTo: writeScanLockRequest,
 }
@@ -10329,7 +10329,7 @@ export const ScanLockResponse: MessageDefinition<ScanLockResponse> = {
     execDetailsV2: init?.execDetailsV2,
   }),
   encode: (message) => encodeWith(writeScanLockResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.ScanLockResponse', readScanLockResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.ScanLockResponse', readScanLockResponse, bytes, budget),
   readFrom: readScanLockResponse,
   writeTo: writeScanLockResponse,
 }
@@ -10413,7 +10413,7 @@ export const ScanRequest: MessageDefinition<ScanRequest> = {
     sampleStep: init?.sampleStep ?? 0,
   }),
   encode: (message) => encodeWith(writeScanRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.ScanRequest', readScanRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.ScanRequest', readScanRequest, bytes, budget),
   readFrom: readScanRequest,
   writeTo: writeScanRequest,
 }
@@ -10508,7 +10508,7 @@ export const ScanResponse: MessageDefinition<ScanResponse> = {
     error: init?.error,
   }),
   encode: (message) => encodeWith(writeScanResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.ScanResponse', readScanResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.ScanResponse', readScanResponse, bytes, budget),
   readFrom: readScanResponse,
   writeTo: writeScanResponse,
 }
@@ -10575,7 +10575,7 @@ export const SplitRegionRequest: MessageDefinition<SplitRegionRequest> = {
     isRawKv: init?.isRawKv ?? false,
   }),
   encode: (message) => encodeWith(writeSplitRegionRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.SplitRegionRequest', readSplitRegionRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.SplitRegionRequest', readSplitRegionRequest, bytes, budget),
   readFrom: readSplitRegionRequest,
   writeTo: writeSplitRegionRequest,
 }
@@ -10647,7 +10647,7 @@ export const SplitRegionResponse: MessageDefinition<SplitRegionResponse> = {
     errors: init?.errors ?? [],
   }),
   encode: (message) => encodeWith(writeSplitRegionResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.SplitRegionResponse', readSplitRegionResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.SplitRegionResponse', readSplitRegionResponse, bytes, budget),
   readFrom: readSplitRegionResponse,
   writeTo: writeSplitRegionResponse,
 }
@@ -10727,7 +10727,7 @@ export const StoreSafeTSRequest: MessageDefinition<StoreSafeTSRequest> = {
     keyRange: init?.keyRange,
   }),
   encode: (message) => encodeWith(writeStoreSafeTSRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.StoreSafeTSRequest', readStoreSafeTSRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.StoreSafeTSRequest', readStoreSafeTSRequest, bytes, budget),
   readFrom: readStoreSafeTSRequest,
   writeTo: writeStoreSafeTSRequest,
 }
@@ -10769,7 +10769,7 @@ export const StoreSafeTSResponse: MessageDefinition<StoreSafeTSResponse> = {
     safeTs: init?.safeTs ?? 0n,
   }),
   encode: (message) => encodeWith(writeStoreSafeTSResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.StoreSafeTSResponse', readStoreSafeTSResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.StoreSafeTSResponse', readStoreSafeTSResponse, bytes, budget),
   readFrom: readStoreSafeTSResponse,
   writeTo: writeStoreSafeTSResponse,
 }
@@ -10809,7 +10809,7 @@ export const TiFlashSystemTableRequest: MessageDefinition<TiFlashSystemTableRequ
     sql: init?.sql ?? '',
   }),
   encode: (message) => encodeWith(writeTiFlashSystemTableRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.TiFlashSystemTableRequest', readTiFlashSystemTableRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.TiFlashSystemTableRequest', readTiFlashSystemTableRequest, bytes, budget),
   readFrom: readTiFlashSystemTableRequest,
   writeTo: writeTiFlashSystemTableRequest,
 }
@@ -10849,7 +10849,7 @@ export const TiFlashSystemTableResponse: MessageDefinition<TiFlashSystemTableRes
     data: init?.data ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeTiFlashSystemTableResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.TiFlashSystemTableResponse', readTiFlashSystemTableResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.TiFlashSystemTableResponse', readTiFlashSystemTableResponse, bytes, budget),
   readFrom: readTiFlashSystemTableResponse,
   writeTo: writeTiFlashSystemTableResponse,
 }
@@ -10899,7 +10899,7 @@ export const TxnHeartBeatRequest: MessageDefinition<TxnHeartBeatRequest> = {
     isTxnFile: init?.isTxnFile ?? false,
   }),
   encode: (message) => encodeWith(writeTxnHeartBeatRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.TxnHeartBeatRequest', readTxnHeartBeatRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.TxnHeartBeatRequest', readTxnHeartBeatRequest, bytes, budget),
   readFrom: readTxnHeartBeatRequest,
   writeTo: writeTxnHeartBeatRequest,
 }
@@ -10982,7 +10982,7 @@ export const TxnHeartBeatResponse: MessageDefinition<TxnHeartBeatResponse> = {
     execDetailsV2: init?.execDetailsV2,
   }),
   encode: (message) => encodeWith(writeTxnHeartBeatResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.TxnHeartBeatResponse', readTxnHeartBeatResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.TxnHeartBeatResponse', readTxnHeartBeatResponse, bytes, budget),
   readFrom: readTxnHeartBeatResponse,
   writeTo: writeTxnHeartBeatResponse,
 }
@@ -11053,7 +11053,7 @@ export const UnsafeDestroyRangeRequest: MessageDefinition<UnsafeDestroyRangeRequ
     endKey: init?.endKey ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeUnsafeDestroyRangeRequest, message),
-  decode: (bytes) => decodeWith('kvrpcpb.UnsafeDestroyRangeRequest', readUnsafeDestroyRangeRequest, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.UnsafeDestroyRangeRequest', readUnsafeDestroyRangeRequest, bytes, budget),
   readFrom: readUnsafeDestroyRangeRequest,
   writeTo: writeUnsafeDestroyRangeRequest,
 }
@@ -11111,7 +11111,7 @@ export const UnsafeDestroyRangeResponse: MessageDefinition<UnsafeDestroyRangeRes
     error: init?.error ?? '',
   }),
   encode: (message) => encodeWith(writeUnsafeDestroyRangeResponse, message),
-  decode: (bytes) => decodeWith('kvrpcpb.UnsafeDestroyRangeResponse', readUnsafeDestroyRangeResponse, bytes),
+  decode: (bytes, budget) => decodeWith('kvrpcpb.UnsafeDestroyRangeResponse', readUnsafeDestroyRangeResponse, bytes, budget),
   readFrom: readUnsafeDestroyRangeResponse,
   writeTo: writeUnsafeDestroyRangeResponse,
 }

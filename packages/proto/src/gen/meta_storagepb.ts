@@ -35,7 +35,7 @@ export const DeleteRequest: MessageDefinition<DeleteRequest> = {
     prevKv: init?.prevKv ?? false,
   }),
   encode: (message) => encodeWith(writeDeleteRequest, message),
-  decode: (bytes) => decodeWith('meta_storagepb.DeleteRequest', readDeleteRequest, bytes),
+  decode: (bytes, budget) => decodeWith('meta_storagepb.DeleteRequest', readDeleteRequest, bytes, budget),
   readFrom: readDeleteRequest,
   writeTo: writeDeleteRequest,
 }
@@ -100,7 +100,7 @@ export const RequestHeader: MessageDefinition<RequestHeader> = {
     source: init?.source ?? '',
   }),
   encode: (message) => encodeWith(writeRequestHeader, message),
-  decode: (bytes) => decodeWith('meta_storagepb.RequestHeader', readRequestHeader, bytes),
+  decode: (bytes, budget) => decodeWith('meta_storagepb.RequestHeader', readRequestHeader, bytes, budget),
   readFrom: readRequestHeader,
   writeTo: writeRequestHeader,
 }
@@ -151,7 +151,7 @@ export const DeleteResponse: MessageDefinition<DeleteResponse> = {
     prevKvs: init?.prevKvs ?? [],
   }),
   encode: (message) => encodeWith(writeDeleteResponse, message),
-  decode: (bytes) => decodeWith('meta_storagepb.DeleteResponse', readDeleteResponse, bytes),
+  decode: (bytes, budget) => decodeWith('meta_storagepb.DeleteResponse', readDeleteResponse, bytes, budget),
   readFrom: readDeleteResponse,
   writeTo: writeDeleteResponse,
 }
@@ -214,7 +214,7 @@ export const ResponseHeader: MessageDefinition<ResponseHeader> = {
     revision: init?.revision ?? 0,
   }),
   encode: (message) => encodeWith(writeResponseHeader, message),
-  decode: (bytes) => decodeWith('meta_storagepb.ResponseHeader', readResponseHeader, bytes),
+  decode: (bytes, budget) => decodeWith('meta_storagepb.ResponseHeader', readResponseHeader, bytes, budget),
   readFrom: readResponseHeader,
   writeTo: writeResponseHeader,
 }
@@ -272,7 +272,7 @@ export const Error: MessageDefinition<Error> = {
     message: init?.message ?? '',
   }),
   encode: (message) => encodeWith(writeError, message),
-  decode: (bytes) => decodeWith('meta_storagepb.Error', readError, bytes),
+  decode: (bytes, budget) => decodeWith('meta_storagepb.Error', readError, bytes, budget),
   readFrom: readError,
   writeTo: writeError,
 }
@@ -329,7 +329,7 @@ export const KeyValue: MessageDefinition<KeyValue> = {
     lease: init?.lease ?? 0n,
   }),
   encode: (message) => encodeWith(writeKeyValue, message),
-  decode: (bytes) => decodeWith('meta_storagepb.KeyValue', readKeyValue, bytes),
+  decode: (bytes, budget) => decodeWith('meta_storagepb.KeyValue', readKeyValue, bytes, budget),
   readFrom: readKeyValue,
   writeTo: writeKeyValue,
 }
@@ -412,7 +412,7 @@ export const GetRequest: MessageDefinition<GetRequest> = {
     revision: init?.revision ?? 0,
   }),
   encode: (message) => encodeWith(writeGetRequest, message),
-  decode: (bytes) => decodeWith('meta_storagepb.GetRequest', readGetRequest, bytes),
+  decode: (bytes, budget) => decodeWith('meta_storagepb.GetRequest', readGetRequest, bytes, budget),
   readFrom: readGetRequest,
   writeTo: writeGetRequest,
 }
@@ -488,7 +488,7 @@ export const GetResponse: MessageDefinition<GetResponse> = {
     count: init?.count ?? 0,
   }),
   encode: (message) => encodeWith(writeGetResponse, message),
-  decode: (bytes) => decodeWith('meta_storagepb.GetResponse', readGetResponse, bytes),
+  decode: (bytes, budget) => decodeWith('meta_storagepb.GetResponse', readGetResponse, bytes, budget),
   readFrom: readGetResponse,
   writeTo: writeGetResponse,
 }
@@ -562,7 +562,7 @@ export const PutRequest: MessageDefinition<PutRequest> = {
     prevKv: init?.prevKv ?? false,
   }),
   encode: (message) => encodeWith(writePutRequest, message),
-  decode: (bytes) => decodeWith('meta_storagepb.PutRequest', readPutRequest, bytes),
+  decode: (bytes, budget) => decodeWith('meta_storagepb.PutRequest', readPutRequest, bytes, budget),
   readFrom: readPutRequest,
   writeTo: writePutRequest,
 }
@@ -634,7 +634,7 @@ export const PutResponse: MessageDefinition<PutResponse> = {
     prevKv: init?.prevKv,
   }),
   encode: (message) => encodeWith(writePutResponse, message),
-  decode: (bytes) => decodeWith('meta_storagepb.PutResponse', readPutResponse, bytes),
+  decode: (bytes, budget) => decodeWith('meta_storagepb.PutResponse', readPutResponse, bytes, budget),
   readFrom: readPutResponse,
   writeTo: writePutResponse,
 }
@@ -693,7 +693,7 @@ export const WatchRequest: MessageDefinition<WatchRequest> = {
     prevKv: init?.prevKv ?? false,
   }),
   encode: (message) => encodeWith(writeWatchRequest, message),
-  decode: (bytes) => decodeWith('meta_storagepb.WatchRequest', readWatchRequest, bytes),
+  decode: (bytes, budget) => decodeWith('meta_storagepb.WatchRequest', readWatchRequest, bytes, budget),
   readFrom: readWatchRequest,
   writeTo: writeWatchRequest,
 }
@@ -767,7 +767,7 @@ export const WatchResponse: MessageDefinition<WatchResponse> = {
     events: init?.events ?? [],
   }),
   encode: (message) => encodeWith(writeWatchResponse, message),
-  decode: (bytes) => decodeWith('meta_storagepb.WatchResponse', readWatchResponse, bytes),
+  decode: (bytes, budget) => decodeWith('meta_storagepb.WatchResponse', readWatchResponse, bytes, budget),
   readFrom: readWatchResponse,
   writeTo: writeWatchResponse,
 }
@@ -830,7 +830,7 @@ export const Event: MessageDefinition<Event> = {
     prevKv: init?.prevKv,
   }),
   encode: (message) => encodeWith(writeEvent, message),
-  decode: (bytes) => decodeWith('meta_storagepb.Event', readEvent, bytes),
+  decode: (bytes, budget) => decodeWith('meta_storagepb.Event', readEvent, bytes, budget),
   readFrom: readEvent,
   writeTo: writeEvent,
 }

@@ -43,7 +43,7 @@ export const BucketMeta: MessageDefinition<BucketMeta> = {
     keys: init?.keys ?? [],
   }),
   encode: (message) => encodeWith(writeBucketMeta, message),
-  decode: (bytes) => decodeWith('metapb.BucketMeta', readBucketMeta, bytes),
+  decode: (bytes, budget) => decodeWith('metapb.BucketMeta', readBucketMeta, bytes, budget),
   readFrom: readBucketMeta,
   writeTo: writeBucketMeta,
 }
@@ -99,7 +99,7 @@ export const Buckets: MessageDefinition<Buckets> = {
     periodInMs: init?.periodInMs ?? 0,
   }),
   encode: (message) => encodeWith(writeBuckets, message),
-  decode: (bytes) => decodeWith('metapb.Buckets', readBuckets, bytes),
+  decode: (bytes, budget) => decodeWith('metapb.Buckets', readBuckets, bytes, budget),
   readFrom: readBuckets,
   writeTo: writeBuckets,
 }
@@ -180,7 +180,7 @@ export const BucketStats: MessageDefinition<BucketStats> = {
     writeKeys: init?.writeKeys ?? [],
   }),
   encode: (message) => encodeWith(writeBucketStats, message),
-  decode: (bytes) => decodeWith('metapb.BucketStats', readBucketStats, bytes),
+  decode: (bytes, budget) => decodeWith('metapb.BucketStats', readBucketStats, bytes, budget),
   readFrom: readBucketStats,
   writeTo: writeBucketStats,
 }
@@ -198,7 +198,7 @@ function readBucketStats(reader: WireReader, end: number, into?: BucketStats): B
       case 10:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.readBytes.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.readBytes.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -208,7 +208,7 @@ function readBucketStats(reader: WireReader, end: number, into?: BucketStats): B
       case 18:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.writeBytes.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.writeBytes.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -218,7 +218,7 @@ function readBucketStats(reader: WireReader, end: number, into?: BucketStats): B
       case 26:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.readQps.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.readQps.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -228,7 +228,7 @@ function readBucketStats(reader: WireReader, end: number, into?: BucketStats): B
       case 34:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.writeQps.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.writeQps.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -238,7 +238,7 @@ function readBucketStats(reader: WireReader, end: number, into?: BucketStats): B
       case 42:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.readKeys.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.readKeys.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -248,7 +248,7 @@ function readBucketStats(reader: WireReader, end: number, into?: BucketStats): B
       case 50:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.writeKeys.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.writeKeys.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -311,7 +311,7 @@ export const Cluster: MessageDefinition<Cluster> = {
     maxPeerCount: init?.maxPeerCount ?? 0,
   }),
   encode: (message) => encodeWith(writeCluster, message),
-  decode: (bytes) => decodeWith('metapb.Cluster', readCluster, bytes),
+  decode: (bytes, budget) => decodeWith('metapb.Cluster', readCluster, bytes, budget),
   readFrom: readCluster,
   writeTo: writeCluster,
 }
@@ -372,7 +372,7 @@ export const Region: MessageDefinition<Region> = {
     flashbackStartTs: init?.flashbackStartTs ?? 0n,
   }),
   encode: (message) => encodeWith(writeRegion, message),
-  decode: (bytes) => decodeWith('metapb.Region', readRegion, bytes),
+  decode: (bytes, budget) => decodeWith('metapb.Region', readRegion, bytes, budget),
   readFrom: readRegion,
   writeTo: writeRegion,
 }
@@ -470,7 +470,7 @@ export const RegionEpoch: MessageDefinition<RegionEpoch> = {
     version: init?.version ?? 0,
   }),
   encode: (message) => encodeWith(writeRegionEpoch, message),
-  decode: (bytes) => decodeWith('metapb.RegionEpoch', readRegionEpoch, bytes),
+  decode: (bytes, budget) => decodeWith('metapb.RegionEpoch', readRegionEpoch, bytes, budget),
   readFrom: readRegionEpoch,
   writeTo: writeRegionEpoch,
 }
@@ -523,7 +523,7 @@ export const Peer: MessageDefinition<Peer> = {
     isWitness: init?.isWitness ?? false,
   }),
   encode: (message) => encodeWith(writePeer, message),
-  decode: (bytes) => decodeWith('metapb.Peer', readPeer, bytes),
+  decode: (bytes, budget) => decodeWith('metapb.Peer', readPeer, bytes, budget),
   readFrom: readPeer,
   writeTo: writePeer,
 }
@@ -608,7 +608,7 @@ export const Store: MessageDefinition<Store> = {
     nodeState: init?.nodeState ?? 0,
   }),
   encode: (message) => encodeWith(writeStore, message),
-  decode: (bytes) => decodeWith('metapb.Store', readStore, bytes),
+  decode: (bytes, budget) => decodeWith('metapb.Store', readStore, bytes, budget),
   readFrom: readStore,
   writeTo: writeStore,
 }
@@ -737,7 +737,7 @@ export const StoreLabel: MessageDefinition<StoreLabel> = {
     value: init?.value ?? '',
   }),
   encode: (message) => encodeWith(writeStoreLabel, message),
-  decode: (bytes) => decodeWith('metapb.StoreLabel', readStoreLabel, bytes),
+  decode: (bytes, budget) => decodeWith('metapb.StoreLabel', readStoreLabel, bytes, budget),
   readFrom: readStoreLabel,
   writeTo: writeStoreLabel,
 }

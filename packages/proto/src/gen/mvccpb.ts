@@ -25,7 +25,7 @@ export const Event: MessageDefinition<Event> = {
     prevKv: init?.prevKv,
   }),
   encode: (message) => encodeWith(writeEvent, message),
-  decode: (bytes) => decodeWith('mvccpb.Event', readEvent, bytes),
+  decode: (bytes, budget) => decodeWith('mvccpb.Event', readEvent, bytes, budget),
   readFrom: readEvent,
   writeTo: writeEvent,
 }
@@ -93,7 +93,7 @@ export const KeyValue: MessageDefinition<KeyValue> = {
     lease: init?.lease ?? 0n,
   }),
   encode: (message) => encodeWith(writeKeyValue, message),
-  decode: (bytes) => decodeWith('mvccpb.KeyValue', readKeyValue, bytes),
+  decode: (bytes, budget) => decodeWith('mvccpb.KeyValue', readKeyValue, bytes, budget),
   readFrom: readKeyValue,
   writeTo: writeKeyValue,
 }

@@ -110,7 +110,7 @@ export const BatchScanRegionsRequest: MessageDefinition<BatchScanRegionsRequest>
     containAllKeyRange: init?.containAllKeyRange ?? false,
   }),
   encode: (message) => encodeWith(writeBatchScanRegionsRequest, message),
-  decode: (bytes) => decodeWith('pdpb.BatchScanRegionsRequest', readBatchScanRegionsRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.BatchScanRegionsRequest', readBatchScanRegionsRequest, bytes, budget),
   readFrom: readBatchScanRegionsRequest,
   writeTo: writeBatchScanRegionsRequest,
 }
@@ -189,7 +189,7 @@ export const RequestHeader: MessageDefinition<RequestHeader> = {
     callerComponent: init?.callerComponent ?? '',
   }),
   encode: (message) => encodeWith(writeRequestHeader, message),
-  decode: (bytes) => decodeWith('pdpb.RequestHeader', readRequestHeader, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.RequestHeader', readRequestHeader, bytes, budget),
   readFrom: readRequestHeader,
   writeTo: writeRequestHeader,
 }
@@ -252,7 +252,7 @@ export const KeyRange: MessageDefinition<KeyRange> = {
     endKey: init?.endKey ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeKeyRange, message),
-  decode: (bytes) => decodeWith('pdpb.KeyRange', readKeyRange, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.KeyRange', readKeyRange, bytes, budget),
   readFrom: readKeyRange,
   writeTo: writeKeyRange,
 }
@@ -301,7 +301,7 @@ export const BatchScanRegionsResponse: MessageDefinition<BatchScanRegionsRespons
     regions: init?.regions ?? [],
   }),
   encode: (message) => encodeWith(writeBatchScanRegionsResponse, message),
-  decode: (bytes) => decodeWith('pdpb.BatchScanRegionsResponse', readBatchScanRegionsResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.BatchScanRegionsResponse', readBatchScanRegionsResponse, bytes, budget),
   readFrom: readBatchScanRegionsResponse,
   writeTo: writeBatchScanRegionsResponse,
 }
@@ -355,7 +355,7 @@ export const ResponseHeader: MessageDefinition<ResponseHeader> = {
     error: init?.error,
   }),
   encode: (message) => encodeWith(writeResponseHeader, message),
-  decode: (bytes) => decodeWith('pdpb.ResponseHeader', readResponseHeader, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.ResponseHeader', readResponseHeader, bytes, budget),
   readFrom: readResponseHeader,
   writeTo: writeResponseHeader,
 }
@@ -406,7 +406,7 @@ export const Error: MessageDefinition<Error> = {
     message: init?.message ?? '',
   }),
   encode: (message) => encodeWith(writeError, message),
-  decode: (bytes) => decodeWith('pdpb.Error', readError, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.Error', readError, bytes, budget),
   readFrom: readError,
   writeTo: writeError,
 }
@@ -461,7 +461,7 @@ export const Region: MessageDefinition<Region> = {
     buckets: init?.buckets,
   }),
   encode: (message) => encodeWith(writeRegion, message),
-  decode: (bytes) => decodeWith('pdpb.Region', readRegion, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.Region', readRegion, bytes, budget),
   readFrom: readRegion,
   writeTo: writeRegion,
 }
@@ -543,7 +543,7 @@ export const PeerStats: MessageDefinition<PeerStats> = {
     downSeconds: init?.downSeconds ?? 0,
   }),
   encode: (message) => encodeWith(writePeerStats, message),
-  decode: (bytes) => decodeWith('pdpb.PeerStats', readPeerStats, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.PeerStats', readPeerStats, bytes, budget),
   readFrom: readPeerStats,
   writeTo: writePeerStats,
 }
@@ -596,7 +596,7 @@ export const AdvanceGCSafePointRequest: MessageDefinition<AdvanceGCSafePointRequ
     target: init?.target ?? 0n,
   }),
   encode: (message) => encodeWith(writeAdvanceGCSafePointRequest, message),
-  decode: (bytes) => decodeWith('pdpb.AdvanceGCSafePointRequest', readAdvanceGCSafePointRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.AdvanceGCSafePointRequest', readAdvanceGCSafePointRequest, bytes, budget),
   readFrom: readAdvanceGCSafePointRequest,
   writeTo: writeAdvanceGCSafePointRequest,
 }
@@ -658,7 +658,7 @@ export const KeyspaceScope: MessageDefinition<KeyspaceScope> = {
     keyspace: init?.keyspace,
   }),
   encode: (message) => encodeWith(writeKeyspaceScope, message),
-  decode: (bytes) => decodeWith('pdpb.KeyspaceScope', readKeyspaceScope, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.KeyspaceScope', readKeyspaceScope, bytes, budget),
   readFrom: readKeyspaceScope,
   writeTo: writeKeyspaceScope,
 }
@@ -713,7 +713,7 @@ export const AdvanceGCSafePointResponse: MessageDefinition<AdvanceGCSafePointRes
     newGcSafePoint: init?.newGcSafePoint ?? 0n,
   }),
   encode: (message) => encodeWith(writeAdvanceGCSafePointResponse, message),
-  decode: (bytes) => decodeWith('pdpb.AdvanceGCSafePointResponse', readAdvanceGCSafePointResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.AdvanceGCSafePointResponse', readAdvanceGCSafePointResponse, bytes, budget),
   readFrom: readAdvanceGCSafePointResponse,
   writeTo: writeAdvanceGCSafePointResponse,
 }
@@ -773,7 +773,7 @@ export const AdvanceTxnSafePointRequest: MessageDefinition<AdvanceTxnSafePointRe
     target: init?.target ?? 0n,
   }),
   encode: (message) => encodeWith(writeAdvanceTxnSafePointRequest, message),
-  decode: (bytes) => decodeWith('pdpb.AdvanceTxnSafePointRequest', readAdvanceTxnSafePointRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.AdvanceTxnSafePointRequest', readAdvanceTxnSafePointRequest, bytes, budget),
   readFrom: readAdvanceTxnSafePointRequest,
   writeTo: writeAdvanceTxnSafePointRequest,
 }
@@ -837,7 +837,7 @@ export const AdvanceTxnSafePointResponse: MessageDefinition<AdvanceTxnSafePointR
     blockerDescription: init?.blockerDescription ?? '',
   }),
   encode: (message) => encodeWith(writeAdvanceTxnSafePointResponse, message),
-  decode: (bytes) => decodeWith('pdpb.AdvanceTxnSafePointResponse', readAdvanceTxnSafePointResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.AdvanceTxnSafePointResponse', readAdvanceTxnSafePointResponse, bytes, budget),
   readFrom: readAdvanceTxnSafePointResponse,
   writeTo: writeAdvanceTxnSafePointResponse,
 }
@@ -902,7 +902,7 @@ export const AllocIDRequest: MessageDefinition<AllocIDRequest> = {
     count: init?.count ?? 0,
   }),
   encode: (message) => encodeWith(writeAllocIDRequest, message),
-  decode: (bytes) => decodeWith('pdpb.AllocIDRequest', readAllocIDRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.AllocIDRequest', readAllocIDRequest, bytes, budget),
   readFrom: readAllocIDRequest,
   writeTo: writeAllocIDRequest,
 }
@@ -955,7 +955,7 @@ export const AllocIDResponse: MessageDefinition<AllocIDResponse> = {
     count: init?.count ?? 0,
   }),
   encode: (message) => encodeWith(writeAllocIDResponse, message),
-  decode: (bytes) => decodeWith('pdpb.AllocIDResponse', readAllocIDResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.AllocIDResponse', readAllocIDResponse, bytes, budget),
   readFrom: readAllocIDResponse,
   writeTo: writeAllocIDResponse,
 }
@@ -1017,7 +1017,7 @@ export const AskBatchSplitRequest: MessageDefinition<AskBatchSplitRequest> = {
     reason: init?.reason ?? 0,
   }),
   encode: (message) => encodeWith(writeAskBatchSplitRequest, message),
-  decode: (bytes) => decodeWith('pdpb.AskBatchSplitRequest', readAskBatchSplitRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.AskBatchSplitRequest', readAskBatchSplitRequest, bytes, budget),
   readFrom: readAskBatchSplitRequest,
   writeTo: writeAskBatchSplitRequest,
 }
@@ -1084,7 +1084,7 @@ export const AskBatchSplitResponse: MessageDefinition<AskBatchSplitResponse> = {
     ids: init?.ids ?? [],
   }),
   encode: (message) => encodeWith(writeAskBatchSplitResponse, message),
-  decode: (bytes) => decodeWith('pdpb.AskBatchSplitResponse', readAskBatchSplitResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.AskBatchSplitResponse', readAskBatchSplitResponse, bytes, budget),
   readFrom: readAskBatchSplitResponse,
   writeTo: writeAskBatchSplitResponse,
 }
@@ -1138,7 +1138,7 @@ export const SplitID: MessageDefinition<SplitID> = {
     newPeerIds: init?.newPeerIds ?? [],
   }),
   encode: (message) => encodeWith(writeSplitID, message),
-  decode: (bytes) => decodeWith('pdpb.SplitID', readSplitID, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.SplitID', readSplitID, bytes, budget),
   readFrom: readSplitID,
   writeTo: writeSplitID,
 }
@@ -1159,7 +1159,7 @@ function readSplitID(reader: WireReader, end: number, into?: SplitID): SplitID {
       case 18:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.newPeerIds.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.newPeerIds.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -1196,7 +1196,7 @@ export const AskSplitRequest: MessageDefinition<AskSplitRequest> = {
     region: init?.region,
   }),
   encode: (message) => encodeWith(writeAskSplitRequest, message),
-  decode: (bytes) => decodeWith('pdpb.AskSplitRequest', readAskSplitRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.AskSplitRequest', readAskSplitRequest, bytes, budget),
   readFrom: readAskSplitRequest,
   writeTo: writeAskSplitRequest,
 }
@@ -1251,7 +1251,7 @@ export const AskSplitResponse: MessageDefinition<AskSplitResponse> = {
     newPeerIds: init?.newPeerIds ?? [],
   }),
   encode: (message) => encodeWith(writeAskSplitResponse, message),
-  decode: (bytes) => decodeWith('pdpb.AskSplitResponse', readAskSplitResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.AskSplitResponse', readAskSplitResponse, bytes, budget),
   readFrom: readAskSplitResponse,
   writeTo: writeAskSplitResponse,
 }
@@ -1275,7 +1275,7 @@ function readAskSplitResponse(reader: WireReader, end: number, into?: AskSplitRe
       case 26:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.newPeerIds.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.newPeerIds.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -1320,7 +1320,7 @@ export const BootstrapRequest: MessageDefinition<BootstrapRequest> = {
     region: init?.region,
   }),
   encode: (message) => encodeWith(writeBootstrapRequest, message),
-  decode: (bytes) => decodeWith('pdpb.BootstrapRequest', readBootstrapRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.BootstrapRequest', readBootstrapRequest, bytes, budget),
   readFrom: readBootstrapRequest,
   writeTo: writeBootstrapRequest,
 }
@@ -1382,7 +1382,7 @@ export const BootstrapResponse: MessageDefinition<BootstrapResponse> = {
     replicationStatus: init?.replicationStatus,
   }),
   encode: (message) => encodeWith(writeBootstrapResponse, message),
-  decode: (bytes) => decodeWith('pdpb.BootstrapResponse', readBootstrapResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.BootstrapResponse', readBootstrapResponse, bytes, budget),
   readFrom: readBootstrapResponse,
   writeTo: writeBootstrapResponse,
 }
@@ -1437,7 +1437,7 @@ export const DeleteGCBarrierRequest: MessageDefinition<DeleteGCBarrierRequest> =
     barrierId: init?.barrierId ?? '',
   }),
   encode: (message) => encodeWith(writeDeleteGCBarrierRequest, message),
-  decode: (bytes) => decodeWith('pdpb.DeleteGCBarrierRequest', readDeleteGCBarrierRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.DeleteGCBarrierRequest', readDeleteGCBarrierRequest, bytes, budget),
   readFrom: readDeleteGCBarrierRequest,
   writeTo: writeDeleteGCBarrierRequest,
 }
@@ -1497,7 +1497,7 @@ export const DeleteGCBarrierResponse: MessageDefinition<DeleteGCBarrierResponse>
     deletedBarrierInfo: init?.deletedBarrierInfo,
   }),
   encode: (message) => encodeWith(writeDeleteGCBarrierResponse, message),
-  decode: (bytes) => decodeWith('pdpb.DeleteGCBarrierResponse', readDeleteGCBarrierResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.DeleteGCBarrierResponse', readDeleteGCBarrierResponse, bytes, budget),
   readFrom: readDeleteGCBarrierResponse,
   writeTo: writeDeleteGCBarrierResponse,
 }
@@ -1552,7 +1552,7 @@ export const GCBarrierInfo: MessageDefinition<GCBarrierInfo> = {
     ttlSeconds: init?.ttlSeconds ?? 0n,
   }),
   encode: (message) => encodeWith(writeGCBarrierInfo, message),
-  decode: (bytes) => decodeWith('pdpb.GCBarrierInfo', readGCBarrierInfo, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GCBarrierInfo', readGCBarrierInfo, bytes, budget),
   readFrom: readGCBarrierInfo,
   writeTo: writeGCBarrierInfo,
 }
@@ -1608,7 +1608,7 @@ export const DeleteGlobalGCBarrierRequest: MessageDefinition<DeleteGlobalGCBarri
     barrierId: init?.barrierId ?? '',
   }),
   encode: (message) => encodeWith(writeDeleteGlobalGCBarrierRequest, message),
-  decode: (bytes) => decodeWith('pdpb.DeleteGlobalGCBarrierRequest', readDeleteGlobalGCBarrierRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.DeleteGlobalGCBarrierRequest', readDeleteGlobalGCBarrierRequest, bytes, budget),
   readFrom: readDeleteGlobalGCBarrierRequest,
   writeTo: writeDeleteGlobalGCBarrierRequest,
 }
@@ -1659,7 +1659,7 @@ export const DeleteGlobalGCBarrierResponse: MessageDefinition<DeleteGlobalGCBarr
     deletedBarrierInfo: init?.deletedBarrierInfo,
   }),
   encode: (message) => encodeWith(writeDeleteGlobalGCBarrierResponse, message),
-  decode: (bytes) => decodeWith('pdpb.DeleteGlobalGCBarrierResponse', readDeleteGlobalGCBarrierResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.DeleteGlobalGCBarrierResponse', readDeleteGlobalGCBarrierResponse, bytes, budget),
   readFrom: readDeleteGlobalGCBarrierResponse,
   writeTo: writeDeleteGlobalGCBarrierResponse,
 }
@@ -1714,7 +1714,7 @@ export const GlobalGCBarrierInfo: MessageDefinition<GlobalGCBarrierInfo> = {
     ttlSeconds: init?.ttlSeconds ?? 0n,
   }),
   encode: (message) => encodeWith(writeGlobalGCBarrierInfo, message),
-  decode: (bytes) => decodeWith('pdpb.GlobalGCBarrierInfo', readGlobalGCBarrierInfo, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GlobalGCBarrierInfo', readGlobalGCBarrierInfo, bytes, budget),
   readFrom: readGlobalGCBarrierInfo,
   writeTo: writeGlobalGCBarrierInfo,
 }
@@ -1768,7 +1768,7 @@ export const GetAllGCSafePointV2Request: MessageDefinition<GetAllGCSafePointV2Re
     header: init?.header,
   }),
   encode: (message) => encodeWith(writeGetAllGCSafePointV2Request, message),
-  decode: (bytes) => decodeWith('pdpb.GetAllGCSafePointV2Request', readGetAllGCSafePointV2Request, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetAllGCSafePointV2Request', readGetAllGCSafePointV2Request, bytes, budget),
   readFrom: readGetAllGCSafePointV2Request,
   writeTo: writeGetAllGCSafePointV2Request,
 }
@@ -1814,7 +1814,7 @@ export const GetAllGCSafePointV2Response: MessageDefinition<GetAllGCSafePointV2R
     revision: init?.revision ?? 0,
   }),
   encode: (message) => encodeWith(writeGetAllGCSafePointV2Response, message),
-  decode: (bytes) => decodeWith('pdpb.GetAllGCSafePointV2Response', readGetAllGCSafePointV2Response, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetAllGCSafePointV2Response', readGetAllGCSafePointV2Response, bytes, budget),
   readFrom: readGetAllGCSafePointV2Response,
   writeTo: writeGetAllGCSafePointV2Response,
 }
@@ -1879,7 +1879,7 @@ export const GCSafePointV2: MessageDefinition<GCSafePointV2> = {
     gcSafePoint: init?.gcSafePoint ?? 0n,
   }),
   encode: (message) => encodeWith(writeGCSafePointV2, message),
-  decode: (bytes) => decodeWith('pdpb.GCSafePointV2', readGCSafePointV2, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GCSafePointV2', readGCSafePointV2, bytes, budget),
   readFrom: readGCSafePointV2,
   writeTo: writeGCSafePointV2,
 }
@@ -1941,7 +1941,7 @@ export const GetAllKeyspacesGCStatesRequest: MessageDefinition<GetAllKeyspacesGC
     excludeGlobalGcBarriers: init?.excludeGlobalGcBarriers ?? false,
   }),
   encode: (message) => encodeWith(writeGetAllKeyspacesGCStatesRequest, message),
-  decode: (bytes) => decodeWith('pdpb.GetAllKeyspacesGCStatesRequest', readGetAllKeyspacesGCStatesRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetAllKeyspacesGCStatesRequest', readGetAllKeyspacesGCStatesRequest, bytes, budget),
   readFrom: readGetAllKeyspacesGCStatesRequest,
   writeTo: writeGetAllKeyspacesGCStatesRequest,
 }
@@ -2001,7 +2001,7 @@ export const GetAllKeyspacesGCStatesResponse: MessageDefinition<GetAllKeyspacesG
     globalGcBarriers: init?.globalGcBarriers ?? [],
   }),
   encode: (message) => encodeWith(writeGetAllKeyspacesGCStatesResponse, message),
-  decode: (bytes) => decodeWith('pdpb.GetAllKeyspacesGCStatesResponse', readGetAllKeyspacesGCStatesResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetAllKeyspacesGCStatesResponse', readGetAllKeyspacesGCStatesResponse, bytes, budget),
   readFrom: readGetAllKeyspacesGCStatesResponse,
   writeTo: writeGetAllKeyspacesGCStatesResponse,
 }
@@ -2071,7 +2071,7 @@ export const GCState: MessageDefinition<GCState> = {
     gcBarriers: init?.gcBarriers ?? [],
   }),
   encode: (message) => encodeWith(writeGCState, message),
-  decode: (bytes) => decodeWith('pdpb.GCState', readGCState, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GCState', readGCState, bytes, budget),
   readFrom: readGCState,
   writeTo: writeGCState,
 }
@@ -2146,7 +2146,7 @@ export const GetAllStoresRequest: MessageDefinition<GetAllStoresRequest> = {
     excludeTombstoneStores: init?.excludeTombstoneStores ?? false,
   }),
   encode: (message) => encodeWith(writeGetAllStoresRequest, message),
-  decode: (bytes) => decodeWith('pdpb.GetAllStoresRequest', readGetAllStoresRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetAllStoresRequest', readGetAllStoresRequest, bytes, budget),
   readFrom: readGetAllStoresRequest,
   writeTo: writeGetAllStoresRequest,
 }
@@ -2197,7 +2197,7 @@ export const GetAllStoresResponse: MessageDefinition<GetAllStoresResponse> = {
     stores: init?.stores ?? [],
   }),
   encode: (message) => encodeWith(writeGetAllStoresResponse, message),
-  decode: (bytes) => decodeWith('pdpb.GetAllStoresResponse', readGetAllStoresResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetAllStoresResponse', readGetAllStoresResponse, bytes, budget),
   readFrom: readGetAllStoresResponse,
   writeTo: writeGetAllStoresResponse,
 }
@@ -2249,7 +2249,7 @@ export const GetClusterConfigRequest: MessageDefinition<GetClusterConfigRequest>
     header: init?.header,
   }),
   encode: (message) => encodeWith(writeGetClusterConfigRequest, message),
-  decode: (bytes) => decodeWith('pdpb.GetClusterConfigRequest', readGetClusterConfigRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetClusterConfigRequest', readGetClusterConfigRequest, bytes, budget),
   readFrom: readGetClusterConfigRequest,
   writeTo: writeGetClusterConfigRequest,
 }
@@ -2293,7 +2293,7 @@ export const GetClusterConfigResponse: MessageDefinition<GetClusterConfigRespons
     cluster: init?.cluster,
   }),
   encode: (message) => encodeWith(writeGetClusterConfigResponse, message),
-  decode: (bytes) => decodeWith('pdpb.GetClusterConfigResponse', readGetClusterConfigResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetClusterConfigResponse', readGetClusterConfigResponse, bytes, budget),
   readFrom: readGetClusterConfigResponse,
   writeTo: writeGetClusterConfigResponse,
 }
@@ -2344,7 +2344,7 @@ export const GetClusterInfoRequest: MessageDefinition<GetClusterInfoRequest> = {
     header: init?.header,
   }),
   encode: (message) => encodeWith(writeGetClusterInfoRequest, message),
-  decode: (bytes) => decodeWith('pdpb.GetClusterInfoRequest', readGetClusterInfoRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetClusterInfoRequest', readGetClusterInfoRequest, bytes, budget),
   readFrom: readGetClusterInfoRequest,
   writeTo: writeGetClusterInfoRequest,
 }
@@ -2390,7 +2390,7 @@ export const GetClusterInfoResponse: MessageDefinition<GetClusterInfoResponse> =
     tsoUrls: init?.tsoUrls ?? [],
   }),
   encode: (message) => encodeWith(writeGetClusterInfoResponse, message),
-  decode: (bytes) => decodeWith('pdpb.GetClusterInfoResponse', readGetClusterInfoResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetClusterInfoResponse', readGetClusterInfoResponse, bytes, budget),
   readFrom: readGetClusterInfoResponse,
   writeTo: writeGetClusterInfoResponse,
 }
@@ -2411,7 +2411,7 @@ function readGetClusterInfoResponse(reader: WireReader, end: number, into?: GetC
       case 18:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.serviceModes.push(reader.int32() as ServiceMode)
+          while (reader.hasElement(packedEnd)) message.serviceModes.push(reader.int32() as ServiceMode)
           reader.close(packedEnd)
         }
         break
@@ -2458,7 +2458,7 @@ export const GetDCLocationInfoRequest: MessageDefinition<GetDCLocationInfoReques
     dcLocation: init?.dcLocation ?? '',
   }),
   encode: (message) => encodeWith(writeGetDCLocationInfoRequest, message),
-  decode: (bytes) => decodeWith('pdpb.GetDCLocationInfoRequest', readGetDCLocationInfoRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetDCLocationInfoRequest', readGetDCLocationInfoRequest, bytes, budget),
   readFrom: readGetDCLocationInfoRequest,
   writeTo: writeGetDCLocationInfoRequest,
 }
@@ -2511,7 +2511,7 @@ export const GetDCLocationInfoResponse: MessageDefinition<GetDCLocationInfoRespo
     maxTs: init?.maxTs,
   }),
   encode: (message) => encodeWith(writeGetDCLocationInfoResponse, message),
-  decode: (bytes) => decodeWith('pdpb.GetDCLocationInfoResponse', readGetDCLocationInfoResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetDCLocationInfoResponse', readGetDCLocationInfoResponse, bytes, budget),
   readFrom: readGetDCLocationInfoResponse,
   writeTo: writeGetDCLocationInfoResponse,
 }
@@ -2573,7 +2573,7 @@ export const Timestamp: MessageDefinition<Timestamp> = {
     suffixBits: init?.suffixBits ?? 0,
   }),
   encode: (message) => encodeWith(writeTimestamp, message),
-  decode: (bytes) => decodeWith('pdpb.Timestamp', readTimestamp, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.Timestamp', readTimestamp, bytes, budget),
   readFrom: readTimestamp,
   writeTo: writeTimestamp,
 }
@@ -2627,7 +2627,7 @@ export const GetExternalTimestampRequest: MessageDefinition<GetExternalTimestamp
     header: init?.header,
   }),
   encode: (message) => encodeWith(writeGetExternalTimestampRequest, message),
-  decode: (bytes) => decodeWith('pdpb.GetExternalTimestampRequest', readGetExternalTimestampRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetExternalTimestampRequest', readGetExternalTimestampRequest, bytes, budget),
   readFrom: readGetExternalTimestampRequest,
   writeTo: writeGetExternalTimestampRequest,
 }
@@ -2671,7 +2671,7 @@ export const GetExternalTimestampResponse: MessageDefinition<GetExternalTimestam
     timestamp: init?.timestamp ?? 0n,
   }),
   encode: (message) => encodeWith(writeGetExternalTimestampResponse, message),
-  decode: (bytes) => decodeWith('pdpb.GetExternalTimestampResponse', readGetExternalTimestampResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetExternalTimestampResponse', readGetExternalTimestampResponse, bytes, budget),
   readFrom: readGetExternalTimestampResponse,
   writeTo: writeGetExternalTimestampResponse,
 }
@@ -2720,7 +2720,7 @@ export const GetGCSafePointRequest: MessageDefinition<GetGCSafePointRequest> = {
     header: init?.header,
   }),
   encode: (message) => encodeWith(writeGetGCSafePointRequest, message),
-  decode: (bytes) => decodeWith('pdpb.GetGCSafePointRequest', readGetGCSafePointRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetGCSafePointRequest', readGetGCSafePointRequest, bytes, budget),
   readFrom: readGetGCSafePointRequest,
   writeTo: writeGetGCSafePointRequest,
 }
@@ -2764,7 +2764,7 @@ export const GetGCSafePointResponse: MessageDefinition<GetGCSafePointResponse> =
     safePoint: init?.safePoint ?? 0n,
   }),
   encode: (message) => encodeWith(writeGetGCSafePointResponse, message),
-  decode: (bytes) => decodeWith('pdpb.GetGCSafePointResponse', readGetGCSafePointResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetGCSafePointResponse', readGetGCSafePointResponse, bytes, budget),
   readFrom: readGetGCSafePointResponse,
   writeTo: writeGetGCSafePointResponse,
 }
@@ -2819,7 +2819,7 @@ export const GetGCSafePointV2Request: MessageDefinition<GetGCSafePointV2Request>
     keyspace: init?.keyspace,
   }),
   encode: (message) => encodeWith(writeGetGCSafePointV2Request, message),
-  decode: (bytes) => decodeWith('pdpb.GetGCSafePointV2Request', readGetGCSafePointV2Request, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetGCSafePointV2Request', readGetGCSafePointV2Request, bytes, budget),
   readFrom: readGetGCSafePointV2Request,
   writeTo: writeGetGCSafePointV2Request,
 }
@@ -2881,7 +2881,7 @@ export const GetGCSafePointV2Response: MessageDefinition<GetGCSafePointV2Respons
     safePoint: init?.safePoint ?? 0n,
   }),
   encode: (message) => encodeWith(writeGetGCSafePointV2Response, message),
-  decode: (bytes) => decodeWith('pdpb.GetGCSafePointV2Response', readGetGCSafePointV2Response, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetGCSafePointV2Response', readGetGCSafePointV2Response, bytes, budget),
   readFrom: readGetGCSafePointV2Response,
   writeTo: writeGetGCSafePointV2Response,
 }
@@ -2936,7 +2936,7 @@ export const GetGCStateRequest: MessageDefinition<GetGCStateRequest> = {
     includeGlobalGcBarriers: init?.includeGlobalGcBarriers ?? false,
   }),
   encode: (message) => encodeWith(writeGetGCStateRequest, message),
-  decode: (bytes) => decodeWith('pdpb.GetGCStateRequest', readGetGCStateRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetGCStateRequest', readGetGCStateRequest, bytes, budget),
   readFrom: readGetGCStateRequest,
   writeTo: writeGetGCStateRequest,
 }
@@ -3005,7 +3005,7 @@ export const GetGCStateResponse: MessageDefinition<GetGCStateResponse> = {
     globalGcBarriers: init?.globalGcBarriers,
   }),
   encode: (message) => encodeWith(writeGetGCStateResponse, message),
-  decode: (bytes) => decodeWith('pdpb.GetGCStateResponse', readGetGCStateResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetGCStateResponse', readGetGCStateResponse, bytes, budget),
   readFrom: readGetGCStateResponse,
   writeTo: writeGetGCStateResponse,
 }
@@ -3065,7 +3065,7 @@ export const GlobalGCBarriersInfo: MessageDefinition<GlobalGCBarriersInfo> = {
     barriers: init?.barriers ?? [],
   }),
   encode: (message) => encodeWith(writeGlobalGCBarriersInfo, message),
-  decode: (bytes) => decodeWith('pdpb.GlobalGCBarriersInfo', readGlobalGCBarriersInfo, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GlobalGCBarriersInfo', readGlobalGCBarriersInfo, bytes, budget),
   readFrom: readGlobalGCBarriersInfo,
   writeTo: writeGlobalGCBarriersInfo,
 }
@@ -3108,7 +3108,7 @@ export const GetMembersRequest: MessageDefinition<GetMembersRequest> = {
     header: init?.header,
   }),
   encode: (message) => encodeWith(writeGetMembersRequest, message),
-  decode: (bytes) => decodeWith('pdpb.GetMembersRequest', readGetMembersRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetMembersRequest', readGetMembersRequest, bytes, budget),
   readFrom: readGetMembersRequest,
   writeTo: writeGetMembersRequest,
 }
@@ -3158,7 +3158,7 @@ export const GetMembersResponse: MessageDefinition<GetMembersResponse> = {
     tsoAllocatorLeaders: init?.tsoAllocatorLeaders ?? new Map(),
   }),
   encode: (message) => encodeWith(writeGetMembersResponse, message),
-  decode: (bytes) => decodeWith('pdpb.GetMembersResponse', readGetMembersResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetMembersResponse', readGetMembersResponse, bytes, budget),
   readFrom: readGetMembersResponse,
   writeTo: writeGetMembersResponse,
 }
@@ -3270,7 +3270,7 @@ export const Member: MessageDefinition<Member> = {
     dcLocation: init?.dcLocation ?? '',
   }),
   encode: (message) => encodeWith(writeMember, message),
-  decode: (bytes) => decodeWith('pdpb.Member', readMember, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.Member', readMember, bytes, budget),
   readFrom: readMember,
   writeTo: writeMember,
 }
@@ -3368,7 +3368,7 @@ export const GetMinTSRequest: MessageDefinition<GetMinTSRequest> = {
     header: init?.header,
   }),
   encode: (message) => encodeWith(writeGetMinTSRequest, message),
-  decode: (bytes) => decodeWith('pdpb.GetMinTSRequest', readGetMinTSRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetMinTSRequest', readGetMinTSRequest, bytes, budget),
   readFrom: readGetMinTSRequest,
   writeTo: writeGetMinTSRequest,
 }
@@ -3412,7 +3412,7 @@ export const GetMinTSResponse: MessageDefinition<GetMinTSResponse> = {
     timestamp: init?.timestamp,
   }),
   encode: (message) => encodeWith(writeGetMinTSResponse, message),
-  decode: (bytes) => decodeWith('pdpb.GetMinTSResponse', readGetMinTSResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetMinTSResponse', readGetMinTSResponse, bytes, budget),
   readFrom: readGetMinTSResponse,
   writeTo: writeGetMinTSResponse,
 }
@@ -3465,7 +3465,7 @@ export const GetOperatorRequest: MessageDefinition<GetOperatorRequest> = {
     regionId: init?.regionId ?? 0,
   }),
   encode: (message) => encodeWith(writeGetOperatorRequest, message),
-  decode: (bytes) => decodeWith('pdpb.GetOperatorRequest', readGetOperatorRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetOperatorRequest', readGetOperatorRequest, bytes, budget),
   readFrom: readGetOperatorRequest,
   writeTo: writeGetOperatorRequest,
 }
@@ -3522,7 +3522,7 @@ export const GetOperatorResponse: MessageDefinition<GetOperatorResponse> = {
     kind: init?.kind ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeGetOperatorResponse, message),
-  decode: (bytes) => decodeWith('pdpb.GetOperatorResponse', readGetOperatorResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetOperatorResponse', readGetOperatorResponse, bytes, budget),
   readFrom: readGetOperatorResponse,
   writeTo: writeGetOperatorResponse,
 }
@@ -3596,7 +3596,7 @@ export const GetRegionRequest: MessageDefinition<GetRegionRequest> = {
     needBuckets: init?.needBuckets ?? false,
   }),
   encode: (message) => encodeWith(writeGetRegionRequest, message),
-  decode: (bytes) => decodeWith('pdpb.GetRegionRequest', readGetRegionRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetRegionRequest', readGetRegionRequest, bytes, budget),
   readFrom: readGetRegionRequest,
   writeTo: writeGetRegionRequest,
 }
@@ -3662,7 +3662,7 @@ export const GetRegionResponse: MessageDefinition<GetRegionResponse> = {
     buckets: init?.buckets,
   }),
   encode: (message) => encodeWith(writeGetRegionResponse, message),
-  decode: (bytes) => decodeWith('pdpb.GetRegionResponse', readGetRegionResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetRegionResponse', readGetRegionResponse, bytes, budget),
   readFrom: readGetRegionResponse,
   writeTo: writeGetRegionResponse,
 }
@@ -3755,7 +3755,7 @@ export const GetRegionByIDRequest: MessageDefinition<GetRegionByIDRequest> = {
     needBuckets: init?.needBuckets ?? false,
   }),
   encode: (message) => encodeWith(writeGetRegionByIDRequest, message),
-  decode: (bytes) => decodeWith('pdpb.GetRegionByIDRequest', readGetRegionByIDRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetRegionByIDRequest', readGetRegionByIDRequest, bytes, budget),
   readFrom: readGetRegionByIDRequest,
   writeTo: writeGetRegionByIDRequest,
 }
@@ -3813,7 +3813,7 @@ export const GetStoreRequest: MessageDefinition<GetStoreRequest> = {
     storeId: init?.storeId ?? 0,
   }),
   encode: (message) => encodeWith(writeGetStoreRequest, message),
-  decode: (bytes) => decodeWith('pdpb.GetStoreRequest', readGetStoreRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetStoreRequest', readGetStoreRequest, bytes, budget),
   readFrom: readGetStoreRequest,
   writeTo: writeGetStoreRequest,
 }
@@ -3866,7 +3866,7 @@ export const GetStoreResponse: MessageDefinition<GetStoreResponse> = {
     stats: init?.stats,
   }),
   encode: (message) => encodeWith(writeGetStoreResponse, message),
-  decode: (bytes) => decodeWith('pdpb.GetStoreResponse', readGetStoreResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GetStoreResponse', readGetStoreResponse, bytes, budget),
   readFrom: readGetStoreResponse,
   writeTo: writeGetStoreResponse,
 }
@@ -3988,7 +3988,7 @@ export const StoreStats: MessageDefinition<StoreStats> = {
     isStopping: init?.isStopping ?? false,
   }),
   encode: (message) => encodeWith(writeStoreStats, message),
-  decode: (bytes) => decodeWith('pdpb.StoreStats', readStoreStats, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.StoreStats', readStoreStats, bytes, budget),
   readFrom: readStoreStats,
   writeTo: writeStoreStats,
 }
@@ -4072,7 +4072,7 @@ function readStoreStats(reader: WireReader, end: number, into?: StoreStats): Sto
       case 186:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.damagedRegionsId.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.damagedRegionsId.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -4300,7 +4300,7 @@ export const TimeInterval: MessageDefinition<TimeInterval> = {
     endTimestamp: init?.endTimestamp ?? 0,
   }),
   encode: (message) => encodeWith(writeTimeInterval, message),
-  decode: (bytes) => decodeWith('pdpb.TimeInterval', readTimeInterval, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.TimeInterval', readTimeInterval, bytes, budget),
   readFrom: readTimeInterval,
   writeTo: writeTimeInterval,
 }
@@ -4349,7 +4349,7 @@ export const RecordPair: MessageDefinition<RecordPair> = {
     value: init?.value ?? 0,
   }),
   encode: (message) => encodeWith(writeRecordPair, message),
-  decode: (bytes) => decodeWith('pdpb.RecordPair', readRecordPair, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.RecordPair', readRecordPair, bytes, budget),
   readFrom: readRecordPair,
   writeTo: writeRecordPair,
 }
@@ -4408,7 +4408,7 @@ export const PeerStat: MessageDefinition<PeerStat> = {
     cpuStats: init?.cpuStats,
   }),
   encode: (message) => encodeWith(writePeerStat, message),
-  decode: (bytes) => decodeWith('pdpb.PeerStat', readPeerStat, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.PeerStat', readPeerStat, bytes, budget),
   readFrom: readPeerStat,
   writeTo: writePeerStat,
 }
@@ -4514,7 +4514,7 @@ export const QueryStats: MessageDefinition<QueryStats> = {
     rollback: init?.rollback ?? 0,
   }),
   encode: (message) => encodeWith(writeQueryStats, message),
-  decode: (bytes) => decodeWith('pdpb.QueryStats', readQueryStats, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.QueryStats', readQueryStats, bytes, budget),
   readFrom: readQueryStats,
   writeTo: writeQueryStats,
 }
@@ -4626,7 +4626,7 @@ export const CPUStats: MessageDefinition<CPUStats> = {
     scheduler: init?.scheduler ?? 0,
   }),
   encode: (message) => encodeWith(writeCPUStats, message),
-  decode: (bytes) => decodeWith('pdpb.CPUStats', readCPUStats, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.CPUStats', readCPUStats, bytes, budget),
   readFrom: readCPUStats,
   writeTo: writeCPUStats,
 }
@@ -4681,7 +4681,7 @@ export const SnapshotStat: MessageDefinition<SnapshotStat> = {
     transportSize: init?.transportSize ?? 0,
   }),
   encode: (message) => encodeWith(writeSnapshotStat, message),
-  decode: (bytes) => decodeWith('pdpb.SnapshotStat', readSnapshotStat, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.SnapshotStat', readSnapshotStat, bytes, budget),
   readFrom: readSnapshotStat,
   writeTo: writeSnapshotStat,
 }
@@ -4755,7 +4755,7 @@ export const SlowTrend: MessageDefinition<SlowTrend> = {
     resultRate: init?.resultRate ?? 0,
   }),
   encode: (message) => encodeWith(writeSlowTrend, message),
-  decode: (bytes) => decodeWith('pdpb.SlowTrend', readSlowTrend, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.SlowTrend', readSlowTrend, bytes, budget),
   readFrom: readSlowTrend,
   writeTo: writeSlowTrend,
 }
@@ -4820,7 +4820,7 @@ export const DfsStatItem: MessageDefinition<DfsStatItem> = {
     writeRequests: init?.writeRequests ?? 0,
   }),
   encode: (message) => encodeWith(writeDfsStatItem, message),
-  decode: (bytes) => decodeWith('pdpb.DfsStatItem', readDfsStatItem, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.DfsStatItem', readDfsStatItem, bytes, budget),
   readFrom: readDfsStatItem,
   writeTo: writeDfsStatItem,
 }
@@ -4882,7 +4882,7 @@ export const DfsStatScope: MessageDefinition<DfsStatScope> = {
     keyspaceIdentities: init?.keyspaceIdentities ?? [],
   }),
   encode: (message) => encodeWith(writeDfsStatScope, message),
-  decode: (bytes) => decodeWith('pdpb.DfsStatScope', readDfsStatScope, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.DfsStatScope', readDfsStatScope, bytes, budget),
   readFrom: readDfsStatScope,
   writeTo: writeDfsStatScope,
 }
@@ -4946,7 +4946,7 @@ export const IsBootstrappedRequest: MessageDefinition<IsBootstrappedRequest> = {
     header: init?.header,
   }),
   encode: (message) => encodeWith(writeIsBootstrappedRequest, message),
-  decode: (bytes) => decodeWith('pdpb.IsBootstrappedRequest', readIsBootstrappedRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.IsBootstrappedRequest', readIsBootstrappedRequest, bytes, budget),
   readFrom: readIsBootstrappedRequest,
   writeTo: writeIsBootstrappedRequest,
 }
@@ -4990,7 +4990,7 @@ export const IsBootstrappedResponse: MessageDefinition<IsBootstrappedResponse> =
     bootstrapped: init?.bootstrapped ?? false,
   }),
   encode: (message) => encodeWith(writeIsBootstrappedResponse, message),
-  decode: (bytes) => decodeWith('pdpb.IsBootstrappedResponse', readIsBootstrappedResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.IsBootstrappedResponse', readIsBootstrappedResponse, bytes, budget),
   readFrom: readIsBootstrappedResponse,
   writeTo: writeIsBootstrappedResponse,
 }
@@ -5039,7 +5039,7 @@ export const IsSnapshotRecoveringRequest: MessageDefinition<IsSnapshotRecovering
     header: init?.header,
   }),
   encode: (message) => encodeWith(writeIsSnapshotRecoveringRequest, message),
-  decode: (bytes) => decodeWith('pdpb.IsSnapshotRecoveringRequest', readIsSnapshotRecoveringRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.IsSnapshotRecoveringRequest', readIsSnapshotRecoveringRequest, bytes, budget),
   readFrom: readIsSnapshotRecoveringRequest,
   writeTo: writeIsSnapshotRecoveringRequest,
 }
@@ -5083,7 +5083,7 @@ export const IsSnapshotRecoveringResponse: MessageDefinition<IsSnapshotRecoverin
     marked: init?.marked ?? false,
   }),
   encode: (message) => encodeWith(writeIsSnapshotRecoveringResponse, message),
-  decode: (bytes) => decodeWith('pdpb.IsSnapshotRecoveringResponse', readIsSnapshotRecoveringResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.IsSnapshotRecoveringResponse', readIsSnapshotRecoveringResponse, bytes, budget),
   readFrom: readIsSnapshotRecoveringResponse,
   writeTo: writeIsSnapshotRecoveringResponse,
 }
@@ -5134,7 +5134,7 @@ export const LoadGlobalConfigRequest: MessageDefinition<LoadGlobalConfigRequest>
     configPath: init?.configPath ?? '',
   }),
   encode: (message) => encodeWith(writeLoadGlobalConfigRequest, message),
-  decode: (bytes) => decodeWith('pdpb.LoadGlobalConfigRequest', readLoadGlobalConfigRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.LoadGlobalConfigRequest', readLoadGlobalConfigRequest, bytes, budget),
   readFrom: readLoadGlobalConfigRequest,
   writeTo: writeLoadGlobalConfigRequest,
 }
@@ -5184,7 +5184,7 @@ export const LoadGlobalConfigResponse: MessageDefinition<LoadGlobalConfigRespons
     revision: init?.revision ?? 0,
   }),
   encode: (message) => encodeWith(writeLoadGlobalConfigResponse, message),
-  decode: (bytes) => decodeWith('pdpb.LoadGlobalConfigResponse', readLoadGlobalConfigResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.LoadGlobalConfigResponse', readLoadGlobalConfigResponse, bytes, budget),
   readFrom: readLoadGlobalConfigResponse,
   writeTo: writeLoadGlobalConfigResponse,
 }
@@ -5242,7 +5242,7 @@ export const GlobalConfigItem: MessageDefinition<GlobalConfigItem> = {
     payload: init?.payload ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeGlobalConfigItem, message),
-  decode: (bytes) => decodeWith('pdpb.GlobalConfigItem', readGlobalConfigItem, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.GlobalConfigItem', readGlobalConfigItem, bytes, budget),
   readFrom: readGlobalConfigItem,
   writeTo: writeGlobalConfigItem,
 }
@@ -5314,7 +5314,7 @@ export const PutClusterConfigRequest: MessageDefinition<PutClusterConfigRequest>
     cluster: init?.cluster,
   }),
   encode: (message) => encodeWith(writePutClusterConfigRequest, message),
-  decode: (bytes) => decodeWith('pdpb.PutClusterConfigRequest', readPutClusterConfigRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.PutClusterConfigRequest', readPutClusterConfigRequest, bytes, budget),
   readFrom: readPutClusterConfigRequest,
   writeTo: writePutClusterConfigRequest,
 }
@@ -5365,7 +5365,7 @@ export const PutClusterConfigResponse: MessageDefinition<PutClusterConfigRespons
     header: init?.header,
   }),
   encode: (message) => encodeWith(writePutClusterConfigResponse, message),
-  decode: (bytes) => decodeWith('pdpb.PutClusterConfigResponse', readPutClusterConfigResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.PutClusterConfigResponse', readPutClusterConfigResponse, bytes, budget),
   readFrom: readPutClusterConfigResponse,
   writeTo: writePutClusterConfigResponse,
 }
@@ -5409,7 +5409,7 @@ export const PutStoreRequest: MessageDefinition<PutStoreRequest> = {
     store: init?.store,
   }),
   encode: (message) => encodeWith(writePutStoreRequest, message),
-  decode: (bytes) => decodeWith('pdpb.PutStoreRequest', readPutStoreRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.PutStoreRequest', readPutStoreRequest, bytes, budget),
   readFrom: readPutStoreRequest,
   writeTo: writePutStoreRequest,
 }
@@ -5462,7 +5462,7 @@ export const PutStoreResponse: MessageDefinition<PutStoreResponse> = {
     replicationStatus: init?.replicationStatus,
   }),
   encode: (message) => encodeWith(writePutStoreResponse, message),
-  decode: (bytes) => decodeWith('pdpb.PutStoreResponse', readPutStoreResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.PutStoreResponse', readPutStoreResponse, bytes, budget),
   readFrom: readPutStoreResponse,
   writeTo: writePutStoreResponse,
 }
@@ -5521,7 +5521,7 @@ export const QueryRegionRequest: MessageDefinition<QueryRegionRequest> = {
     prevKeys: init?.prevKeys ?? [],
   }),
   encode: (message) => encodeWith(writeQueryRegionRequest, message),
-  decode: (bytes) => decodeWith('pdpb.QueryRegionRequest', readQueryRegionRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.QueryRegionRequest', readQueryRegionRequest, bytes, budget),
   readFrom: readQueryRegionRequest,
   writeTo: writeQueryRegionRequest,
 }
@@ -5545,7 +5545,7 @@ function readQueryRegionRequest(reader: WireReader, end: number, into?: QueryReg
       case 26:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.ids.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.ids.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -5608,7 +5608,7 @@ export const QueryRegionResponse: MessageDefinition<QueryRegionResponse> = {
     regionsById: init?.regionsById ?? new Map(),
   }),
   encode: (message) => encodeWith(writeQueryRegionResponse, message),
-  decode: (bytes) => decodeWith('pdpb.QueryRegionResponse', readQueryRegionResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.QueryRegionResponse', readQueryRegionResponse, bytes, budget),
   readFrom: readQueryRegionResponse,
   writeTo: writeQueryRegionResponse,
 }
@@ -5629,7 +5629,7 @@ function readQueryRegionResponse(reader: WireReader, end: number, into?: QueryRe
       case 18:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.keyIdMap.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.keyIdMap.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -5639,7 +5639,7 @@ function readQueryRegionResponse(reader: WireReader, end: number, into?: QueryRe
       case 26:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.prevKeyIdMap.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.prevKeyIdMap.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -5716,7 +5716,7 @@ export const RegionResponse: MessageDefinition<RegionResponse> = {
     buckets: init?.buckets,
   }),
   encode: (message) => encodeWith(writeRegionResponse, message),
-  decode: (bytes) => decodeWith('pdpb.RegionResponse', readRegionResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.RegionResponse', readRegionResponse, bytes, budget),
   readFrom: readRegionResponse,
   writeTo: writeRegionResponse,
 }
@@ -5834,7 +5834,7 @@ export const RegionHeartbeatRequest: MessageDefinition<RegionHeartbeatRequest> =
     cpuStats: init?.cpuStats,
   }),
   encode: (message) => encodeWith(writeRegionHeartbeatRequest, message),
-  decode: (bytes) => decodeWith('pdpb.RegionHeartbeatRequest', readRegionHeartbeatRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.RegionHeartbeatRequest', readRegionHeartbeatRequest, bytes, budget),
   readFrom: readRegionHeartbeatRequest,
   writeTo: writeRegionHeartbeatRequest,
 }
@@ -6049,7 +6049,7 @@ export const RegionHeartbeatResponse: MessageDefinition<RegionHeartbeatResponse>
     changeSplit: init?.changeSplit,
   }),
   encode: (message) => encodeWith(writeRegionHeartbeatResponse, message),
-  decode: (bytes) => decodeWith('pdpb.RegionHeartbeatResponse', readRegionHeartbeatResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.RegionHeartbeatResponse', readRegionHeartbeatResponse, bytes, budget),
   readFrom: readRegionHeartbeatResponse,
   writeTo: writeRegionHeartbeatResponse,
 }
@@ -6181,7 +6181,7 @@ export const ChangePeer: MessageDefinition<ChangePeer> = {
     changeType: init?.changeType ?? 0,
   }),
   encode: (message) => encodeWith(writeChangePeer, message),
-  decode: (bytes) => decodeWith('pdpb.ChangePeer', readChangePeer, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.ChangePeer', readChangePeer, bytes, budget),
   readFrom: readChangePeer,
   writeTo: writeChangePeer,
 }
@@ -6232,7 +6232,7 @@ export const TransferLeader: MessageDefinition<TransferLeader> = {
     peers: init?.peers ?? [],
   }),
   encode: (message) => encodeWith(writeTransferLeader, message),
-  decode: (bytes) => decodeWith('pdpb.TransferLeader', readTransferLeader, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.TransferLeader', readTransferLeader, bytes, budget),
   readFrom: readTransferLeader,
   writeTo: writeTransferLeader,
 }
@@ -6284,7 +6284,7 @@ export const Merge: MessageDefinition<Merge> = {
     target: init?.target,
   }),
   encode: (message) => encodeWith(writeMerge, message),
-  decode: (bytes) => decodeWith('pdpb.Merge', readMerge, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.Merge', readMerge, bytes, budget),
   readFrom: readMerge,
   writeTo: writeMerge,
 }
@@ -6328,7 +6328,7 @@ export const SplitRegion: MessageDefinition<SplitRegion> = {
     keys: init?.keys ?? [],
   }),
   encode: (message) => encodeWith(writeSplitRegion, message),
-  decode: (bytes) => decodeWith('pdpb.SplitRegion', readSplitRegion, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.SplitRegion', readSplitRegion, bytes, budget),
   readFrom: readSplitRegion,
   writeTo: writeSplitRegion,
 }
@@ -6376,7 +6376,7 @@ export const ChangePeerV2: MessageDefinition<ChangePeerV2> = {
     changes: init?.changes ?? [],
   }),
   encode: (message) => encodeWith(writeChangePeerV2, message),
-  decode: (bytes) => decodeWith('pdpb.ChangePeerV2', readChangePeerV2, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.ChangePeerV2', readChangePeerV2, bytes, budget),
   readFrom: readChangePeerV2,
   writeTo: writeChangePeerV2,
 }
@@ -6419,7 +6419,7 @@ export const BatchSwitchWitness: MessageDefinition<BatchSwitchWitness> = {
     switchWitnesses: init?.switchWitnesses ?? [],
   }),
   encode: (message) => encodeWith(writeBatchSwitchWitness, message),
-  decode: (bytes) => decodeWith('pdpb.BatchSwitchWitness', readBatchSwitchWitness, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.BatchSwitchWitness', readBatchSwitchWitness, bytes, budget),
   readFrom: readBatchSwitchWitness,
   writeTo: writeBatchSwitchWitness,
 }
@@ -6464,7 +6464,7 @@ export const SwitchWitness: MessageDefinition<SwitchWitness> = {
     isWitness: init?.isWitness ?? false,
   }),
   encode: (message) => encodeWith(writeSwitchWitness, message),
-  decode: (bytes) => decodeWith('pdpb.SwitchWitness', readSwitchWitness, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.SwitchWitness', readSwitchWitness, bytes, budget),
   readFrom: readSwitchWitness,
   writeTo: writeSwitchWitness,
 }
@@ -6511,7 +6511,7 @@ export const ChangeSplit: MessageDefinition<ChangeSplit> = {
     autoSplitEnabled: init?.autoSplitEnabled ?? false,
   }),
   encode: (message) => encodeWith(writeChangeSplit, message),
-  decode: (bytes) => decodeWith('pdpb.ChangeSplit', readChangeSplit, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.ChangeSplit', readChangeSplit, bytes, budget),
   readFrom: readChangeSplit,
   writeTo: writeChangeSplit,
 }
@@ -6553,7 +6553,7 @@ export const ReportBatchSplitRequest: MessageDefinition<ReportBatchSplitRequest>
     regions: init?.regions ?? [],
   }),
   encode: (message) => encodeWith(writeReportBatchSplitRequest, message),
-  decode: (bytes) => decodeWith('pdpb.ReportBatchSplitRequest', readReportBatchSplitRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.ReportBatchSplitRequest', readReportBatchSplitRequest, bytes, budget),
   readFrom: readReportBatchSplitRequest,
   writeTo: writeReportBatchSplitRequest,
 }
@@ -6605,7 +6605,7 @@ export const ReportBatchSplitResponse: MessageDefinition<ReportBatchSplitRespons
     header: init?.header,
   }),
   encode: (message) => encodeWith(writeReportBatchSplitResponse, message),
-  decode: (bytes) => decodeWith('pdpb.ReportBatchSplitResponse', readReportBatchSplitResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.ReportBatchSplitResponse', readReportBatchSplitResponse, bytes, budget),
   readFrom: readReportBatchSplitResponse,
   writeTo: writeReportBatchSplitResponse,
 }
@@ -6651,7 +6651,7 @@ export const ReportBucketsRequest: MessageDefinition<ReportBucketsRequest> = {
     buckets: init?.buckets,
   }),
   encode: (message) => encodeWith(writeReportBucketsRequest, message),
-  decode: (bytes) => decodeWith('pdpb.ReportBucketsRequest', readReportBucketsRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.ReportBucketsRequest', readReportBucketsRequest, bytes, budget),
   readFrom: readReportBucketsRequest,
   writeTo: writeReportBucketsRequest,
 }
@@ -6711,7 +6711,7 @@ export const ReportBucketsResponse: MessageDefinition<ReportBucketsResponse> = {
     header: init?.header,
   }),
   encode: (message) => encodeWith(writeReportBucketsResponse, message),
-  decode: (bytes) => decodeWith('pdpb.ReportBucketsResponse', readReportBucketsResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.ReportBucketsResponse', readReportBucketsResponse, bytes, budget),
   readFrom: readReportBucketsResponse,
   writeTo: writeReportBucketsResponse,
 }
@@ -6757,7 +6757,7 @@ export const ReportMinResolvedTsRequest: MessageDefinition<ReportMinResolvedTsRe
     minResolvedTs: init?.minResolvedTs ?? 0n,
   }),
   encode: (message) => encodeWith(writeReportMinResolvedTsRequest, message),
-  decode: (bytes) => decodeWith('pdpb.ReportMinResolvedTsRequest', readReportMinResolvedTsRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.ReportMinResolvedTsRequest', readReportMinResolvedTsRequest, bytes, budget),
   readFrom: readReportMinResolvedTsRequest,
   writeTo: writeReportMinResolvedTsRequest,
 }
@@ -6813,7 +6813,7 @@ export const ReportMinResolvedTsResponse: MessageDefinition<ReportMinResolvedTsR
     header: init?.header,
   }),
   encode: (message) => encodeWith(writeReportMinResolvedTsResponse, message),
-  decode: (bytes) => decodeWith('pdpb.ReportMinResolvedTsResponse', readReportMinResolvedTsResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.ReportMinResolvedTsResponse', readReportMinResolvedTsResponse, bytes, budget),
   readFrom: readReportMinResolvedTsResponse,
   writeTo: writeReportMinResolvedTsResponse,
 }
@@ -6859,7 +6859,7 @@ export const ReportSplitRequest: MessageDefinition<ReportSplitRequest> = {
     right: init?.right,
   }),
   encode: (message) => encodeWith(writeReportSplitRequest, message),
-  decode: (bytes) => decodeWith('pdpb.ReportSplitRequest', readReportSplitRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.ReportSplitRequest', readReportSplitRequest, bytes, budget),
   readFrom: readReportSplitRequest,
   writeTo: writeReportSplitRequest,
 }
@@ -6919,7 +6919,7 @@ export const ReportSplitResponse: MessageDefinition<ReportSplitResponse> = {
     header: init?.header,
   }),
   encode: (message) => encodeWith(writeReportSplitResponse, message),
-  decode: (bytes) => decodeWith('pdpb.ReportSplitResponse', readReportSplitResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.ReportSplitResponse', readReportSplitResponse, bytes, budget),
   readFrom: readReportSplitResponse,
   writeTo: writeReportSplitResponse,
 }
@@ -6967,7 +6967,7 @@ export const ScanRegionsRequest: MessageDefinition<ScanRegionsRequest> = {
     endKey: init?.endKey ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeScanRegionsRequest, message),
-  decode: (bytes) => decodeWith('pdpb.ScanRegionsRequest', readScanRegionsRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.ScanRegionsRequest', readScanRegionsRequest, bytes, budget),
   readFrom: readScanRegionsRequest,
   writeTo: writeScanRegionsRequest,
 }
@@ -7036,7 +7036,7 @@ export const ScanRegionsResponse: MessageDefinition<ScanRegionsResponse> = {
     regions: init?.regions ?? [],
   }),
   encode: (message) => encodeWith(writeScanRegionsResponse, message),
-  decode: (bytes) => decodeWith('pdpb.ScanRegionsResponse', readScanRegionsResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.ScanRegionsResponse', readScanRegionsResponse, bytes, budget),
   readFrom: readScanRegionsResponse,
   writeTo: writeScanRegionsResponse,
 }
@@ -7122,7 +7122,7 @@ export const ScatterRegionRequest: MessageDefinition<ScatterRegionRequest> = {
     skipStoreLimit: init?.skipStoreLimit ?? false,
   }),
   encode: (message) => encodeWith(writeScatterRegionRequest, message),
-  decode: (bytes) => decodeWith('pdpb.ScatterRegionRequest', readScatterRegionRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.ScatterRegionRequest', readScatterRegionRequest, bytes, budget),
   readFrom: readScatterRegionRequest,
   writeTo: writeScatterRegionRequest,
 }
@@ -7155,7 +7155,7 @@ function readScatterRegionRequest(reader: WireReader, end: number, into?: Scatte
       case 50:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.regionsId.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.regionsId.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -7230,7 +7230,7 @@ export const ScatterRegionResponse: MessageDefinition<ScatterRegionResponse> = {
     failedRegionsId: init?.failedRegionsId ?? [],
   }),
   encode: (message) => encodeWith(writeScatterRegionResponse, message),
-  decode: (bytes) => decodeWith('pdpb.ScatterRegionResponse', readScatterRegionResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.ScatterRegionResponse', readScatterRegionResponse, bytes, budget),
   readFrom: readScatterRegionResponse,
   writeTo: writeScatterRegionResponse,
 }
@@ -7254,7 +7254,7 @@ function readScatterRegionResponse(reader: WireReader, end: number, into?: Scatt
       case 26:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.failedRegionsId.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.failedRegionsId.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -7297,7 +7297,7 @@ export const SetExternalTimestampRequest: MessageDefinition<SetExternalTimestamp
     timestamp: init?.timestamp ?? 0n,
   }),
   encode: (message) => encodeWith(writeSetExternalTimestampRequest, message),
-  decode: (bytes) => decodeWith('pdpb.SetExternalTimestampRequest', readSetExternalTimestampRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.SetExternalTimestampRequest', readSetExternalTimestampRequest, bytes, budget),
   readFrom: readSetExternalTimestampRequest,
   writeTo: writeSetExternalTimestampRequest,
 }
@@ -7346,7 +7346,7 @@ export const SetExternalTimestampResponse: MessageDefinition<SetExternalTimestam
     header: init?.header,
   }),
   encode: (message) => encodeWith(writeSetExternalTimestampResponse, message),
-  decode: (bytes) => decodeWith('pdpb.SetExternalTimestampResponse', readSetExternalTimestampResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.SetExternalTimestampResponse', readSetExternalTimestampResponse, bytes, budget),
   readFrom: readSetExternalTimestampResponse,
   writeTo: writeSetExternalTimestampResponse,
 }
@@ -7396,7 +7396,7 @@ export const SetGCBarrierRequest: MessageDefinition<SetGCBarrierRequest> = {
     ttlSeconds: init?.ttlSeconds ?? 0n,
   }),
   encode: (message) => encodeWith(writeSetGCBarrierRequest, message),
-  decode: (bytes) => decodeWith('pdpb.SetGCBarrierRequest', readSetGCBarrierRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.SetGCBarrierRequest', readSetGCBarrierRequest, bytes, budget),
   readFrom: readSetGCBarrierRequest,
   writeTo: writeSetGCBarrierRequest,
 }
@@ -7470,7 +7470,7 @@ export const SetGCBarrierResponse: MessageDefinition<SetGCBarrierResponse> = {
     newBarrierInfo: init?.newBarrierInfo,
   }),
   encode: (message) => encodeWith(writeSetGCBarrierResponse, message),
-  decode: (bytes) => decodeWith('pdpb.SetGCBarrierResponse', readSetGCBarrierResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.SetGCBarrierResponse', readSetGCBarrierResponse, bytes, budget),
   readFrom: readSetGCBarrierResponse,
   writeTo: writeSetGCBarrierResponse,
 }
@@ -7527,7 +7527,7 @@ export const SetGlobalGCBarrierRequest: MessageDefinition<SetGlobalGCBarrierRequ
     ttlSeconds: init?.ttlSeconds ?? 0n,
   }),
   encode: (message) => encodeWith(writeSetGlobalGCBarrierRequest, message),
-  decode: (bytes) => decodeWith('pdpb.SetGlobalGCBarrierRequest', readSetGlobalGCBarrierRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.SetGlobalGCBarrierRequest', readSetGlobalGCBarrierRequest, bytes, budget),
   readFrom: readSetGlobalGCBarrierRequest,
   writeTo: writeSetGlobalGCBarrierRequest,
 }
@@ -7592,7 +7592,7 @@ export const SetGlobalGCBarrierResponse: MessageDefinition<SetGlobalGCBarrierRes
     newBarrierInfo: init?.newBarrierInfo,
   }),
   encode: (message) => encodeWith(writeSetGlobalGCBarrierResponse, message),
-  decode: (bytes) => decodeWith('pdpb.SetGlobalGCBarrierResponse', readSetGlobalGCBarrierResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.SetGlobalGCBarrierResponse', readSetGlobalGCBarrierResponse, bytes, budget),
   readFrom: readSetGlobalGCBarrierResponse,
   writeTo: writeSetGlobalGCBarrierResponse,
 }
@@ -7649,7 +7649,7 @@ export const SplitAndScatterRegionsRequest: MessageDefinition<SplitAndScatterReg
     retryLimit: init?.retryLimit ?? 0,
   }),
   encode: (message) => encodeWith(writeSplitAndScatterRegionsRequest, message),
-  decode: (bytes) => decodeWith('pdpb.SplitAndScatterRegionsRequest', readSplitAndScatterRegionsRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.SplitAndScatterRegionsRequest', readSplitAndScatterRegionsRequest, bytes, budget),
   readFrom: readSplitAndScatterRegionsRequest,
   writeTo: writeSplitAndScatterRegionsRequest,
 }
@@ -7719,7 +7719,7 @@ export const SplitAndScatterRegionsResponse: MessageDefinition<SplitAndScatterRe
     regionsId: init?.regionsId ?? [],
   }),
   encode: (message) => encodeWith(writeSplitAndScatterRegionsResponse, message),
-  decode: (bytes) => decodeWith('pdpb.SplitAndScatterRegionsResponse', readSplitAndScatterRegionsResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.SplitAndScatterRegionsResponse', readSplitAndScatterRegionsResponse, bytes, budget),
   readFrom: readSplitAndScatterRegionsResponse,
   writeTo: writeSplitAndScatterRegionsResponse,
 }
@@ -7746,7 +7746,7 @@ function readSplitAndScatterRegionsResponse(reader: WireReader, end: number, int
       case 34:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.regionsId.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.regionsId.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -7795,7 +7795,7 @@ export const SplitRegionsRequest: MessageDefinition<SplitRegionsRequest> = {
     retryLimit: init?.retryLimit ?? 0,
   }),
   encode: (message) => encodeWith(writeSplitRegionsRequest, message),
-  decode: (bytes) => decodeWith('pdpb.SplitRegionsRequest', readSplitRegionsRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.SplitRegionsRequest', readSplitRegionsRequest, bytes, budget),
   readFrom: readSplitRegionsRequest,
   writeTo: writeSplitRegionsRequest,
 }
@@ -7856,7 +7856,7 @@ export const SplitRegionsResponse: MessageDefinition<SplitRegionsResponse> = {
     regionsId: init?.regionsId ?? [],
   }),
   encode: (message) => encodeWith(writeSplitRegionsResponse, message),
-  decode: (bytes) => decodeWith('pdpb.SplitRegionsResponse', readSplitRegionsResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.SplitRegionsResponse', readSplitRegionsResponse, bytes, budget),
   readFrom: readSplitRegionsResponse,
   writeTo: writeSplitRegionsResponse,
 }
@@ -7880,7 +7880,7 @@ function readSplitRegionsResponse(reader: WireReader, end: number, into?: SplitR
       case 26:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.regionsId.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.regionsId.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -7923,7 +7923,7 @@ export const StoreGlobalConfigRequest: MessageDefinition<StoreGlobalConfigReques
     configPath: init?.configPath ?? '',
   }),
   encode: (message) => encodeWith(writeStoreGlobalConfigRequest, message),
-  decode: (bytes) => decodeWith('pdpb.StoreGlobalConfigRequest', readStoreGlobalConfigRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.StoreGlobalConfigRequest', readStoreGlobalConfigRequest, bytes, budget),
   readFrom: readStoreGlobalConfigRequest,
   writeTo: writeStoreGlobalConfigRequest,
 }
@@ -7973,7 +7973,7 @@ export const StoreGlobalConfigResponse: MessageDefinition<StoreGlobalConfigRespo
     error: init?.error,
   }),
   encode: (message) => encodeWith(writeStoreGlobalConfigResponse, message),
-  decode: (bytes) => decodeWith('pdpb.StoreGlobalConfigResponse', readStoreGlobalConfigResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.StoreGlobalConfigResponse', readStoreGlobalConfigResponse, bytes, budget),
   readFrom: readStoreGlobalConfigResponse,
   writeTo: writeStoreGlobalConfigResponse,
 }
@@ -8021,7 +8021,7 @@ export const StoreHeartbeatRequest: MessageDefinition<StoreHeartbeatRequest> = {
     drAutosyncStatus: init?.drAutosyncStatus,
   }),
   encode: (message) => encodeWith(writeStoreHeartbeatRequest, message),
-  decode: (bytes) => decodeWith('pdpb.StoreHeartbeatRequest', readStoreHeartbeatRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.StoreHeartbeatRequest', readStoreHeartbeatRequest, bytes, budget),
   readFrom: readStoreHeartbeatRequest,
   writeTo: writeStoreHeartbeatRequest,
 }
@@ -8092,7 +8092,7 @@ export const StoreReport: MessageDefinition<StoreReport> = {
     step: init?.step ?? 0,
   }),
   encode: (message) => encodeWith(writeStoreReport, message),
-  decode: (bytes) => decodeWith('pdpb.StoreReport', readStoreReport, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.StoreReport', readStoreReport, bytes, budget),
   readFrom: readStoreReport,
   writeTo: writeStoreReport,
 }
@@ -8150,7 +8150,7 @@ export const PeerReport: MessageDefinition<PeerReport> = {
     appliedIndex: init?.appliedIndex ?? 0,
   }),
   encode: (message) => encodeWith(writePeerReport, message),
-  decode: (bytes) => decodeWith('pdpb.PeerReport', readPeerReport, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.PeerReport', readPeerReport, bytes, budget),
   readFrom: readPeerReport,
   writeTo: writePeerReport,
 }
@@ -8236,7 +8236,7 @@ export const StoreHeartbeatResponse: MessageDefinition<StoreHeartbeatResponse> =
     state: init?.state ?? 0,
   }),
   encode: (message) => encodeWith(writeStoreHeartbeatResponse, message),
-  decode: (bytes) => decodeWith('pdpb.StoreHeartbeatResponse', readStoreHeartbeatResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.StoreHeartbeatResponse', readStoreHeartbeatResponse, bytes, budget),
   readFrom: readStoreHeartbeatResponse,
   writeTo: writeStoreHeartbeatResponse,
 }
@@ -8345,7 +8345,7 @@ export const RecoveryPlan: MessageDefinition<RecoveryPlan> = {
     step: init?.step ?? 0,
   }),
   encode: (message) => encodeWith(writeRecoveryPlan, message),
-  decode: (bytes) => decodeWith('pdpb.RecoveryPlan', readRecoveryPlan, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.RecoveryPlan', readRecoveryPlan, bytes, budget),
   readFrom: readRecoveryPlan,
   writeTo: writeRecoveryPlan,
 }
@@ -8369,7 +8369,7 @@ function readRecoveryPlan(reader: WireReader, end: number, into?: RecoveryPlan):
       case 26:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.tombstones.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.tombstones.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -8442,7 +8442,7 @@ export const DemoteFailedVoters: MessageDefinition<DemoteFailedVoters> = {
     failedVoters: init?.failedVoters ?? [],
   }),
   encode: (message) => encodeWith(writeDemoteFailedVoters, message),
-  decode: (bytes) => decodeWith('pdpb.DemoteFailedVoters', readDemoteFailedVoters, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.DemoteFailedVoters', readDemoteFailedVoters, bytes, budget),
   readFrom: readDemoteFailedVoters,
   writeTo: writeDemoteFailedVoters,
 }
@@ -8494,7 +8494,7 @@ export const ForceLeader: MessageDefinition<ForceLeader> = {
     enterForceLeaders: init?.enterForceLeaders ?? [],
   }),
   encode: (message) => encodeWith(writeForceLeader, message),
-  decode: (bytes) => decodeWith('pdpb.ForceLeader', readForceLeader, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.ForceLeader', readForceLeader, bytes, budget),
   readFrom: readForceLeader,
   writeTo: writeForceLeader,
 }
@@ -8512,7 +8512,7 @@ function readForceLeader(reader: WireReader, end: number, into?: ForceLeader): F
       case 10:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.failedStores.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.failedStores.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -8522,7 +8522,7 @@ function readForceLeader(reader: WireReader, end: number, into?: ForceLeader): F
       case 18:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.enterForceLeaders.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.enterForceLeaders.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -8559,7 +8559,7 @@ export const AwakenRegions: MessageDefinition<AwakenRegions> = {
     abnormalStores: init?.abnormalStores ?? [],
   }),
   encode: (message) => encodeWith(writeAwakenRegions, message),
-  decode: (bytes) => decodeWith('pdpb.AwakenRegions', readAwakenRegions, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.AwakenRegions', readAwakenRegions, bytes, budget),
   readFrom: readAwakenRegions,
   writeTo: writeAwakenRegions,
 }
@@ -8577,7 +8577,7 @@ function readAwakenRegions(reader: WireReader, end: number, into?: AwakenRegions
       case 10:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.abnormalStores.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.abnormalStores.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -8608,7 +8608,7 @@ export const ControlGrpc: MessageDefinition<ControlGrpc> = {
     ctrlEvent: init?.ctrlEvent ?? 0,
   }),
   encode: (message) => encodeWith(writeControlGrpc, message),
-  decode: (bytes) => decodeWith('pdpb.ControlGrpc', readControlGrpc, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.ControlGrpc', readControlGrpc, bytes, budget),
   readFrom: readControlGrpc,
   writeTo: writeControlGrpc,
 }
@@ -8652,7 +8652,7 @@ export const SyncMaxTSRequest: MessageDefinition<SyncMaxTSRequest> = {
     skipCheck: init?.skipCheck ?? false,
   }),
   encode: (message) => encodeWith(writeSyncMaxTSRequest, message),
-  decode: (bytes) => decodeWith('pdpb.SyncMaxTSRequest', readSyncMaxTSRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.SyncMaxTSRequest', readSyncMaxTSRequest, bytes, budget),
   readFrom: readSyncMaxTSRequest,
   writeTo: writeSyncMaxTSRequest,
 }
@@ -8714,7 +8714,7 @@ export const SyncMaxTSResponse: MessageDefinition<SyncMaxTSResponse> = {
     syncedDcs: init?.syncedDcs ?? [],
   }),
   encode: (message) => encodeWith(writeSyncMaxTSResponse, message),
-  decode: (bytes) => decodeWith('pdpb.SyncMaxTSResponse', readSyncMaxTSResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.SyncMaxTSResponse', readSyncMaxTSResponse, bytes, budget),
   readFrom: readSyncMaxTSResponse,
   writeTo: writeSyncMaxTSResponse,
 }
@@ -8777,7 +8777,7 @@ export const SyncRegionRequest: MessageDefinition<SyncRegionRequest> = {
     startIndex: init?.startIndex ?? 0,
   }),
   encode: (message) => encodeWith(writeSyncRegionRequest, message),
-  decode: (bytes) => decodeWith('pdpb.SyncRegionRequest', readSyncRegionRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.SyncRegionRequest', readSyncRegionRequest, bytes, budget),
   readFrom: readSyncRegionRequest,
   writeTo: writeSyncRegionRequest,
 }
@@ -8849,7 +8849,7 @@ export const SyncRegionResponse: MessageDefinition<SyncRegionResponse> = {
     pendingPeers: init?.pendingPeers ?? [],
   }),
   encode: (message) => encodeWith(writeSyncRegionResponse, message),
-  decode: (bytes) => decodeWith('pdpb.SyncRegionResponse', readSyncRegionResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.SyncRegionResponse', readSyncRegionResponse, bytes, budget),
   readFrom: readSyncRegionResponse,
   writeTo: writeSyncRegionResponse,
 }
@@ -8964,7 +8964,7 @@ export const RegionStat: MessageDefinition<RegionStat> = {
     keysRead: init?.keysRead ?? 0,
   }),
   encode: (message) => encodeWith(writeRegionStat, message),
-  decode: (bytes) => decodeWith('pdpb.RegionStat', readRegionStat, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.RegionStat', readRegionStat, bytes, budget),
   readFrom: readRegionStat,
   writeTo: writeRegionStat,
 }
@@ -9025,7 +9025,7 @@ export const PeersStats: MessageDefinition<PeersStats> = {
     peers: init?.peers ?? [],
   }),
   encode: (message) => encodeWith(writePeersStats, message),
-  decode: (bytes) => decodeWith('pdpb.PeersStats', readPeersStats, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.PeersStats', readPeersStats, bytes, budget),
   readFrom: readPeersStats,
   writeTo: writePeersStats,
 }
@@ -9068,7 +9068,7 @@ export const Peers: MessageDefinition<Peers> = {
     peers: init?.peers ?? [],
   }),
   encode: (message) => encodeWith(writePeers, message),
-  decode: (bytes) => decodeWith('pdpb.Peers', readPeers, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.Peers', readPeers, bytes, budget),
   readFrom: readPeers,
   writeTo: writePeers,
 }
@@ -9115,7 +9115,7 @@ export const TsoRequest: MessageDefinition<TsoRequest> = {
     dcLocation: init?.dcLocation ?? '',
   }),
   encode: (message) => encodeWith(writeTsoRequest, message),
-  decode: (bytes) => decodeWith('pdpb.TsoRequest', readTsoRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.TsoRequest', readTsoRequest, bytes, budget),
   readFrom: readTsoRequest,
   writeTo: writeTsoRequest,
 }
@@ -9175,7 +9175,7 @@ export const TsoResponse: MessageDefinition<TsoResponse> = {
     timestamp: init?.timestamp,
   }),
   encode: (message) => encodeWith(writeTsoResponse, message),
-  decode: (bytes) => decodeWith('pdpb.TsoResponse', readTsoResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.TsoResponse', readTsoResponse, bytes, budget),
   readFrom: readTsoResponse,
   writeTo: writeTsoResponse,
 }
@@ -9235,7 +9235,7 @@ export const UpdateGCSafePointRequest: MessageDefinition<UpdateGCSafePointReques
     safePoint: init?.safePoint ?? 0n,
   }),
   encode: (message) => encodeWith(writeUpdateGCSafePointRequest, message),
-  decode: (bytes) => decodeWith('pdpb.UpdateGCSafePointRequest', readUpdateGCSafePointRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.UpdateGCSafePointRequest', readUpdateGCSafePointRequest, bytes, budget),
   readFrom: readUpdateGCSafePointRequest,
   writeTo: writeUpdateGCSafePointRequest,
 }
@@ -9286,7 +9286,7 @@ export const UpdateGCSafePointResponse: MessageDefinition<UpdateGCSafePointRespo
     newSafePoint: init?.newSafePoint ?? 0n,
   }),
   encode: (message) => encodeWith(writeUpdateGCSafePointResponse, message),
-  decode: (bytes) => decodeWith('pdpb.UpdateGCSafePointResponse', readUpdateGCSafePointResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.UpdateGCSafePointResponse', readUpdateGCSafePointResponse, bytes, budget),
   readFrom: readUpdateGCSafePointResponse,
   writeTo: writeUpdateGCSafePointResponse,
 }
@@ -9343,7 +9343,7 @@ export const UpdateGCSafePointV2Request: MessageDefinition<UpdateGCSafePointV2Re
     safePoint: init?.safePoint ?? 0n,
   }),
   encode: (message) => encodeWith(writeUpdateGCSafePointV2Request, message),
-  decode: (bytes) => decodeWith('pdpb.UpdateGCSafePointV2Request', readUpdateGCSafePointV2Request, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.UpdateGCSafePointV2Request', readUpdateGCSafePointV2Request, bytes, budget),
   readFrom: readUpdateGCSafePointV2Request,
   writeTo: writeUpdateGCSafePointV2Request,
 }
@@ -9412,7 +9412,7 @@ export const UpdateGCSafePointV2Response: MessageDefinition<UpdateGCSafePointV2R
     newSafePoint: init?.newSafePoint ?? 0n,
   }),
   encode: (message) => encodeWith(writeUpdateGCSafePointV2Response, message),
-  decode: (bytes) => decodeWith('pdpb.UpdateGCSafePointV2Response', readUpdateGCSafePointV2Response, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.UpdateGCSafePointV2Response', readUpdateGCSafePointV2Response, bytes, budget),
   readFrom: readUpdateGCSafePointV2Response,
   writeTo: writeUpdateGCSafePointV2Response,
 }
@@ -9467,7 +9467,7 @@ export const UpdateServiceGCSafePointRequest: MessageDefinition<UpdateServiceGCS
     safePoint: init?.safePoint ?? 0n,
   }),
   encode: (message) => encodeWith(writeUpdateServiceGCSafePointRequest, message),
-  decode: (bytes) => decodeWith('pdpb.UpdateServiceGCSafePointRequest', readUpdateServiceGCSafePointRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.UpdateServiceGCSafePointRequest', readUpdateServiceGCSafePointRequest, bytes, budget),
   readFrom: readUpdateServiceGCSafePointRequest,
   writeTo: writeUpdateServiceGCSafePointRequest,
 }
@@ -9536,7 +9536,7 @@ export const UpdateServiceGCSafePointResponse: MessageDefinition<UpdateServiceGC
     minSafePoint: init?.minSafePoint ?? 0n,
   }),
   encode: (message) => encodeWith(writeUpdateServiceGCSafePointResponse, message),
-  decode: (bytes) => decodeWith('pdpb.UpdateServiceGCSafePointResponse', readUpdateServiceGCSafePointResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.UpdateServiceGCSafePointResponse', readUpdateServiceGCSafePointResponse, bytes, budget),
   readFrom: readUpdateServiceGCSafePointResponse,
   writeTo: writeUpdateServiceGCSafePointResponse,
 }
@@ -9611,7 +9611,7 @@ export const UpdateServiceSafePointV2Request: MessageDefinition<UpdateServiceSaf
     ttl: init?.ttl ?? 0n,
   }),
   encode: (message) => encodeWith(writeUpdateServiceSafePointV2Request, message),
-  decode: (bytes) => decodeWith('pdpb.UpdateServiceSafePointV2Request', readUpdateServiceSafePointV2Request, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.UpdateServiceSafePointV2Request', readUpdateServiceSafePointV2Request, bytes, budget),
   readFrom: readUpdateServiceSafePointV2Request,
   writeTo: writeUpdateServiceSafePointV2Request,
 }
@@ -9698,7 +9698,7 @@ export const UpdateServiceSafePointV2Response: MessageDefinition<UpdateServiceSa
     minSafePoint: init?.minSafePoint ?? 0n,
   }),
   encode: (message) => encodeWith(writeUpdateServiceSafePointV2Response, message),
-  decode: (bytes) => decodeWith('pdpb.UpdateServiceSafePointV2Response', readUpdateServiceSafePointV2Response, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.UpdateServiceSafePointV2Response', readUpdateServiceSafePointV2Response, bytes, budget),
   readFrom: readUpdateServiceSafePointV2Response,
   writeTo: writeUpdateServiceSafePointV2Response,
 }
@@ -9763,7 +9763,7 @@ export const WatchGCSafePointV2Request: MessageDefinition<WatchGCSafePointV2Requ
     revision: init?.revision ?? 0,
   }),
   encode: (message) => encodeWith(writeWatchGCSafePointV2Request, message),
-  decode: (bytes) => decodeWith('pdpb.WatchGCSafePointV2Request', readWatchGCSafePointV2Request, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.WatchGCSafePointV2Request', readWatchGCSafePointV2Request, bytes, budget),
   readFrom: readWatchGCSafePointV2Request,
   writeTo: writeWatchGCSafePointV2Request,
 }
@@ -9816,7 +9816,7 @@ export const WatchGCSafePointV2Response: MessageDefinition<WatchGCSafePointV2Res
     revision: init?.revision ?? 0,
   }),
   encode: (message) => encodeWith(writeWatchGCSafePointV2Response, message),
-  decode: (bytes) => decodeWith('pdpb.WatchGCSafePointV2Response', readWatchGCSafePointV2Response, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.WatchGCSafePointV2Response', readWatchGCSafePointV2Response, bytes, budget),
   readFrom: readWatchGCSafePointV2Response,
   writeTo: writeWatchGCSafePointV2Response,
 }
@@ -9883,7 +9883,7 @@ export const SafePointEvent: MessageDefinition<SafePointEvent> = {
     type: init?.type ?? 0,
   }),
   encode: (message) => encodeWith(writeSafePointEvent, message),
-  decode: (bytes) => decodeWith('pdpb.SafePointEvent', readSafePointEvent, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.SafePointEvent', readSafePointEvent, bytes, budget),
   readFrom: readSafePointEvent,
   writeTo: writeSafePointEvent,
 }
@@ -9950,7 +9950,7 @@ export const WatchGlobalConfigRequest: MessageDefinition<WatchGlobalConfigReques
     revision: init?.revision ?? 0,
   }),
   encode: (message) => encodeWith(writeWatchGlobalConfigRequest, message),
-  decode: (bytes) => decodeWith('pdpb.WatchGlobalConfigRequest', readWatchGlobalConfigRequest, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.WatchGlobalConfigRequest', readWatchGlobalConfigRequest, bytes, budget),
   readFrom: readWatchGlobalConfigRequest,
   writeTo: writeWatchGlobalConfigRequest,
 }
@@ -10001,7 +10001,7 @@ export const WatchGlobalConfigResponse: MessageDefinition<WatchGlobalConfigRespo
     header: init?.header,
   }),
   encode: (message) => encodeWith(writeWatchGlobalConfigResponse, message),
-  decode: (bytes) => decodeWith('pdpb.WatchGlobalConfigResponse', readWatchGlobalConfigResponse, bytes),
+  decode: (bytes, budget) => decodeWith('pdpb.WatchGlobalConfigResponse', readWatchGlobalConfigResponse, bytes, budget),
   readFrom: readWatchGlobalConfigResponse,
   writeTo: writeWatchGlobalConfigResponse,
 }

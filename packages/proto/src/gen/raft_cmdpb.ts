@@ -71,7 +71,7 @@ export const RaftCmdRequest: MessageDefinition<RaftCmdRequest> = {
     customRequest: init?.customRequest,
   }),
   encode: (message) => encodeWith(writeRaftCmdRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.RaftCmdRequest', readRaftCmdRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.RaftCmdRequest', readRaftCmdRequest, bytes, budget),
   readFrom: readRaftCmdRequest,
   writeTo: writeRaftCmdRequest,
 }
@@ -174,7 +174,7 @@ export const RaftRequestHeader: MessageDefinition<RaftRequestHeader> = {
     resourceGroupName: init?.resourceGroupName ?? '',
   }),
   encode: (message) => encodeWith(writeRaftRequestHeader, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.RaftRequestHeader', readRaftRequestHeader, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.RaftRequestHeader', readRaftRequestHeader, bytes, budget),
   readFrom: readRaftRequestHeader,
   writeTo: writeRaftRequestHeader,
 }
@@ -318,7 +318,7 @@ export const Request: MessageDefinition<Request> = {
     readIndex: init?.readIndex,
   }),
   encode: (message) => encodeWith(writeRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.Request', readRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.Request', readRequest, bytes, budget),
   readFrom: readRequest,
   writeTo: writeRequest,
 }
@@ -432,7 +432,7 @@ export const GetRequest: MessageDefinition<GetRequest> = {
     key: init?.key ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeGetRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.GetRequest', readGetRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.GetRequest', readGetRequest, bytes, budget),
   readFrom: readGetRequest,
   writeTo: writeGetRequest,
 }
@@ -483,7 +483,7 @@ export const PutRequest: MessageDefinition<PutRequest> = {
     value: init?.value ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writePutRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.PutRequest', readPutRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.PutRequest', readPutRequest, bytes, budget),
   readFrom: readPutRequest,
   writeTo: writePutRequest,
 }
@@ -539,7 +539,7 @@ export const DeleteRequest: MessageDefinition<DeleteRequest> = {
     key: init?.key ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeDeleteRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.DeleteRequest', readDeleteRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.DeleteRequest', readDeleteRequest, bytes, budget),
   readFrom: readDeleteRequest,
   writeTo: writeDeleteRequest,
 }
@@ -582,7 +582,7 @@ export const SnapRequest: MessageDefinition<SnapRequest> = {
   typeName: 'raft_cmdpb.SnapRequest',
   create: () => ({}),
   encode: (message) => encodeWith(writeSnapRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.SnapRequest', readSnapRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.SnapRequest', readSnapRequest, bytes, budget),
   readFrom: readSnapRequest,
   writeTo: writeSnapRequest,
 }
@@ -611,7 +611,7 @@ export const PrewriteRequest: MessageDefinition<PrewriteRequest> = {
     lock: init?.lock ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writePrewriteRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.PrewriteRequest', readPrewriteRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.PrewriteRequest', readPrewriteRequest, bytes, budget),
   readFrom: readPrewriteRequest,
   writeTo: writePrewriteRequest,
 }
@@ -671,7 +671,7 @@ export const DeleteRangeRequest: MessageDefinition<DeleteRangeRequest> = {
     notifyOnly: init?.notifyOnly ?? false,
   }),
   encode: (message) => encodeWith(writeDeleteRangeRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.DeleteRangeRequest', readDeleteRangeRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.DeleteRangeRequest', readDeleteRangeRequest, bytes, budget),
   readFrom: readDeleteRangeRequest,
   writeTo: writeDeleteRangeRequest,
 }
@@ -732,7 +732,7 @@ export const IngestSSTRequest: MessageDefinition<IngestSSTRequest> = {
     sst: init?.sst,
   }),
   encode: (message) => encodeWith(writeIngestSSTRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.IngestSSTRequest', readIngestSSTRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.IngestSSTRequest', readIngestSSTRequest, bytes, budget),
   readFrom: readIngestSSTRequest,
   writeTo: writeIngestSSTRequest,
 }
@@ -776,7 +776,7 @@ export const ReadIndexRequest: MessageDefinition<ReadIndexRequest> = {
     keyRanges: init?.keyRanges ?? [],
   }),
   encode: (message) => encodeWith(writeReadIndexRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.ReadIndexRequest', readReadIndexRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.ReadIndexRequest', readReadIndexRequest, bytes, budget),
   readFrom: readReadIndexRequest,
   writeTo: writeReadIndexRequest,
 }
@@ -856,7 +856,7 @@ export const AdminRequest: MessageDefinition<AdminRequest> = {
     updateGcPeers: init?.updateGcPeers,
   }),
   encode: (message) => encodeWith(writeAdminRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.AdminRequest', readAdminRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.AdminRequest', readAdminRequest, bytes, budget),
   readFrom: readAdminRequest,
   writeTo: writeAdminRequest,
 }
@@ -1033,7 +1033,7 @@ export const ChangePeerRequest: MessageDefinition<ChangePeerRequest> = {
     peer: init?.peer,
   }),
   encode: (message) => encodeWith(writeChangePeerRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.ChangePeerRequest', readChangePeerRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.ChangePeerRequest', readChangePeerRequest, bytes, budget),
   readFrom: readChangePeerRequest,
   writeTo: writeChangePeerRequest,
 }
@@ -1090,7 +1090,7 @@ export const SplitRequest: MessageDefinition<SplitRequest> = {
     shareSourceRegionSize: init?.shareSourceRegionSize ?? false,
   }),
   encode: (message) => encodeWith(writeSplitRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.SplitRequest', readSplitRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.SplitRequest', readSplitRequest, bytes, budget),
   readFrom: readSplitRequest,
   writeTo: writeSplitRequest,
 }
@@ -1114,7 +1114,7 @@ function readSplitRequest(reader: WireReader, end: number, into?: SplitRequest):
       case 26:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.newPeerIds.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.newPeerIds.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -1171,7 +1171,7 @@ export const CompactLogRequest: MessageDefinition<CompactLogRequest> = {
     voterReplicatedIndex: init?.voterReplicatedIndex ?? 0,
   }),
   encode: (message) => encodeWith(writeCompactLogRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.CompactLogRequest', readCompactLogRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.CompactLogRequest', readCompactLogRequest, bytes, budget),
   readFrom: readCompactLogRequest,
   writeTo: writeCompactLogRequest,
 }
@@ -1227,7 +1227,7 @@ export const TransferLeaderRequest: MessageDefinition<TransferLeaderRequest> = {
     peers: init?.peers ?? [],
   }),
   encode: (message) => encodeWith(writeTransferLeaderRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.TransferLeaderRequest', readTransferLeaderRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.TransferLeaderRequest', readTransferLeaderRequest, bytes, budget),
   readFrom: readTransferLeaderRequest,
   writeTo: writeTransferLeaderRequest,
 }
@@ -1283,7 +1283,7 @@ export const VerifyHashRequest: MessageDefinition<VerifyHashRequest> = {
     context: init?.context ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeVerifyHashRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.VerifyHashRequest', readVerifyHashRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.VerifyHashRequest', readVerifyHashRequest, bytes, budget),
   readFrom: readVerifyHashRequest,
   writeTo: writeVerifyHashRequest,
 }
@@ -1339,7 +1339,7 @@ export const PrepareMergeRequest: MessageDefinition<PrepareMergeRequest> = {
     target: init?.target,
   }),
   encode: (message) => encodeWith(writePrepareMergeRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.PrepareMergeRequest', readPrepareMergeRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.PrepareMergeRequest', readPrepareMergeRequest, bytes, budget),
   readFrom: readPrepareMergeRequest,
   writeTo: writePrepareMergeRequest,
 }
@@ -1396,7 +1396,7 @@ export const CommitMergeRequest: MessageDefinition<CommitMergeRequest> = {
     sourceMeta: init?.sourceMeta ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeCommitMergeRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.CommitMergeRequest', readCommitMergeRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.CommitMergeRequest', readCommitMergeRequest, bytes, budget),
   readFrom: readCommitMergeRequest,
   writeTo: writeCommitMergeRequest,
 }
@@ -1471,7 +1471,7 @@ export const RollbackMergeRequest: MessageDefinition<RollbackMergeRequest> = {
     commit: init?.commit ?? 0,
   }),
   encode: (message) => encodeWith(writeRollbackMergeRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.RollbackMergeRequest', readRollbackMergeRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.RollbackMergeRequest', readRollbackMergeRequest, bytes, budget),
   readFrom: readRollbackMergeRequest,
   writeTo: writeRollbackMergeRequest,
 }
@@ -1515,7 +1515,7 @@ export const BatchSplitRequest: MessageDefinition<BatchSplitRequest> = {
     shareSourceRegionSize: init?.shareSourceRegionSize ?? false,
   }),
   encode: (message) => encodeWith(writeBatchSplitRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.BatchSplitRequest', readBatchSplitRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.BatchSplitRequest', readBatchSplitRequest, bytes, budget),
   readFrom: readBatchSplitRequest,
   writeTo: writeBatchSplitRequest,
 }
@@ -1572,7 +1572,7 @@ export const ChangePeerV2Request: MessageDefinition<ChangePeerV2Request> = {
     changes: init?.changes ?? [],
   }),
   encode: (message) => encodeWith(writeChangePeerV2Request, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.ChangePeerV2Request', readChangePeerV2Request, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.ChangePeerV2Request', readChangePeerV2Request, bytes, budget),
   readFrom: readChangePeerV2Request,
   writeTo: writeChangePeerV2Request,
 }
@@ -1615,7 +1615,7 @@ export const ComputeHashRequest: MessageDefinition<ComputeHashRequest> = {
     context: init?.context ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeComputeHashRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.ComputeHashRequest', readComputeHashRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.ComputeHashRequest', readComputeHashRequest, bytes, budget),
   readFrom: readComputeHashRequest,
   writeTo: writeComputeHashRequest,
 }
@@ -1655,7 +1655,7 @@ export const PrepareFlashbackRequest: MessageDefinition<PrepareFlashbackRequest>
     startTs: init?.startTs ?? 0n,
   }),
   encode: (message) => encodeWith(writePrepareFlashbackRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.PrepareFlashbackRequest', readPrepareFlashbackRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.PrepareFlashbackRequest', readPrepareFlashbackRequest, bytes, budget),
   readFrom: readPrepareFlashbackRequest,
   writeTo: writePrepareFlashbackRequest,
 }
@@ -1691,7 +1691,7 @@ export const FinishFlashbackRequest: MessageDefinition<FinishFlashbackRequest> =
   typeName: 'raft_cmdpb.FinishFlashbackRequest',
   create: () => ({}),
   encode: (message) => encodeWith(writeFinishFlashbackRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.FinishFlashbackRequest', readFinishFlashbackRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.FinishFlashbackRequest', readFinishFlashbackRequest, bytes, budget),
   readFrom: readFinishFlashbackRequest,
   writeTo: writeFinishFlashbackRequest,
 }
@@ -1716,7 +1716,7 @@ export const BatchSwitchWitnessRequest: MessageDefinition<BatchSwitchWitnessRequ
     switchWitnesses: init?.switchWitnesses ?? [],
   }),
   encode: (message) => encodeWith(writeBatchSwitchWitnessRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.BatchSwitchWitnessRequest', readBatchSwitchWitnessRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.BatchSwitchWitnessRequest', readBatchSwitchWitnessRequest, bytes, budget),
   readFrom: readBatchSwitchWitnessRequest,
   writeTo: writeBatchSwitchWitnessRequest,
 }
@@ -1761,7 +1761,7 @@ export const SwitchWitnessRequest: MessageDefinition<SwitchWitnessRequest> = {
     isWitness: init?.isWitness ?? false,
   }),
   encode: (message) => encodeWith(writeSwitchWitnessRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.SwitchWitnessRequest', readSwitchWitnessRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.SwitchWitnessRequest', readSwitchWitnessRequest, bytes, budget),
   readFrom: readSwitchWitnessRequest,
   writeTo: writeSwitchWitnessRequest,
 }
@@ -1808,7 +1808,7 @@ export const UpdateGcPeerRequest: MessageDefinition<UpdateGcPeerRequest> = {
     peerId: init?.peerId ?? [],
   }),
   encode: (message) => encodeWith(writeUpdateGcPeerRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.UpdateGcPeerRequest', readUpdateGcPeerRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.UpdateGcPeerRequest', readUpdateGcPeerRequest, bytes, budget),
   readFrom: readUpdateGcPeerRequest,
   writeTo: writeUpdateGcPeerRequest,
 }
@@ -1826,7 +1826,7 @@ function readUpdateGcPeerRequest(reader: WireReader, end: number, into?: UpdateG
       case 10:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.peerId.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.peerId.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -1861,7 +1861,7 @@ export const StatusRequest: MessageDefinition<StatusRequest> = {
     regionDetail: init?.regionDetail,
   }),
   encode: (message) => encodeWith(writeStatusRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.StatusRequest', readStatusRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.StatusRequest', readStatusRequest, bytes, budget),
   readFrom: readStatusRequest,
   writeTo: writeStatusRequest,
 }
@@ -1915,7 +1915,7 @@ export const RegionLeaderRequest: MessageDefinition<RegionLeaderRequest> = {
   typeName: 'raft_cmdpb.RegionLeaderRequest',
   create: () => ({}),
   encode: (message) => encodeWith(writeRegionLeaderRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.RegionLeaderRequest', readRegionLeaderRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.RegionLeaderRequest', readRegionLeaderRequest, bytes, budget),
   readFrom: readRegionLeaderRequest,
   writeTo: writeRegionLeaderRequest,
 }
@@ -1936,7 +1936,7 @@ export const RegionDetailRequest: MessageDefinition<RegionDetailRequest> = {
   typeName: 'raft_cmdpb.RegionDetailRequest',
   create: () => ({}),
   encode: (message) => encodeWith(writeRegionDetailRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.RegionDetailRequest', readRegionDetailRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.RegionDetailRequest', readRegionDetailRequest, bytes, budget),
   readFrom: readRegionDetailRequest,
   writeTo: writeRegionDetailRequest,
 }
@@ -1961,7 +1961,7 @@ export const CustomRequest: MessageDefinition<CustomRequest> = {
     data: init?.data ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeCustomRequest, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.CustomRequest', readCustomRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.CustomRequest', readCustomRequest, bytes, budget),
   readFrom: readCustomRequest,
   writeTo: writeCustomRequest,
 }
@@ -2007,7 +2007,7 @@ export const RaftCmdResponse: MessageDefinition<RaftCmdResponse> = {
     statusResponse: init?.statusResponse,
   }),
   encode: (message) => encodeWith(writeRaftCmdResponse, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.RaftCmdResponse', readRaftCmdResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.RaftCmdResponse', readRaftCmdResponse, bytes, budget),
   readFrom: readRaftCmdResponse,
   writeTo: writeRaftCmdResponse,
 }
@@ -2081,7 +2081,7 @@ export const RaftResponseHeader: MessageDefinition<RaftResponseHeader> = {
     currentTerm: init?.currentTerm ?? 0,
   }),
   encode: (message) => encodeWith(writeRaftResponseHeader, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.RaftResponseHeader', readRaftResponseHeader, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.RaftResponseHeader', readRaftResponseHeader, bytes, budget),
   readFrom: readRaftResponseHeader,
   writeTo: writeRaftResponseHeader,
 }
@@ -2153,7 +2153,7 @@ export const Response: MessageDefinition<Response> = {
     readIndex: init?.readIndex,
   }),
   encode: (message) => encodeWith(writeResponse, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.Response', readResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.Response', readResponse, bytes, budget),
   readFrom: readResponse,
   writeTo: writeResponse,
 }
@@ -2265,7 +2265,7 @@ export const GetResponse: MessageDefinition<GetResponse> = {
     value: init?.value ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeGetResponse, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.GetResponse', readGetResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.GetResponse', readGetResponse, bytes, budget),
   readFrom: readGetResponse,
   writeTo: writeGetResponse,
 }
@@ -2301,7 +2301,7 @@ export const PutResponse: MessageDefinition<PutResponse> = {
   typeName: 'raft_cmdpb.PutResponse',
   create: () => ({}),
   encode: (message) => encodeWith(writePutResponse, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.PutResponse', readPutResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.PutResponse', readPutResponse, bytes, budget),
   readFrom: readPutResponse,
   writeTo: writePutResponse,
 }
@@ -2322,7 +2322,7 @@ export const DeleteResponse: MessageDefinition<DeleteResponse> = {
   typeName: 'raft_cmdpb.DeleteResponse',
   create: () => ({}),
   encode: (message) => encodeWith(writeDeleteResponse, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.DeleteResponse', readDeleteResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.DeleteResponse', readDeleteResponse, bytes, budget),
   readFrom: readDeleteResponse,
   writeTo: writeDeleteResponse,
 }
@@ -2347,7 +2347,7 @@ export const SnapResponse: MessageDefinition<SnapResponse> = {
     region: init?.region,
   }),
   encode: (message) => encodeWith(writeSnapResponse, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.SnapResponse', readSnapResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.SnapResponse', readSnapResponse, bytes, budget),
   readFrom: readSnapResponse,
   writeTo: writeSnapResponse,
 }
@@ -2385,7 +2385,7 @@ export const PrewriteResponse: MessageDefinition<PrewriteResponse> = {
   typeName: 'raft_cmdpb.PrewriteResponse',
   create: () => ({}),
   encode: (message) => encodeWith(writePrewriteResponse, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.PrewriteResponse', readPrewriteResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.PrewriteResponse', readPrewriteResponse, bytes, budget),
   readFrom: readPrewriteResponse,
   writeTo: writePrewriteResponse,
 }
@@ -2406,7 +2406,7 @@ export const DeleteRangeResponse: MessageDefinition<DeleteRangeResponse> = {
   typeName: 'raft_cmdpb.DeleteRangeResponse',
   create: () => ({}),
   encode: (message) => encodeWith(writeDeleteRangeResponse, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.DeleteRangeResponse', readDeleteRangeResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.DeleteRangeResponse', readDeleteRangeResponse, bytes, budget),
   readFrom: readDeleteRangeResponse,
   writeTo: writeDeleteRangeResponse,
 }
@@ -2427,7 +2427,7 @@ export const IngestSSTResponse: MessageDefinition<IngestSSTResponse> = {
   typeName: 'raft_cmdpb.IngestSSTResponse',
   create: () => ({}),
   encode: (message) => encodeWith(writeIngestSSTResponse, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.IngestSSTResponse', readIngestSSTResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.IngestSSTResponse', readIngestSSTResponse, bytes, budget),
   readFrom: readIngestSSTResponse,
   writeTo: writeIngestSSTResponse,
 }
@@ -2454,7 +2454,7 @@ export const ReadIndexResponse: MessageDefinition<ReadIndexResponse> = {
     locked: init?.locked,
   }),
   encode: (message) => encodeWith(writeReadIndexResponse, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.ReadIndexResponse', readReadIndexResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.ReadIndexResponse', readReadIndexResponse, bytes, budget),
   readFrom: readReadIndexResponse,
   writeTo: writeReadIndexResponse,
 }
@@ -2529,7 +2529,7 @@ export const AdminResponse: MessageDefinition<AdminResponse> = {
     switchWitnesses: init?.switchWitnesses,
   }),
   encode: (message) => encodeWith(writeAdminResponse, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.AdminResponse', readAdminResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.AdminResponse', readAdminResponse, bytes, budget),
   readFrom: readAdminResponse,
   writeTo: writeAdminResponse,
 }
@@ -2686,7 +2686,7 @@ export const ChangePeerResponse: MessageDefinition<ChangePeerResponse> = {
     region: init?.region,
   }),
   encode: (message) => encodeWith(writeChangePeerResponse, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.ChangePeerResponse', readChangePeerResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.ChangePeerResponse', readChangePeerResponse, bytes, budget),
   readFrom: readChangePeerResponse,
   writeTo: writeChangePeerResponse,
 }
@@ -2730,7 +2730,7 @@ export const SplitResponse: MessageDefinition<SplitResponse> = {
     right: init?.right,
   }),
   encode: (message) => encodeWith(writeSplitResponse, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.SplitResponse', readSplitResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.SplitResponse', readSplitResponse, bytes, budget),
   readFrom: readSplitResponse,
   writeTo: writeSplitResponse,
 }
@@ -2777,7 +2777,7 @@ export const CompactLogResponse: MessageDefinition<CompactLogResponse> = {
   typeName: 'raft_cmdpb.CompactLogResponse',
   create: () => ({}),
   encode: (message) => encodeWith(writeCompactLogResponse, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.CompactLogResponse', readCompactLogResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.CompactLogResponse', readCompactLogResponse, bytes, budget),
   readFrom: readCompactLogResponse,
   writeTo: writeCompactLogResponse,
 }
@@ -2798,7 +2798,7 @@ export const TransferLeaderResponse: MessageDefinition<TransferLeaderResponse> =
   typeName: 'raft_cmdpb.TransferLeaderResponse',
   create: () => ({}),
   encode: (message) => encodeWith(writeTransferLeaderResponse, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.TransferLeaderResponse', readTransferLeaderResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.TransferLeaderResponse', readTransferLeaderResponse, bytes, budget),
   readFrom: readTransferLeaderResponse,
   writeTo: writeTransferLeaderResponse,
 }
@@ -2819,7 +2819,7 @@ export const VerifyHashResponse: MessageDefinition<VerifyHashResponse> = {
   typeName: 'raft_cmdpb.VerifyHashResponse',
   create: () => ({}),
   encode: (message) => encodeWith(writeVerifyHashResponse, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.VerifyHashResponse', readVerifyHashResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.VerifyHashResponse', readVerifyHashResponse, bytes, budget),
   readFrom: readVerifyHashResponse,
   writeTo: writeVerifyHashResponse,
 }
@@ -2840,7 +2840,7 @@ export const PrepareMergeResponse: MessageDefinition<PrepareMergeResponse> = {
   typeName: 'raft_cmdpb.PrepareMergeResponse',
   create: () => ({}),
   encode: (message) => encodeWith(writePrepareMergeResponse, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.PrepareMergeResponse', readPrepareMergeResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.PrepareMergeResponse', readPrepareMergeResponse, bytes, budget),
   readFrom: readPrepareMergeResponse,
   writeTo: writePrepareMergeResponse,
 }
@@ -2861,7 +2861,7 @@ export const CommitMergeResponse: MessageDefinition<CommitMergeResponse> = {
   typeName: 'raft_cmdpb.CommitMergeResponse',
   create: () => ({}),
   encode: (message) => encodeWith(writeCommitMergeResponse, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.CommitMergeResponse', readCommitMergeResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.CommitMergeResponse', readCommitMergeResponse, bytes, budget),
   readFrom: readCommitMergeResponse,
   writeTo: writeCommitMergeResponse,
 }
@@ -2882,7 +2882,7 @@ export const RollbackMergeResponse: MessageDefinition<RollbackMergeResponse> = {
   typeName: 'raft_cmdpb.RollbackMergeResponse',
   create: () => ({}),
   encode: (message) => encodeWith(writeRollbackMergeResponse, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.RollbackMergeResponse', readRollbackMergeResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.RollbackMergeResponse', readRollbackMergeResponse, bytes, budget),
   readFrom: readRollbackMergeResponse,
   writeTo: writeRollbackMergeResponse,
 }
@@ -2907,7 +2907,7 @@ export const BatchSplitResponse: MessageDefinition<BatchSplitResponse> = {
     regions: init?.regions ?? [],
   }),
   encode: (message) => encodeWith(writeBatchSplitResponse, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.BatchSplitResponse', readBatchSplitResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.BatchSplitResponse', readBatchSplitResponse, bytes, budget),
   readFrom: readBatchSplitResponse,
   writeTo: writeBatchSplitResponse,
 }
@@ -2950,7 +2950,7 @@ export const ChangePeerV2Response: MessageDefinition<ChangePeerV2Response> = {
     region: init?.region,
   }),
   encode: (message) => encodeWith(writeChangePeerV2Response, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.ChangePeerV2Response', readChangePeerV2Response, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.ChangePeerV2Response', readChangePeerV2Response, bytes, budget),
   readFrom: readChangePeerV2Response,
   writeTo: writeChangePeerV2Response,
 }
@@ -2988,7 +2988,7 @@ export const PrepareFlashbackResponse: MessageDefinition<PrepareFlashbackRespons
   typeName: 'raft_cmdpb.PrepareFlashbackResponse',
   create: () => ({}),
   encode: (message) => encodeWith(writePrepareFlashbackResponse, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.PrepareFlashbackResponse', readPrepareFlashbackResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.PrepareFlashbackResponse', readPrepareFlashbackResponse, bytes, budget),
   readFrom: readPrepareFlashbackResponse,
   writeTo: writePrepareFlashbackResponse,
 }
@@ -3009,7 +3009,7 @@ export const FinishFlashbackResponse: MessageDefinition<FinishFlashbackResponse>
   typeName: 'raft_cmdpb.FinishFlashbackResponse',
   create: () => ({}),
   encode: (message) => encodeWith(writeFinishFlashbackResponse, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.FinishFlashbackResponse', readFinishFlashbackResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.FinishFlashbackResponse', readFinishFlashbackResponse, bytes, budget),
   readFrom: readFinishFlashbackResponse,
   writeTo: writeFinishFlashbackResponse,
 }
@@ -3030,7 +3030,7 @@ export const BatchSwitchWitnessResponse: MessageDefinition<BatchSwitchWitnessRes
   typeName: 'raft_cmdpb.BatchSwitchWitnessResponse',
   create: () => ({}),
   encode: (message) => encodeWith(writeBatchSwitchWitnessResponse, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.BatchSwitchWitnessResponse', readBatchSwitchWitnessResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.BatchSwitchWitnessResponse', readBatchSwitchWitnessResponse, bytes, budget),
   readFrom: readBatchSwitchWitnessResponse,
   writeTo: writeBatchSwitchWitnessResponse,
 }
@@ -3059,7 +3059,7 @@ export const StatusResponse: MessageDefinition<StatusResponse> = {
     regionDetail: init?.regionDetail,
   }),
   encode: (message) => encodeWith(writeStatusResponse, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.StatusResponse', readStatusResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.StatusResponse', readStatusResponse, bytes, budget),
   readFrom: readStatusResponse,
   writeTo: writeStatusResponse,
 }
@@ -3117,7 +3117,7 @@ export const RegionLeaderResponse: MessageDefinition<RegionLeaderResponse> = {
     leader: init?.leader,
   }),
   encode: (message) => encodeWith(writeRegionLeaderResponse, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.RegionLeaderResponse', readRegionLeaderResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.RegionLeaderResponse', readRegionLeaderResponse, bytes, budget),
   readFrom: readRegionLeaderResponse,
   writeTo: writeRegionLeaderResponse,
 }
@@ -3161,7 +3161,7 @@ export const RegionDetailResponse: MessageDefinition<RegionDetailResponse> = {
     leader: init?.leader,
   }),
   encode: (message) => encodeWith(writeRegionDetailResponse, message),
-  decode: (bytes) => decodeWith('raft_cmdpb.RegionDetailResponse', readRegionDetailResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_cmdpb.RegionDetailResponse', readRegionDetailResponse, bytes, budget),
   readFrom: readRegionDetailResponse,
   writeTo: writeRegionDetailResponse,
 }

@@ -49,7 +49,7 @@ export const Done: MessageDefinition<Done> = {
   typeName: 'raft_serverpb.Done',
   create: () => ({}),
   encode: (message) => encodeWith(writeDone, message),
-  decode: (bytes) => decodeWith('raft_serverpb.Done', readDone, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.Done', readDone, bytes, budget),
   readFrom: readDone,
   writeTo: writeDone,
 }
@@ -76,7 +76,7 @@ export const RaftLocalState: MessageDefinition<RaftLocalState> = {
     lastIndex: init?.lastIndex ?? 0,
   }),
   encode: (message) => encodeWith(writeRaftLocalState, message),
-  decode: (bytes) => decodeWith('raft_serverpb.RaftLocalState', readRaftLocalState, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.RaftLocalState', readRaftLocalState, bytes, budget),
   readFrom: readRaftLocalState,
   writeTo: writeRaftLocalState,
 }
@@ -137,7 +137,7 @@ export const RaftSnapshotData: MessageDefinition<RaftSnapshotData> = {
     mergedRecords: init?.mergedRecords ?? [],
   }),
   encode: (message) => encodeWith(writeRaftSnapshotData, message),
-  decode: (bytes) => decodeWith('raft_serverpb.RaftSnapshotData', readRaftSnapshotData, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.RaftSnapshotData', readRaftSnapshotData, bytes, budget),
   readFrom: readRaftSnapshotData,
   writeTo: writeRaftSnapshotData,
 }
@@ -234,7 +234,7 @@ export const KeyValue: MessageDefinition<KeyValue> = {
     value: init?.value ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeKeyValue, message),
-  decode: (bytes) => decodeWith('raft_serverpb.KeyValue', readKeyValue, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.KeyValue', readKeyValue, bytes, budget),
   readFrom: readKeyValue,
   writeTo: writeKeyValue,
 }
@@ -293,7 +293,7 @@ export const SnapshotMeta: MessageDefinition<SnapshotMeta> = {
     commitIndexHint: init?.commitIndexHint ?? 0,
   }),
   encode: (message) => encodeWith(writeSnapshotMeta, message),
-  decode: (bytes) => decodeWith('raft_serverpb.SnapshotMeta', readSnapshotMeta, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.SnapshotMeta', readSnapshotMeta, bytes, budget),
   readFrom: readSnapshotMeta,
   writeTo: writeSnapshotMeta,
 }
@@ -382,7 +382,7 @@ export const SnapshotCFFile: MessageDefinition<SnapshotCFFile> = {
     checksum: init?.checksum ?? 0,
   }),
   encode: (message) => encodeWith(writeSnapshotCFFile, message),
-  decode: (bytes) => decodeWith('raft_serverpb.SnapshotCFFile', readSnapshotCFFile, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.SnapshotCFFile', readSnapshotCFFile, bytes, budget),
   readFrom: readSnapshotCFFile,
   writeTo: writeSnapshotCFFile,
 }
@@ -452,7 +452,7 @@ export const MergedRecord: MessageDefinition<MergedRecord> = {
     sourceRemovedRecords: init?.sourceRemovedRecords ?? [],
   }),
   encode: (message) => encodeWith(writeMergedRecord, message),
-  decode: (bytes) => decodeWith('raft_serverpb.MergedRecord', readMergedRecord, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.MergedRecord', readMergedRecord, bytes, budget),
   readFrom: readMergedRecord,
   writeTo: writeMergedRecord,
 }
@@ -567,7 +567,7 @@ export const RegionSequenceNumberRelation: MessageDefinition<RegionSequenceNumbe
     regionState: init?.regionState,
   }),
   encode: (message) => encodeWith(writeRegionSequenceNumberRelation, message),
-  decode: (bytes) => decodeWith('raft_serverpb.RegionSequenceNumberRelation', readRegionSequenceNumberRelation, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.RegionSequenceNumberRelation', readRegionSequenceNumberRelation, bytes, budget),
   readFrom: readRegionSequenceNumberRelation,
   writeTo: writeRegionSequenceNumberRelation,
 }
@@ -640,7 +640,7 @@ export const RaftApplyState: MessageDefinition<RaftApplyState> = {
     commitTerm: init?.commitTerm ?? 0,
   }),
   encode: (message) => encodeWith(writeRaftApplyState, message),
-  decode: (bytes) => decodeWith('raft_serverpb.RaftApplyState', readRaftApplyState, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.RaftApplyState', readRaftApplyState, bytes, budget),
   readFrom: readRaftApplyState,
   writeTo: writeRaftApplyState,
 }
@@ -712,7 +712,7 @@ export const RaftTruncatedState: MessageDefinition<RaftTruncatedState> = {
     term: init?.term ?? 0,
   }),
   encode: (message) => encodeWith(writeRaftTruncatedState, message),
-  decode: (bytes) => decodeWith('raft_serverpb.RaftTruncatedState', readRaftTruncatedState, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.RaftTruncatedState', readRaftTruncatedState, bytes, budget),
   readFrom: readRaftTruncatedState,
   writeTo: writeRaftTruncatedState,
 }
@@ -769,7 +769,7 @@ export const RegionLocalState: MessageDefinition<RegionLocalState> = {
     mergedRecords: init?.mergedRecords ?? [],
   }),
   encode: (message) => encodeWith(writeRegionLocalState, message),
-  decode: (bytes) => decodeWith('raft_serverpb.RegionLocalState', readRegionLocalState, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.RegionLocalState', readRegionLocalState, bytes, budget),
   readFrom: readRegionLocalState,
   writeTo: writeRegionLocalState,
 }
@@ -858,7 +858,7 @@ export const MergeState: MessageDefinition<MergeState> = {
     commit: init?.commit ?? 0,
   }),
   encode: (message) => encodeWith(writeMergeState, message),
-  decode: (bytes) => decodeWith('raft_serverpb.MergeState', readMergeState, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.MergeState', readMergeState, bytes, budget),
   readFrom: readMergeState,
   writeTo: writeMergeState,
 }
@@ -916,7 +916,7 @@ export const SnapshotChunk: MessageDefinition<SnapshotChunk> = {
     data: init?.data ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeSnapshotChunk, message),
-  decode: (bytes) => decodeWith('raft_serverpb.SnapshotChunk', readSnapshotChunk, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.SnapshotChunk', readSnapshotChunk, bytes, budget),
   readFrom: readSnapshotChunk,
   writeTo: writeSnapshotChunk,
 }
@@ -987,7 +987,7 @@ export const RaftMessage: MessageDefinition<RaftMessage> = {
     diskUsage: init?.diskUsage ?? 0,
   }),
   encode: (message) => encodeWith(writeRaftMessage, message),
-  decode: (bytes) => decodeWith('raft_serverpb.RaftMessage', readRaftMessage, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.RaftMessage', readRaftMessage, bytes, budget),
   readFrom: readRaftMessage,
   writeTo: writeRaftMessage,
 }
@@ -1134,7 +1134,7 @@ export const ExtraMessage: MessageDefinition<ExtraMessage> = {
     snapGenPrecheckPassed: init?.snapGenPrecheckPassed ?? false,
   }),
   encode: (message) => encodeWith(writeExtraMessage, message),
-  decode: (bytes) => decodeWith('raft_serverpb.ExtraMessage', readExtraMessage, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.ExtraMessage', readExtraMessage, bytes, budget),
   readFrom: readExtraMessage,
   writeTo: writeExtraMessage,
 }
@@ -1254,7 +1254,7 @@ export const CheckGcPeer: MessageDefinition<CheckGcPeer> = {
     checkPeer: init?.checkPeer,
   }),
   encode: (message) => encodeWith(writeCheckGcPeer, message),
-  decode: (bytes) => decodeWith('raft_serverpb.CheckGcPeer', readCheckGcPeer, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.CheckGcPeer', readCheckGcPeer, bytes, budget),
   readFrom: readCheckGcPeer,
   writeTo: writeCheckGcPeer,
 }
@@ -1319,7 +1319,7 @@ export const FlushMemtable: MessageDefinition<FlushMemtable> = {
     regionId: init?.regionId ?? 0,
   }),
   encode: (message) => encodeWith(writeFlushMemtable, message),
-  decode: (bytes) => decodeWith('raft_serverpb.FlushMemtable', readFlushMemtable, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.FlushMemtable', readFlushMemtable, bytes, budget),
   readFrom: readFlushMemtable,
   writeTo: writeFlushMemtable,
 }
@@ -1365,7 +1365,7 @@ export const AvailabilityContext: MessageDefinition<AvailabilityContext> = {
     trimmed: init?.trimmed ?? false,
   }),
   encode: (message) => encodeWith(writeAvailabilityContext, message),
-  decode: (bytes) => decodeWith('raft_serverpb.AvailabilityContext', readAvailabilityContext, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.AvailabilityContext', readAvailabilityContext, bytes, budget),
   readFrom: readAvailabilityContext,
   writeTo: writeAvailabilityContext,
 }
@@ -1432,7 +1432,7 @@ export const RefreshBuckets: MessageDefinition<RefreshBuckets> = {
     sizes: init?.sizes ?? [],
   }),
   encode: (message) => encodeWith(writeRefreshBuckets, message),
-  decode: (bytes) => decodeWith('raft_serverpb.RefreshBuckets', readRefreshBuckets, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.RefreshBuckets', readRefreshBuckets, bytes, budget),
   readFrom: readRefreshBuckets,
   writeTo: writeRefreshBuckets,
 }
@@ -1456,7 +1456,7 @@ function readRefreshBuckets(reader: WireReader, end: number, into?: RefreshBucke
       case 26:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.sizes.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.sizes.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -1500,7 +1500,7 @@ export const StoreIdent: MessageDefinition<StoreIdent> = {
     apiVersion: init?.apiVersion ?? 0,
   }),
   encode: (message) => encodeWith(writeStoreIdent, message),
-  decode: (bytes) => decodeWith('raft_serverpb.StoreIdent', readStoreIdent, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.StoreIdent', readStoreIdent, bytes, budget),
   readFrom: readStoreIdent,
   writeTo: writeStoreIdent,
 }
@@ -1554,7 +1554,7 @@ export const StoreRecoverState: MessageDefinition<StoreRecoverState> = {
     seqno: init?.seqno ?? 0,
   }),
   encode: (message) => encodeWith(writeStoreRecoverState, message),
-  decode: (bytes) => decodeWith('raft_serverpb.StoreRecoverState', readStoreRecoverState, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.StoreRecoverState', readStoreRecoverState, bytes, budget),
   readFrom: readStoreRecoverState,
   writeTo: writeStoreRecoverState,
 }
@@ -1600,7 +1600,7 @@ export const TabletSnapshotRequest: MessageDefinition<TabletSnapshotRequest> = {
     payload: init?.payload,
   }),
   encode: (message) => encodeWith(writeTabletSnapshotRequest, message),
-  decode: (bytes) => decodeWith('raft_serverpb.TabletSnapshotRequest', readTabletSnapshotRequest, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.TabletSnapshotRequest', readTabletSnapshotRequest, bytes, budget),
   readFrom: readTabletSnapshotRequest,
   writeTo: writeTabletSnapshotRequest,
 }
@@ -1675,7 +1675,7 @@ export const TabletSnapshotHead: MessageDefinition<TabletSnapshotHead> = {
     useCache: init?.useCache ?? false,
   }),
   encode: (message) => encodeWith(writeTabletSnapshotHead, message),
-  decode: (bytes) => decodeWith('raft_serverpb.TabletSnapshotHead', readTabletSnapshotHead, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.TabletSnapshotHead', readTabletSnapshotHead, bytes, budget),
   readFrom: readTabletSnapshotHead,
   writeTo: writeTabletSnapshotHead,
 }
@@ -1726,7 +1726,7 @@ export const TabletSnapshotPreview: MessageDefinition<TabletSnapshotPreview> = {
     end: init?.end ?? false,
   }),
   encode: (message) => encodeWith(writeTabletSnapshotPreview, message),
-  decode: (bytes) => decodeWith('raft_serverpb.TabletSnapshotPreview', readTabletSnapshotPreview, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.TabletSnapshotPreview', readTabletSnapshotPreview, bytes, budget),
   readFrom: readTabletSnapshotPreview,
   writeTo: writeTabletSnapshotPreview,
 }
@@ -1782,7 +1782,7 @@ export const TabletSnapshotFileMeta: MessageDefinition<TabletSnapshotFileMeta> =
     trailingChunk: init?.trailingChunk ?? emptyBytes,
   }),
   encode: (message) => encodeWith(writeTabletSnapshotFileMeta, message),
-  decode: (bytes) => decodeWith('raft_serverpb.TabletSnapshotFileMeta', readTabletSnapshotFileMeta, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.TabletSnapshotFileMeta', readTabletSnapshotFileMeta, bytes, budget),
   readFrom: readTabletSnapshotFileMeta,
   writeTo: writeTabletSnapshotFileMeta,
 }
@@ -1851,7 +1851,7 @@ export const TabletSnapshotFileChunk: MessageDefinition<TabletSnapshotFileChunk>
     key: init?.key,
   }),
   encode: (message) => encodeWith(writeTabletSnapshotFileChunk, message),
-  decode: (bytes) => decodeWith('raft_serverpb.TabletSnapshotFileChunk', readTabletSnapshotFileChunk, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.TabletSnapshotFileChunk', readTabletSnapshotFileChunk, bytes, budget),
   readFrom: readTabletSnapshotFileChunk,
   writeTo: writeTabletSnapshotFileChunk,
 }
@@ -1921,7 +1921,7 @@ export const TabletSnapshotEnd: MessageDefinition<TabletSnapshotEnd> = {
     checksum: init?.checksum ?? 0n,
   }),
   encode: (message) => encodeWith(writeTabletSnapshotEnd, message),
-  decode: (bytes) => decodeWith('raft_serverpb.TabletSnapshotEnd', readTabletSnapshotEnd, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.TabletSnapshotEnd', readTabletSnapshotEnd, bytes, budget),
   readFrom: readTabletSnapshotEnd,
   writeTo: writeTabletSnapshotEnd,
 }
@@ -1961,7 +1961,7 @@ export const TabletSnapshotResponse: MessageDefinition<TabletSnapshotResponse> =
     files: init?.files,
   }),
   encode: (message) => encodeWith(writeTabletSnapshotResponse, message),
-  decode: (bytes) => decodeWith('raft_serverpb.TabletSnapshotResponse', readTabletSnapshotResponse, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.TabletSnapshotResponse', readTabletSnapshotResponse, bytes, budget),
   readFrom: readTabletSnapshotResponse,
   writeTo: writeTabletSnapshotResponse,
 }
@@ -2003,7 +2003,7 @@ export const AcceptedSnapshotFiles: MessageDefinition<AcceptedSnapshotFiles> = {
     fileName: init?.fileName ?? [],
   }),
   encode: (message) => encodeWith(writeAcceptedSnapshotFiles, message),
-  decode: (bytes) => decodeWith('raft_serverpb.AcceptedSnapshotFiles', readAcceptedSnapshotFiles, bytes),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.AcceptedSnapshotFiles', readAcceptedSnapshotFiles, bytes, budget),
   readFrom: readAcceptedSnapshotFiles,
   writeTo: writeAcceptedSnapshotFiles,
 }

@@ -40,7 +40,7 @@ export const RegionReplicationStatus: MessageDefinition<RegionReplicationStatus>
     stateId: init?.stateId ?? 0,
   }),
   encode: (message) => encodeWith(writeRegionReplicationStatus, message),
-  decode: (bytes) => decodeWith('replication_modepb.RegionReplicationStatus', readRegionReplicationStatus, bytes),
+  decode: (bytes, budget) => decodeWith('replication_modepb.RegionReplicationStatus', readRegionReplicationStatus, bytes, budget),
   readFrom: readRegionReplicationStatus,
   writeTo: writeRegionReplicationStatus,
 }
@@ -89,7 +89,7 @@ export const ReplicationStatus: MessageDefinition<ReplicationStatus> = {
     drAutoSync: init?.drAutoSync,
   }),
   encode: (message) => encodeWith(writeReplicationStatus, message),
-  decode: (bytes) => decodeWith('replication_modepb.ReplicationStatus', readReplicationStatus, bytes),
+  decode: (bytes, budget) => decodeWith('replication_modepb.ReplicationStatus', readReplicationStatus, bytes, budget),
   readFrom: readReplicationStatus,
   writeTo: writeReplicationStatus,
 }
@@ -148,7 +148,7 @@ export const DRAutoSync: MessageDefinition<DRAutoSync> = {
     pauseRegionSplit: init?.pauseRegionSplit ?? false,
   }),
   encode: (message) => encodeWith(writeDRAutoSync, message),
-  decode: (bytes) => decodeWith('replication_modepb.DRAutoSync', readDRAutoSync, bytes),
+  decode: (bytes, budget) => decodeWith('replication_modepb.DRAutoSync', readDRAutoSync, bytes, budget),
   readFrom: readDRAutoSync,
   writeTo: writeDRAutoSync,
 }
@@ -178,7 +178,7 @@ function readDRAutoSync(reader: WireReader, end: number, into?: DRAutoSync): DRA
       case 42:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.availableStores.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.availableStores.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -234,7 +234,7 @@ export const StoreDRAutoSyncStatus: MessageDefinition<StoreDRAutoSyncStatus> = {
     stateId: init?.stateId ?? 0,
   }),
   encode: (message) => encodeWith(writeStoreDRAutoSyncStatus, message),
-  decode: (bytes) => decodeWith('replication_modepb.StoreDRAutoSyncStatus', readStoreDRAutoSyncStatus, bytes),
+  decode: (bytes, budget) => decodeWith('replication_modepb.StoreDRAutoSyncStatus', readStoreDRAutoSyncStatus, bytes, budget),
   readFrom: readStoreDRAutoSyncStatus,
   writeTo: writeStoreDRAutoSyncStatus,
 }

@@ -38,7 +38,7 @@ export const Consumption: MessageDefinition<Consumption> = {
     tiflashRUV2: init?.tiflashRUV2 ?? 0,
   }),
   encode: (message) => encodeWith(writeConsumption, message),
-  decode: (bytes) => decodeWith('resource_manager.Consumption', readConsumption, bytes),
+  decode: (bytes, budget) => decodeWith('resource_manager.Consumption', readConsumption, bytes, budget),
   readFrom: readConsumption,
   writeTo: writeConsumption,
 }

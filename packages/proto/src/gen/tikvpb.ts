@@ -21,7 +21,7 @@ export const BatchCommandsRequest: MessageDefinition<BatchCommandsRequest> = {
     clientSendTimeNs: init?.clientSendTimeNs ?? 0n,
   }),
   encode: (message) => encodeWith(writeBatchCommandsRequest, message),
-  decode: (bytes) => decodeWith('tikvpb.BatchCommandsRequest', readBatchCommandsRequest, bytes),
+  decode: (bytes, budget) => decodeWith('tikvpb.BatchCommandsRequest', readBatchCommandsRequest, bytes, budget),
   readFrom: readBatchCommandsRequest,
   writeTo: writeBatchCommandsRequest,
 }
@@ -42,7 +42,7 @@ function readBatchCommandsRequest(reader: WireReader, end: number, into?: BatchC
       case 18:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.requestIds.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.requestIds.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -124,7 +124,7 @@ export const BatchCommandsRequest_Request: MessageDefinition<BatchCommandsReques
     cmd: init?.cmd,
   }),
   encode: (message) => encodeWith(writeBatchCommandsRequest_Request, message),
-  decode: (bytes) => decodeWith('tikvpb.BatchCommandsRequest.Request', readBatchCommandsRequest_Request, bytes),
+  decode: (bytes, budget) => decodeWith('tikvpb.BatchCommandsRequest.Request', readBatchCommandsRequest_Request, bytes, budget),
   readFrom: readBatchCommandsRequest_Request,
   writeTo: writeBatchCommandsRequest_Request,
 }
@@ -509,7 +509,7 @@ export const BatchCommandsEmptyRequest: MessageDefinition<BatchCommandsEmptyRequ
     delayTime: init?.delayTime ?? 0,
   }),
   encode: (message) => encodeWith(writeBatchCommandsEmptyRequest, message),
-  decode: (bytes) => decodeWith('tikvpb.BatchCommandsEmptyRequest', readBatchCommandsEmptyRequest, bytes),
+  decode: (bytes, budget) => decodeWith('tikvpb.BatchCommandsEmptyRequest', readBatchCommandsEmptyRequest, bytes, budget),
   readFrom: readBatchCommandsEmptyRequest,
   writeTo: writeBatchCommandsEmptyRequest,
 }
@@ -564,7 +564,7 @@ export const BatchCommandsResponse: MessageDefinition<BatchCommandsResponse> = {
     tikvSendTimeNs: init?.tikvSendTimeNs ?? 0n,
   }),
   encode: (message) => encodeWith(writeBatchCommandsResponse, message),
-  decode: (bytes) => decodeWith('tikvpb.BatchCommandsResponse', readBatchCommandsResponse, bytes),
+  decode: (bytes, budget) => decodeWith('tikvpb.BatchCommandsResponse', readBatchCommandsResponse, bytes, budget),
   readFrom: readBatchCommandsResponse,
   writeTo: writeBatchCommandsResponse,
 }
@@ -585,7 +585,7 @@ function readBatchCommandsResponse(reader: WireReader, end: number, into?: Batch
       case 18:
         {
           const packedEnd = reader.end()
-          while (reader.pos < packedEnd) message.requestIds.push(reader.uint64Number())
+          while (reader.hasElement(packedEnd)) message.requestIds.push(reader.uint64Number())
           reader.close(packedEnd)
         }
         break
@@ -683,7 +683,7 @@ export const BatchCommandsResponse_Response: MessageDefinition<BatchCommandsResp
     cmd: init?.cmd,
   }),
   encode: (message) => encodeWith(writeBatchCommandsResponse_Response, message),
-  decode: (bytes) => decodeWith('tikvpb.BatchCommandsResponse.Response', readBatchCommandsResponse_Response, bytes),
+  decode: (bytes, budget) => decodeWith('tikvpb.BatchCommandsResponse.Response', readBatchCommandsResponse_Response, bytes, budget),
   readFrom: readBatchCommandsResponse_Response,
   writeTo: writeBatchCommandsResponse_Response,
 }
@@ -1066,7 +1066,7 @@ export const BatchCommandsEmptyResponse: MessageDefinition<BatchCommandsEmptyRes
     testId: init?.testId ?? 0,
   }),
   encode: (message) => encodeWith(writeBatchCommandsEmptyResponse, message),
-  decode: (bytes) => decodeWith('tikvpb.BatchCommandsEmptyResponse', readBatchCommandsEmptyResponse, bytes),
+  decode: (bytes, budget) => decodeWith('tikvpb.BatchCommandsEmptyResponse', readBatchCommandsEmptyResponse, bytes, budget),
   readFrom: readBatchCommandsEmptyResponse,
   writeTo: writeBatchCommandsEmptyResponse,
 }
@@ -1108,7 +1108,7 @@ export const BatchRaftMessage: MessageDefinition<BatchRaftMessage> = {
     lastObservedTime: init?.lastObservedTime ?? 0n,
   }),
   encode: (message) => encodeWith(writeBatchRaftMessage, message),
-  decode: (bytes) => decodeWith('tikvpb.BatchRaftMessage', readBatchRaftMessage, bytes),
+  decode: (bytes, budget) => decodeWith('tikvpb.BatchRaftMessage', readBatchRaftMessage, bytes, budget),
   readFrom: readBatchRaftMessage,
   writeTo: writeBatchRaftMessage,
 }

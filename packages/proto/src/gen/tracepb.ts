@@ -16,7 +16,7 @@ export const TraceContext: MessageDefinition<TraceContext> = {
     durationThresholdMs: init?.durationThresholdMs ?? 0,
   }),
   encode: (message) => encodeWith(writeTraceContext, message),
-  decode: (bytes) => decodeWith('tracepb.TraceContext', readTraceContext, bytes),
+  decode: (bytes, budget) => decodeWith('tracepb.TraceContext', readTraceContext, bytes, budget),
   readFrom: readTraceContext,
   writeTo: writeTraceContext,
 }
@@ -68,7 +68,7 @@ export const RemoteParentSpan: MessageDefinition<RemoteParentSpan> = {
     spanId: init?.spanId ?? 0n,
   }),
   encode: (message) => encodeWith(writeRemoteParentSpan, message),
-  decode: (bytes) => decodeWith('tracepb.RemoteParentSpan', readRemoteParentSpan, bytes),
+  decode: (bytes, budget) => decodeWith('tracepb.RemoteParentSpan', readRemoteParentSpan, bytes, budget),
   readFrom: readRemoteParentSpan,
   writeTo: writeRemoteParentSpan,
 }

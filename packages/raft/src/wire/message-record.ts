@@ -1,3 +1,4 @@
+import { FieldBudget } from '@stratakv/core'
 import * as eraftpb from '@stratakv/proto/eraftpb'
 import { type Message, newMessage, type PeerMessageType, type Snapshot } from '../message.ts'
 import { entryFromMessage, entryToMessage } from './entry-record.ts'
@@ -73,7 +74,7 @@ export function encodeMessage(message: Message): Uint8Array {
 /** Entries are views of the record. @throws RaftRecordError */
 export function decodeMessage(record: Uint8Array): Message {
   try {
-    return messageFromRecord(eraftpb.Message.decode(record))
+    return messageFromRecord(eraftpb.Message.decode(record, new FieldBudget()))
   } catch (cause) {
     if (cause instanceof RaftRecordError || !(cause instanceof Error)) throw cause
     throw new RaftRecordError(cause.message, { cause })

@@ -1,4 +1,4 @@
-import { type Peer, StrataError } from '@stratakv/core'
+import { FieldBudget, type Peer, StrataError } from '@stratakv/core'
 import { peerFromMessage, peerToMessage, regionFromMessage, regionToMessage } from '@stratakv/proto'
 import { RegionEpoch } from '@stratakv/proto/metapb'
 import { ExtraMessage, ExtraMessageType, RaftMessage } from '@stratakv/proto/raft-serverpb'
@@ -43,7 +43,7 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
 /** @throws PeerMessageError for bytes that are not a RaftMessage, and for messages that no peer sends */
 export function decodePeerMessage(bytes: Uint8Array): PeerMessage {
   try {
-    return peerMessageOf(RaftMessage.decode(bytes))
+    return peerMessageOf(RaftMessage.decode(bytes, new FieldBudget()))
   } catch (cause) {
     if (cause instanceof PeerMessageError || !(cause instanceof Error)) throw cause
     throw new PeerMessageError(cause.message, { cause })

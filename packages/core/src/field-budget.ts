@@ -1,0 +1,39 @@
+import { StrataError } from './errors.ts'
+
+/**
+ * Most fields in one message from the network, nested ones and list elements included. It admits 600,000 pairs with a TTL each, or 500,000
+ * Raft entries. Clients split batches at 16 KiB, and Raft at 1 MiB.
+ */
+export const messageFieldsMax = 2_500_000
+
+/** A message has more fields than its {@link FieldBudget} allows. Sending it again does not help. */
+export class TooManyFieldsError extends StrataError {
+  readonly code = 'TOO_MANY_FIELDS'
+
+  constructor(countMax: number) {
+    super(`the message has more than ${countMax} fields and list elements; split it into smaller batches`)
+  }
+}
+
+/**
+ * Counts and limits the fields that a decoder reads from one untrusted message. A size limit alone does not bound memory, because two bytes
+ * on the wire can become an object of a hundred bytes.
+ */
+export class FieldBudget {
+  readonly #countMax: number
+  #usedCount = 0
+
+  constructor(countMax: number = messageFieldsMax) {
+    this.#countMax = countMax
+  }
+
+  get usedCount(): number {
+    return this.#usedCount
+  }
+
+  /** Call this before allocating `count` fields or list elements. @throws TooManyFieldsError */
+  take(count: number): void {
+    this.#usedCount += count
+    if (this.#usedCount > this.#countMax) throw new TooManyFieldsError(this.#countMax)
+  }
+}
