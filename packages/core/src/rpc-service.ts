@@ -47,6 +47,11 @@ export interface RpcStream<Req, Res> extends RpcCall {
   /** Stops taking messages, which makes the caller wait. */
   pause(): void
   resume(): void
+  /**
+   * Reports whether the handler has requests in flight. A graceful shutdown waits for busy streams and ends the others with UNAVAILABLE.
+   * Absent if the server has no graceful shutdown.
+   */
+  setBusy?(isBusy: boolean): void
   /** Ends the call with status OK. */
   end(): void
   /** Ends the call with an error status. */

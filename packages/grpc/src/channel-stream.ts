@@ -132,6 +132,8 @@ export class ChannelStream<Req, Res> extends ChannelCall<Req, Res> implements Rp
   }
 
   protected tell(outcome: Outcome): void {
+    // Until both directions are closed, the stream counts towards the connection's limit of concurrent streams.
+    this.stream?.end()
     this.#outcome = outcome
     queueMicrotask(this.#tellNow)
   }

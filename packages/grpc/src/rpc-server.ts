@@ -1,6 +1,7 @@
 import { createServer as createHttpServer, type RequestListener } from 'node:http'
 import type { Socket } from 'node:net'
 import { ByteQuota, type Clock, type MethodBinding, MiB } from '@stratakv/core'
+import { ActiveCalls } from './active-calls.ts'
 import { CallTurns } from './call-turns.ts'
 import { methodRoutes } from './method-routes.ts'
 import type { ReportUnexpected } from './server-call.ts'
@@ -49,8 +50,8 @@ export interface RpcServer {
   /** Bytes of replies that clients have not read yet. */
   readonly unreadReplyBytes: number
   /**
-   * Stops accepting connections, tells clients to leave, lets running calls finish for `graceMs`, then breaks what is left: streams such as
-   * BatchCommands and Tso never end by themselves. Resolves when the last connection is gone. Idempotent.
+   * Stops accepting connections and sends GOAWAY. Once no request is in flight, streams end with UNAVAILABLE and connections close.
+   * Whatever is left after `graceMs` is destroyed. Idempotent.
    */
   close(graceMs: number): Promise<void>
 }
@@ -76,10 +77,15 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
   const { clock, http1: onHttp1, onUnexpectedError: report } = deps
   const turns = new CallTurns((run) => void setImmediate(run))
   const { receiveBytesMax } = options
-  const serve = methodRoutes(deps.methods, { clock, turns, unread, receiveBytesMax, report })
+  const active = new ActiveCalls()
+  const serve = methodRoutes(deps.methods, { clock, active, turns, unread, receiveBytesMax, report })
   const connections = new Set<ServerConnection>()
   let closing: Promise<void> | undefined
   const http1 = createHttpServer(onHttp1)
+  http1.on('request', (_request, response) => {
+    active.begin()
+    response.once('close', active.end)
+  })
   // Node looks for overdue requests only in servers that listen themselves. This one does not, so a socket timeout has to end them.
   http1.timeout = http1IdleMs
   const at = { ...options, connectionCountMax: options.connectionCountMax ?? Number.POSITIVE_INFINITY }
@@ -99,9 +105,8 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
   const close = async (graceMs: number) => {
     endWatch()
     await port.stopListening()
-    http1.closeIdleConnections()
-    if (graceMs > 0) for (const connection of connections) connection.leave()
-    await atMost(clock, graceMs, port.allGone())
+    const drained = graceMs > 0 ? [...[...connections].map((connection) => connection.leave()), active.drain()] : []
+    await atMost(clock, graceMs, Promise.all(drained))
     await port.destroyConnections()
     http1.close()
   }
@@ -121,7 +126,7 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
 }
 
 /** Resolves with `work`, or when `limitMs` have passed. */
-function atMost(clock: Clock, limitMs: number, work: Promise<void>): Promise<void> {
+function atMost(clock: Clock, limitMs: number, work: Promise<unknown>): Promise<void> {
   return new Promise((resolve) => {
     const timer = clock.after(limitMs, resolve)
     work.then(() => {

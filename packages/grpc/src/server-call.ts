@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from 'node:http2'
 import { type Clock, type MethodDefinition, type RpcCall, RpcStatusError, rpcStatus, type Timer } from '@stratakv/core'
+import type { ActiveCalls } from './active-calls.ts'
 import { type Outcome, trailersOf } from './call-status.ts'
 import type { CallTurns } from './call-turns.ts'
 import { acceptedEncodings, decompressorOf } from './message-compression.ts'
@@ -12,6 +13,7 @@ export type ReportUnexpected = (path: string, error: unknown) => void
 /** What all calls of one server share. */
 export interface ServerContext {
   readonly clock: Clock
+  readonly active: ActiveCalls
   readonly turns: CallTurns
   readonly unread: UnreadReplies
   /** A larger request ends its call. */
@@ -47,6 +49,7 @@ export abstract class ServerCall implements RpcCall {
   #abort: AbortController | undefined
   #isAborted = false
   #isClosed = false
+  #isBusy = false
   /** Bytes of replies that the client has not taken yet. */
   #heldBytes = 0
 
@@ -76,6 +79,7 @@ export abstract class ServerCall implements RpcCall {
   /** Starts to read the request. */
   begin(): void {
     const { stream } = this
+    this.setBusy(this.method.kind === 'unary')
     stream.on('data', (chunk: Buffer) => {
       if (this.#outcome !== undefined) return
       this.reader.push(chunk)
@@ -90,6 +94,13 @@ export abstract class ServerCall implements RpcCall {
     stream.on('close', () => this.#leave())
     const timeout = this.#headers['grpc-timeout']
     if (timeout !== undefined) this.#startDeadline(String(timeout))
+  }
+
+  setBusy(isBusy: boolean): void {
+    if (isBusy === this.#isBusy || this.#isClosed) return
+    this.#isBusy = isBusy
+    if (isBusy) this.context.active.begin()
+    else this.context.active.end()
   }
 
   metadata(name: string): string | undefined {
@@ -208,6 +219,7 @@ export abstract class ServerCall implements RpcCall {
 
   /** The HTTP/2 stream has closed: the call has ended, or the client has left. */
   #leave(): void {
+    this.setBusy(false)
     this.#isClosed = true
     this.#outcome ??= gone
     this.#deadline?.cancel()

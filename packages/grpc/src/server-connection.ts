@@ -56,9 +56,10 @@ export class ServerConnection {
     this.#pingLater()
   }
 
-  /** Tells the client to leave (GOAWAY). Running calls go on, and the socket closes after the last one. */
-  leave(): void {
+  /** Tells the client to leave (GOAWAY). Running calls go on, and the socket closes after the last one. Resolves then. */
+  leave(): Promise<void> {
     this.#session.close()
+    return new Promise((resolve) => this.#socket.once('close', () => resolve()))
   }
 
   #pingLater(): void {

@@ -33,6 +33,7 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
 
   override begin(): void {
     super.begin()
+    this.context.active.streams.add(this)
     this.guard(() => this.#handle(this))
   }
 
@@ -115,6 +116,7 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
   }
 
   protected closed(): void {
+    this.context.active.streams.delete(this)
     this.#stopWaiting?.()
     this.#stopWaiting = undefined
   }

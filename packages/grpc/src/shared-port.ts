@@ -26,8 +26,6 @@ export interface SharedPort {
   connectionOf(peer: string): Socket | undefined
   /** Stops accepting. Open connections stay. */
   stopListening(): Promise<void>
-  /** Resolves when no connection is open. */
-  allGone(): Promise<void>
   /** Breaks every connection that is still open; resolves when they are gone. */
   destroyConnections(): Promise<void>
 }
@@ -100,9 +98,6 @@ export async function listenShared(
         server.close()
         resolve()
       }),
-    async allGone() {
-      await Promise.all([...sockets].map(closed))
-    },
     async destroyConnections() {
       const gone = [...sockets].map(closed)
       for (const socket of sockets) socket.destroy()

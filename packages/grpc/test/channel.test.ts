@@ -24,10 +24,12 @@ function channel(options: Parameters<typeof grpcRpc>[1] = {}) {
   return rpc
 }
 
+const concurrentStreamsMax = 100
+
 async function serve(...methods: Parameters<typeof startRpcServer>[0]['methods']) {
   const server = await startRpcServer(
     { clock, methods, onUnexpectedError: () => {} },
-    { host: '127.0.0.1', port: 0, receiveBytesMax: 1024 ** 2, concurrentStreamsMax: 100 },
+    { host: '127.0.0.1', port: 0, receiveBytesMax: 1024 ** 2, concurrentStreamsMax },
   )
   undo.push(() => server.close(0))
   return { server, address: `127.0.0.1:${server.port}` }
@@ -97,6 +99,45 @@ describe('gRPC channel', () => {
     answer(new Uint8Array(5))
     expect((await running).length).toBe(5)
     await closing
+  })
+
+  it('gets the response of a busy stream from a closing server, and then UNAVAILABLE', async () => {
+    let respond: (() => void) | undefined
+    const { server, address } = await serve(
+      streaming(chat, (stream) =>
+        stream.onMessage((request) => {
+          stream.setBusy?.(true)
+          respond = () => {
+            stream.write(request)
+            stream.setBusy?.(false)
+          }
+        }),
+      ),
+    )
+    const rpc = channel()
+    const stream = rpc.stream(address, chat)
+    const events: unknown[] = []
+    stream.onMessage(() => events.push('response'))
+    stream.onEnd((error) => events.push(error?.status))
+    stream.write(message)
+    await expect.poll(() => respond).toBeDefined()
+    const closing = server.close(3_600_000)
+    await expect
+      .poll(() => failureOf(rpc.unary(address, get, message)))
+      .toMatchObject({ status: rpcStatus.unavailable })
+    respond!()
+    await closing
+    await expect.poll(() => events).toEqual(['response', rpcStatus.unavailable])
+  })
+
+  it('releases streams that the server ends, so that they do not use up the connection', async () => {
+    const { address } = await serve(streaming(chat, (stream) => stream.onMessage(() => stream.end())))
+    const rpc = channel()
+    for (let count = 0; count <= concurrentStreamsMax; count++) {
+      const stream = rpc.stream(address, chat)
+      stream.write(message)
+      expect(await new Promise((resolve) => stream.onEnd(resolve))).toBeUndefined()
+    }
   })
 
   it('refuses an answer over the limit before it has come', async () => {

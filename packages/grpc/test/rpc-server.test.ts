@@ -287,16 +287,20 @@ describe('startRpcServer', () => {
     ).rejects.toBeInstanceOf(ListenError)
   })
 
-  it('closes although a stream is open that nobody ends', async () => {
-    const { server, client } = await start()
+  it('does not wait for idle streams and connections when it closes', async () => {
+    // This clock never advances, so the grace period never ends.
+    const { server, client } = await start(simulatedClock())
+    const silent = connect(server.port, '127.0.0.1').on('error', () => {})
+    await new Promise((resolve) => silent.once('connect', resolve))
+    await (await fetch(`http://127.0.0.1:${server.port}/keep-alive`)).text()
     const call = client.makeBidiStreamRequest('/test.Echo/Chat', encode, decode)
     call.on('error', () => {})
     const answered = new Promise((resolve) => call.once('data', resolve))
     const ended = new Promise((resolve) => call.once('status', resolve))
     call.write('hello')
     await answered
-    await server.close(1)
-    await ended
+    await server.close(500)
+    expect(await ended).toMatchObject({ code: status.UNAVAILABLE })
     expect(server.connectionCount).toBe(0)
   })
 

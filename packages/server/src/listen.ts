@@ -41,7 +41,7 @@ export class AddressTakenError extends StrataError {
   }
 }
 
-/** Time that running calls get when a port closes. Streams that are still open after it are cut off. */
+/** Longest time that requests in flight get when a port closes. Idle connections and streams are closed at once. */
 export const graceMs = 500
 
 /** Calls `start` with the address that the configuration key `key` holds. @throws AddressTakenError naming the key */

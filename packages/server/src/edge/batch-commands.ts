@@ -224,6 +224,7 @@ class BatchSession {
    * memory.
    */
   #regulate(): void {
+    this.#stream.setBusy?.(this.#inFlight > 0)
     const shouldPause = this.#isBlocked || this.#inFlight >= this.#inFlightMax
     if (shouldPause === this.#isPaused) return
     this.#isPaused = shouldPause

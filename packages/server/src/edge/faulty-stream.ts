@@ -93,6 +93,10 @@ export class FaultyStream<Req, Res> implements RpcStream<Req, Res> {
     else this.#stream.fail(error)
   }
 
+  setBusy(isBusy: boolean): void {
+    this.#stream.setBusy?.(isBusy)
+  }
+
   pause(): void {
     this.#isPaused = true
     this.#stream.pause()
