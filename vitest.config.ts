@@ -14,6 +14,7 @@ export default defineConfig({
     tags: [
       { name: 'long', description: 'many seeds, kills or files: takes more than a few seconds', timeout: 1_800_000 },
       { name: 'tools', description: 'needs what `npm run install:all` installs' },
+      { name: 'native', description: 'needs `npm run build:native`' },
     ],
     projects: ['unit', 'compliance'].map((name) => ({
       resolve: { conditions },

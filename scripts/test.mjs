@@ -1,9 +1,9 @@
 // npm test: runs the quick tests of the packages that have changed since their tests last passed on this machine, and of the packages that
-// use them. On a fresh clone these are all packages. `--all` runs all tests of all packages, the long ones too.
+// use them. On a fresh clone these are all packages. `--all` runs the tests of all packages, the long ones too, except those of the native backend.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { BaseSequencer, startVitest } from 'vitest/node'
+import { BaseSequencer, DefaultReporter, startVitest } from 'vitest/node'
 
 const root = join(import.meta.dirname, '..')
 /**
@@ -56,8 +56,36 @@ class LongestFirst extends BaseSequencer {
   }
 }
 
+/** Runs the tests that match `filters` and have none of `excludedTags`. */
+function runTests(filters, excludedTags) {
+  const moduleTag = new RegExp(`@module-tag (${excludedTags.join('|')})\\b`)
+  // Vitest would load an excluded file only to skip its tests.
+  class Selection extends LongestFirst {
+    sort(files) {
+      return super.sort(files.filter(({ moduleId }) => !moduleTag.test(readFileSync(moduleId, 'utf8'))))
+    }
+  }
+  const prune = (suite) => {
+    suite.tasks = suite.tasks.filter((task) => !task.tags?.some((tag) => excludedTags.includes(tag)))
+    for (const task of suite.tasks) if (task.type === 'suite') prune(task)
+  }
+  // In the report, "skipped" is kept for selected tests that cannot run on this machine.
+  class SelectionReporter extends DefaultReporter {
+    onTestModuleEnd(module) {
+      prune(module.task)
+      super.onTestModuleEnd(module)
+    }
+  }
+  return startVitest('test', filters, {
+    watch: false,
+    tagsFilter: [excludedTags.map((tag) => `!${tag}`).join(' && ')],
+    sequence: { sequencer: Selection },
+    reporters: [new SelectionReporter({ summary: false })],
+  })
+}
+
 if (process.argv.includes('--all')) {
-  await startVitest('test', [], { watch: false, sequence: { sequencer: LongestFirst } })
+  await runTests([], ['native'])
 } else {
   // Tells `forSeeds` of packages/testkit to try fewer seeds.
   process.env.STRATA_QUICK = '10'
@@ -71,10 +99,7 @@ if (process.argv.includes('--all')) {
   console.log(
     `testing ${changed.length === 0 ? 'no package: none has changed' : changed.map(([folder]) => folder).join(', ')}`,
   )
-  const vitest = await startVitest('test', filters, {
-    watch: false,
-    tagsFilter: ['!long && !tools'],
-  })
+  const vitest = await runTests(filters, ['long', 'tools', 'native'])
   const failed = vitest.state.getTestModules().filter((module) => !module.ok())
   for (const [folder, hash] of changed) {
     if (!failed.some(({ moduleId }) => moduleId.startsWith(testsOf(folder))))

@@ -46,7 +46,7 @@ const toolchains: readonly Toolchain[] = [goToolchain, rustToolchain, javaToolch
 const fastAtATime = 2
 
 const usage = `npm run test:clients -- [--fast | --long] [--only NAME]... [--seed N] [--records N]
-  --fast   what CI runs: without kills under the load of the Rust and Java clients
+  --fast   what test:all runs: without kills under the load of the Rust and Java clients
            (by default: those too, once each), two suites at a time, and without judging how long clients waited
   --long   100,000 records, a transactional run of more than 150 s, ten kills and ten rounds of restarts
   --seed   of what raft-engine draws: a failure names it
@@ -123,7 +123,7 @@ function wrongArguments(
   return undefined
 }
 
-/** Builds for each language that some suite needs. A missing toolchain is a skip, a failed build a failure; others go on. */
+/** Builds for each language that some suite needs. A missing toolchain is a skip, or a failure in CI. Other languages go on. */
 async function buildPrograms(
   tally: Tally,
   needed: ReadonlySet<Language>,
@@ -133,7 +133,7 @@ async function buildPrograms(
   for (const { language, advice, find, build } of toolchains.filter(({ language }) => needed.has(language))) {
     const found = await find()
     if ('missing' in found) {
-      tally.skip(language, `${found.missing}; ${advice}`)
+      tally[process.env.CI ? 'fail' : 'skip'](language, `${found.missing}; ${advice}`)
       continue
     }
     console.log(`building the clients with ${found.version}`)

@@ -1,3 +1,4 @@
+// @module-tag native
 import { fileSystemCompliance } from '@stratakv/core/compliance'
 import { describe, expect, it } from 'vitest'
 import { configurations, describeNative, nativeDisk } from './native-disks.ts'

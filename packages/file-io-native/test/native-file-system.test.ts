@@ -1,3 +1,4 @@
+// @module-tag native
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { setFlagsFromString } from 'node:v8'

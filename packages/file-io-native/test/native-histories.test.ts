@@ -1,3 +1,4 @@
+// @module-tag native
 import type { File } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import fc from 'fast-check'

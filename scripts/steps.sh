@@ -1,0 +1,43 @@
+# Shared by .ci/run and scripts/test-all.sh.
+export TURBO_TELEMETRY_DISABLED=1
+results=()
+failed=0
+
+# step NAME COMMAND...: runs a command and records its result. Later steps run even if it fails.
+step() {
+  local name=$1 started=$SECONDS result=ok
+  shift
+  printf '\n== %s\n' "$name"
+  "$@" || { result=FAILED failed=$((failed + 1)); }
+  results+=("$name: $result, $((SECONDS - started)) s")
+}
+
+summary() {
+  printf '%s\n' '' "${results[@]}" "ci: $((${#results[@]} - failed)) passed, $failed failed, $SECONDS s"
+  [ "$failed" -eq 0 ]
+}
+
+install_tool() {
+  local package
+  case $1 in strace | chromium) package=$1 ;; etcd) package=etcd-server ;; ip) package=iproute2 ;; *) return 1 ;; esac
+  # In run level 1 a package does not start its daemon. etcd's would take port 2379.
+  apt-get update -qq && DEBIAN_FRONTEND=noninteractive RUNLEVEL=1 apt-get install -y -qq --no-install-recommends "$package" >/dev/null
+}
+
+# require_tools PROGRAM...: with CI set, a missing program is installed from Debian or fails the run. Otherwise the checks that need it are skipped.
+require_tools() {
+  local tool
+  for tool in "$@"; do
+    command -v "$tool" >/dev/null && continue
+    if [ -z "${CI:-}" ]; then
+      echo "$tool is not on PATH: the checks that need it will be skipped" >&2
+    elif ! install_tool "$tool"; then
+      echo "$tool is required in CI but is not on PATH" >&2
+      exit 1
+    fi
+  done
+}
+
+check_packages() {
+  npm run --silent install:all && npm run --silent lint:packages && npm run --silent changeset -- status
+}

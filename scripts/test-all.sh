@@ -1,0 +1,53 @@
+#!/usr/bin/env bash
+# npm run test:all: the full suite. `npm run test:all -- NAME...` runs only the named steps.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+source scripts/steps.sh
+# Compiled crates are shared between clones, as Go modules and Maven artifacts are.
+export CARGO_TARGET_DIR=${CARGO_TARGET_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/stratakv/cargo}
+
+check_lint() { npm run --silent lint && npm run --silent types; }
+check_tests() { node scripts/test.mjs --all; }
+check_raft-scenarios() { node conformance/dist/raft-scenarios/main.js; }
+check_sim() { node sim/dist/main.js --kept; }
+check_chaos() { ! command -v go >/dev/null || npm run --silent chaos -- --seconds 60; }
+check_clients() { node conformance/dist/main.js --fast; }
+check_docs() { node tools/run.mjs typedoc --options docs/typedoc.config.js && npm run --silent docs:look; }
+
+check_browser() {
+  node tools/run.mjs browser/look-at-dashboard.mjs data flow-control stores transactions && node tools/run.mjs browser/test.mjs
+}
+
+# Runs after `tests`, so that a fresh clone is tested without the native backend too.
+check_native() {
+  command -v cargo >/dev/null || return 0
+  npm run --silent build:native &&
+    cargo test --quiet --release --locked --manifest-path packages/file-io-native/native/Cargo.toml &&
+    node --input-type=module -e "await (await import('@stratakv/file-io-native')).openNativeFileSystem().close()" &&
+    npx vitest run packages/file-io-native/test packages/server/test/node-disk.test.ts
+}
+
+# Shows that every benchmark runs. The numbers mean nothing.
+check_benchmarks() {
+  local name names
+  names=$(node bench/dist/main.js | sed -n 's/^  \([^ ]*\) .*/\1/p')
+  [ -n "$names" ] || { echo 'the list of benchmarks is empty' >&2; return 1; }
+  for name in $names; do node bench/dist/main.js "$name" --quick || return; done
+}
+
+# Compares with the tree at the start and not with HEAD, so that it works with uncommitted changes.
+tree_state() { git status --porcelain && git diff HEAD; }
+check_generated() { npm run --silent generate && diff <(echo "$tree_before") <(echo "$(tree_state)"); }
+
+steps=(lint tests packages native raft-scenarios sim chaos clients docs browser benchmarks generated)
+[ $# -gt 0 ] || set -- "${steps[@]}"
+for name in "$@"; do
+  declare -F "check_$name" >/dev/null || { echo "unknown step $name; the steps are: ${steps[*]}" >&2; exit 2; }
+done
+
+require_tools go cargo mvn cc strace ip etcd chromium
+tree_before=$(tree_state)
+npm run --silent install:all
+npm run --silent build
+for name in "$@"; do step "$name" "check_$name"; done
+summary
