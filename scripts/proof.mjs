@@ -105,6 +105,13 @@ outcomes.push({
   file: lives,
 })
 
+const plantedBugs = `bench/results/${date}-sim-bugs.txt`
+outcomes.push({
+  what: 'planted bugs are caught',
+  code: await run('npm', ['run', '--silent', 'sim', '--', '--bugs'], join(root, plantedBugs)),
+  file: plantedBugs,
+})
+
 const fuzzing = `bench/results/${date}-fuzz.txt`
 outcomes.push({
   what: 'fuzz, 10 million each',

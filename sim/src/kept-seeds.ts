@@ -1,43 +1,27 @@
 import { execFileSync } from 'node:child_process'
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
-import type { SeedReport } from './run-seed.ts'
+import type { SeedOptions } from './run-seed.ts'
 
-const folder = join(import.meta.dirname, '..', 'seeds')
+const directory = join(import.meta.dirname, '..', 'seeds')
 
-/** A story: so many misfortunes from a seed. */
-export interface SeedWish {
+export interface SeedRun {
   readonly seed: number
-  readonly roundCount: number
+  readonly options: SeedOptions
 }
 
-/** Seeds that failed once, with as many rounds as then: they are run on every change. */
-export function seedFiles(): SeedWish[] {
-  if (!existsSync(folder)) return []
-  return readdirSync(folder)
+/** Seeds that failed once. CI runs them on every change. */
+export function keptSeeds(): SeedRun[] {
+  return readdirSync(directory)
     .filter((name) => name.endsWith('.json'))
-    .map((name) => JSON.parse(readFileSync(join(folder, name), 'utf8')) as SeedWish)
+    .map((name) => JSON.parse(readFileSync(join(directory, name), 'utf8')) as SeedRun)
     .sort((left, right) => left.seed - right.seed)
 }
 
-/** Writes a failure down, to be committed with its fix. @returns the file */
-export function keepSeed({
-  seed,
-  roundCount,
-  report,
-}: {
-  seed: number
-  roundCount: number
-  report: SeedReport
-}): string {
-  mkdirSync(folder, { recursive: true })
-  const path = join(folder, `${seed}.json`)
-  const kept = {
-    seed,
-    roundCount,
-    commit: revision(),
-    violations: report.violations.map((line) => line.split('\n')[0]),
-  }
+/** Records a failure, to be committed with its fix. @returns the file */
+export function keepSeed({ seed, options }: SeedRun, violation: string): string {
+  const path = join(directory, `${seed}.json`)
+  const kept = { seed, options, commit: revision(), violation: violation.split('\n')[0] }
   writeFileSync(path, `${JSON.stringify(kept, null, 2)}\n`)
   return relative(process.cwd(), path)
 }

@@ -1,145 +1,152 @@
+import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
 import { huntBugs } from './bugs/hunt.ts'
-import { plantBug } from './bugs/plant.ts'
-import { plantedBugs } from './bugs/planted-bugs.ts'
-import { keepSeed, revision, type SeedWish, seedFiles } from './kept-seeds.ts'
-import type { SeedReport } from './run-seed.ts'
+import { type PlantedBug, plantedBugs } from './bugs/planted-bugs.ts'
+import { keepSeed, keptSeeds, revision, type SeedRun } from './kept-seeds.ts'
+import type { SeedOptions, SeedReport } from './run-seed.ts'
+import { cpuSeconds, SeedRunner } from './seed-runner.ts'
 
-const usage = `npm run sim -- [--seed N] [--seconds S] [--kept] [--rounds N] [--log]
-  --seed N     this seed alone; with --seconds the first of those that are run
-  --seconds S  one seed after another, for so long
-  --kept       the seeds that failed once
-  --rounds N   misfortunes a seed (default 10)
-  --fault NAME only this goes wrong, as a run names it in its last line
-  --bug NAME   with a known mistake in the code
-  --bugs       each known mistake until it is caught, for --seconds each (default 300)
-  --log        what the stores say, on standard error`
-
-/** Without a wish: a few, as a change is tried out. */
-const fewSeeds = 3
-const roundsDefault = 10
-const huntSecondsDefault = 300
+const usage = `npm run sim -- [options]
+  --seed N        the first seed (default: a new random one; with --bugs: 1)
+  --seeds N       how many seeds (default 10; with --seed 1; with --bugs at most 500 for each bug)
+  --seconds S     run seeds for this long
+  --kept          run the seeds in sim/seeds, which failed once
+  --keep-going    do not stop at a failing seed
+  --feature A,B   force these features
+  --without A,B   forbid these features
+  --only          draw no features beyond the forced ones
+  --fault NAME    inject only this fault; force its feature too
+  --rounds N      faults per seed (default 3)
+  --bug NAME      plant this bug; with --bugs, a list of the bugs to plant
+  --bugs          plant each known bug in turn, and fail unless all are caught
+  --log           print the seed's settings and the stores' logs on standard error`
 
 async function main(args: string[]): Promise<number> {
+  const [text, flag, list] = [{ type: 'string' }, { type: 'boolean' }, { type: 'string', multiple: true }] as const
   const { values } = parseArgs({
     args,
     options: {
-      seed: { type: 'string' },
-      seconds: { type: 'string' },
-      rounds: { type: 'string' },
-      kept: { type: 'boolean' },
-      fault: { type: 'string' },
-      bug: { type: 'string' },
-      bugs: { type: 'boolean' },
-      log: { type: 'boolean' },
-      help: { type: 'boolean' },
+      seed: text,
+      seeds: text,
+      seconds: text,
+      kept: flag,
+      'keep-going': flag,
+      feature: list,
+      without: list,
+      only: flag,
+      fault: text,
+      rounds: text,
+      bug: text,
+      bugs: flag,
+      log: flag,
+      help: flag,
     },
   })
   if (values.help) {
     console.log(usage)
     return 0
   }
-  const seconds = wholeNumber('--seconds', values.seconds)
-  if (values.bugs) return huntBugs(seconds ?? huntSecondsDefault, (line) => console.log(line)) === 0 ? 0 : 1
-  if (values.bug !== undefined) plantBug(bugNamed(values.bug))
-  // Loaded after a bug is planted, which so is in all that it brings.
-  const { runSeed } = await import('./run-seed.ts')
-  const first = wholeNumber('--seed', values.seed)
-  const rounds = wholeNumber('--rounds', values.rounds) ?? roundsDefault
-  const logger = values.log === true ? loudLogger() : undefined
-  const totals = new Totals()
-  const startedAt = performance.now()
-  for (const { seed, roundCount } of seedsOf({ first, seconds, rounds, isKept: values.kept === true, startedAt })) {
-    const report = await runSeed(seed, { roundCount, fault: values.fault, ...(logger !== undefined && { logger }) })
-    totals.add(report)
-    if (report.violations.length === 0) {
-      console.log(`seed ${seed}: clean, ${lineOf(report)}`)
-      continue
+  const allowOnly = (...names: string[]) => {
+    const other = Object.keys(values).find((name) => !names.includes(name))
+    if (other !== undefined) throw new Error(`--${other} has no effect with --${names[0]}; remove it`)
+  }
+  const first = positiveInteger('--seed', values.seed)
+  const count = positiveInteger('--seeds', values.seeds)
+  const seconds = positiveInteger('--seconds', values.seconds)
+  if (values.bugs) {
+    allowOnly('bugs', 'bug', 'seed', 'seeds')
+    const bugs = values.bug?.split(',').map(bugNamed) ?? plantedBugs
+    const missed = await huntBugs(bugs, { firstSeed: first ?? 1, seedCountMax: count ?? 500 }, console.log)
+    console.log(missed.length === 0 ? `\nall ${bugs.length} bugs caught` : `\nnot caught: ${missed.join(', ')}`)
+    return missed.length === 0 ? 0 : 1
+  }
+  if (values.kept) allowOnly('kept', 'keep-going', 'bug')
+  const options: SeedOptions = {
+    features: values.feature?.flatMap((names) => names.split(',')),
+    without: values.without?.flatMap((names) => names.split(',')),
+    only: values.only,
+    fault: values.fault,
+    roundCount: positiveInteger('--rounds', values.rounds),
+  }
+  function* newSeeds(): Iterable<SeedRun> {
+    const start = first ?? randomInt(1, 2 ** 31)
+    const end = start + (count ?? (seconds !== undefined ? Infinity : first === undefined ? 10 : 1))
+    const deadline = performance.now() + (seconds ?? Infinity) * 1000
+    for (let seed = start; seed < end && performance.now() < deadline; seed++) yield { seed, options }
+  }
+  const bug = values.bug === undefined ? undefined : bugNamed(values.bug)
+  const runner = new SeedRunner({ bug })
+  const reports: SeedReport[] = []
+  let failedCount = 0
+  try {
+    for (const run of values.kept ? keptSeeds() : newSeeds()) {
+      const result = await runner.run(run.seed, { ...run.options, log: values.log })
+      if ('digest' in result && result.violations.length === 0) {
+        reports.push(result)
+        console.log(`seed ${run.seed}: clean, ${summaryOf(result)}`)
+        continue
+      }
+      failedCount++
+      console.log(`seed ${run.seed}: FAILED${'digest' in result ? `, ${summaryOf(result)}` : ''}`)
+      for (const violation of result.violations.slice(0, 5)) console.log(`  ${violation}`)
+      console.log(`  commit ${revision()}; replay: ${replayCommand(run, bug)}`)
+      if (bug === undefined && !values.kept) console.log(`  kept as ${keepSeed(run, result.violations[0]!)}`)
+      if (!values['keep-going']) break
     }
-    console.log(`seed ${seed}: FAILED, ${lineOf(report)}`)
-    for (const violation of report.violations.slice(0, 20)) console.log(`  ${violation}`)
-    const command = `npm run sim -- --seed ${seed}${roundCount === roundsDefault ? '' : ` --rounds ${roundCount}`}`
-    if (values.bug !== undefined) return 1
-    console.log(`commit ${revision()}; replay: ${command}`)
-    console.log(`kept as ${keepSeed({ seed, roundCount, report })}`)
-    return 1
+  } finally {
+    await runner.close()
   }
-  console.log(totals.text())
-  return 0
+  console.log(totalsOf(reports, failedCount))
+  return failedCount === 0 ? 0 : 1
 }
 
-function* seedsOf(wish: {
-  readonly first: number | undefined
-  readonly seconds: number | undefined
-  readonly rounds: number
-  readonly isKept: boolean
-  readonly startedAt: number
-}): Iterable<SeedWish> {
-  const { first = 1, seconds, rounds: roundCount, startedAt } = wish
-  if (wish.isKept) {
-    yield* seedFiles()
-  } else if (seconds === undefined) {
-    const count = wish.first === undefined ? fewSeeds : 1
-    for (let seed = first; seed < first + count; seed++) yield { seed, roundCount }
-  } else {
-    for (let seed = first; performance.now() - startedAt < seconds * 1000; seed++) yield { seed, roundCount }
-  }
-}
-
-/** @throws Error */
-function bugNamed(name: string): (typeof plantedBugs)[number] {
+function bugNamed(name: string): PlantedBug {
   const bug = plantedBugs.find((each) => each.name === name)
-  if (bug === undefined) throw new Error(`no bug ${name}: ${plantedBugs.map((each) => each.name).join(', ')}`)
+  if (bug === undefined)
+    throw new Error(`unknown bug ${name}; use one of ${plantedBugs.map((each) => each.name).join(', ')}`)
   return bug
 }
 
-function wholeNumber(name: string, given: string | undefined): number | undefined {
+function positiveInteger(name: string, given: string | undefined): number | undefined {
   if (given === undefined) return undefined
   const value = Number(given)
-  if (!Number.isSafeInteger(value) || value < 0)
-    throw new Error(`${name} takes a whole number from 0, got ${given}\n${usage}`)
+  if (!Number.isSafeInteger(value) || value < 1)
+    throw new Error(`${name} takes a positive integer, got ${given}\n${usage}`)
   return value
 }
 
-function lineOf({ apiVersion, simulatedMs, faults, calls, messageCount, snapshotCount, digest }: SeedReport): string {
-  const faultCount = [...faults.values()].reduce((all, count) => all + count, 0)
+function replayCommand({ seed, options }: SeedRun, bug: PlantedBug | undefined): string {
+  const { features, without, only, fault, roundCount } = options
+  const flags = { seed, feature: features, without, fault: fault && `"${fault}"`, rounds: roundCount, bug: bug?.name }
+  const given = Object.entries(flags).filter(([, value]) => value !== undefined)
+  return `npm run sim -- ${given.map(([name, value]) => `--${name} ${value}`).join(' ')}${only ? ' --only' : ''}`
+}
+
+function summaryOf({ features, simulatedMs, calls, messageCount, digest }: SeedReport): string {
   return (
-    `API ${apiVersion}, ${Math.round(simulatedMs / 1000)} s, ${faultCount} faults and orders, ${calls.done} calls (${calls.failed} failed, ` +
-    `${calls.unknown} unknown), ${messageCount} messages, ${snapshotCount} snapshots, digest ${digest.toString(16)}`
+    `${Math.round(simulatedMs / 1000)} s, ${calls.done} operations (${calls.failed} failed, ${calls.unknown} unknown), ` +
+    `${messageCount} messages, digest ${digest.toString(16)}; ${features.join(',')}`
   )
 }
 
-class Totals {
-  #seedCount = 0
-  #simulatedMs = 0
-  #callCount = 0
-  readonly #faults = new Map<string, number>()
-
-  add({ simulatedMs, faults, calls }: SeedReport): void {
-    this.#seedCount++
-    this.#simulatedMs += simulatedMs
-    this.#callCount += calls.done
-    for (const [name, count] of faults) this.#faults.set(name, (this.#faults.get(name) ?? 0) + count)
+function totalsOf(reports: readonly SeedReport[], failedCount: number): string {
+  const sum = (of: (report: SeedReport) => number) => reports.reduce((all, report) => all + of(report), 0)
+  const tally = (kind: 'faults' | 'events') => {
+    const names = new Set(reports.flatMap((report) => [...report[kind].keys()]))
+    const counts = [...names].sort().map((name) => ({ name, count: sum((report) => report[kind].get(name) ?? 0) }))
+    const total = counts.reduce((all, { count }) => all + count, 0)
+    return `${total} ${kind}: ${counts.map(({ name, count }) => `${count} ${name}`).join(', ')}`
   }
-
-  text(): string {
-    const faults = [...this.#faults]
-      .sort(([, left], [, right]) => right - left)
-      .map(([name, count]) => `${count} ${name}`)
-    const hours = (this.#simulatedMs / 3_600_000).toFixed(2)
-    return `${this.#seedCount} seeds clean: ${hours} simulated hours, ${this.#callCount} calls\n  ${faults.join(', ')}`
-  }
+  const rate = ((reports.length + failedCount) / cpuSeconds()) * 60
+  return [
+    `${reports.length} seeds clean, ${failedCount} failed, ${rate.toFixed(1)} seeds per CPU-minute. In the clean seeds:`,
+    `${(sum((each) => each.simulatedMs) / 3_600_000).toFixed(2)} simulated hours, ${sum((each) => each.snapshotCount)} Raft snapshots`,
+    `${sum(({ calls }) => calls.done)} operations succeeded, ${sum(({ calls }) => calls.failed)} failed, ${sum(({ calls }) => calls.unknown)} with unknown outcome`,
+    tally('faults'),
+    tally('events'),
+  ].join('\n  ')
 }
 
-function loudLogger(): Record<'debug' | 'info' | 'warn' | 'error', (message: string, fields?: unknown) => void> {
-  const say = (level: string) => (message: string, fields: unknown) => console.error(level, message, fields ?? '')
-  return { debug: say('debug'), info: say('info'), warn: say('warn'), error: say('error') }
-}
-
-process.on('unhandledRejection', (error) => {
-  console.error('a rejection that nobody handled', error)
-  process.exit(1)
-})
 process.exitCode = await main(process.argv.slice(2)).catch((error: unknown) => {
   console.error(error instanceof Error ? error.message : error)
   return 2

@@ -1,50 +1,43 @@
+import { writeSync } from 'node:fs'
+import { inspect } from 'node:util'
 import {
-  type ApiVersionName,
-  below,
   FileIoError,
   GiB,
   NoSpaceError,
   RpcStatusError,
+  type SeededRandom,
   StrataError,
   seededRandom,
 } from '@stratakv/core'
 import { type Logger, silentLogger } from '@stratakv/server'
 import { unendedCommands } from './check/commands.ts'
 import { unsettledFlowControl } from './check/flow-control.ts'
-import { lostLocks } from './check/held-locks.ts'
 import { unequalReplicas } from './check/replicas.ts'
-import { Nemesis, needsPdGroup } from './nemesis.ts'
-import { BankWorkload } from './workload/bank.ts'
-import { ChangeStreamWorkload } from './workload/change-stream.ts'
-import { CounterWorkload } from './workload/counter.ts'
-import { DutyWorkload } from './workload/duty.ts'
-import { LedgerWorkload } from './workload/ledger.ts'
-import { ListAppendWorkload } from './workload/list-append.ts'
-import { RawChangeStreamWorkload } from './workload/raw-change-stream.ts'
-import { RegisterWorkload } from './workload/register.ts'
-import { TicketWorkload } from './workload/ticket.ts'
-import { TimestampWorkload } from './workload/timestamps.ts'
+import { allFeatures } from './features/all.ts'
+import { drawFeatures, type FeatureChoice } from './features/draw.ts'
+import type { FeatureParts } from './features/feature.ts'
+import { Nemesis } from './nemesis.ts'
 import { runClient, type Workload } from './workload/workload.ts'
 import { simulatedKeyspace } from './world/region-keys.ts'
-import { SimulatedCluster } from './world/simulated-cluster.ts'
+import { SimulatedCluster, type SimulatedClusterOptions } from './world/simulated-cluster.ts'
 
-export interface SeedOptions {
-  readonly roundCount: number
-  /** Only this goes wrong, by the name under which the report counts it. Absent: anything may. */
+export interface SeedOptions extends FeatureChoice {
+  /** Faults per seed. Default 3. */
+  readonly roundCount?: number | undefined
+  /** The only fault to inject, by its name in the report. Absent: any. */
   readonly fault?: string | undefined
-  /** How long clients go on after the last misfortune, when everything works again. Default 15 s. */
-  readonly calmMs?: number
-  /** Silent, unless a person wants to see what the stores say. */
-  readonly logger?: Logger
+  /** Prints the settings and the stores' logs on standard error. */
+  readonly log?: boolean | undefined
 }
 
 /** What one seed made happen. */
 export interface SeedReport {
   readonly seed: number
-  readonly apiVersion: ApiVersionName
+  readonly features: readonly string[]
   readonly simulatedMs: number
-  /** By name. */
+  /** Counts by name. */
   readonly faults: ReadonlyMap<string, number>
+  readonly events: ReadonlyMap<string, number>
   readonly calls: { readonly done: number; readonly failed: number; readonly unknown: number }
   readonly messageCount: number
   readonly snapshotCount: number
@@ -54,7 +47,9 @@ export interface SeedReport {
   readonly violations: readonly string[]
 }
 
-const calmMsDefault = 15_000
+/** How long clients run before the first fault, and after the last. */
+const calmMs = 1000
+const progressIntervalMs = 50
 const startMsMax = 60_000
 const callMsMax = 120_000
 /** From when no client calls any more until no store has a command. */
@@ -62,81 +57,94 @@ const commandMsMax = 15_000
 const equalMsMax = 240_000
 const throttledMsMax = 60_000
 
-/** One cluster's life from one seed. Never throws for what the cluster does. */
-export async function runSeed(seed: number, options: SeedOptions): Promise<SeedReport> {
+/**
+ * Runs one cluster from one seed. Whatever the cluster does wrong is a violation in the report.
+ *
+ * @param onProgress called regularly while simulated time advances
+ * @throws Error for invalid options
+ */
+export async function runSeed(seed: number, options: SeedOptions, onProgress = () => {}): Promise<SeedReport> {
   const random = seededRandom(seed)
-  const choices = random.fork('choices')
-  const storeCount = 3 + below(choices, 3)
-  const cluster = new SimulatedCluster(random.fork('cluster'), {
-    storeCount,
-    pdCount: needsPdGroup(options.fault) || below(random.fork('placement driver'), 2) > 0 ? 3 : 1,
-    driftMax: below(choices, 2) === 0 ? 0 : 0.02,
-    logger: options.logger ?? silentLogger(),
-    config: {
-      ...fastStore,
-      'raftstore.store-io-pool-size': below(choices, 3),
-      'raftstore.hibernate-regions': below(choices, 2) === 0,
-      // Whoever was away gets a snapshot where logs are short, and entries where they are long.
-      'raftstore.raft-log-gc-count-limit': below(choices, 2) === 0 ? 60 : 10_000,
-      ...lockPlaces[below(choices, lockPlaces.length)],
-      'storage.flow-control.policy': below(choices, 2) === 0 ? 'tikv-6.1' : 'adaptive',
-      ...apiVersions[below(random.fork('api version'), apiVersions.length)],
-    },
-    placement: {
-      maxReplicas: 3,
-      splitMergeIntervalMs: 8000,
-      maxStoreDownTimeMs: 30_000,
-      addPeerPerMinute: 600,
-      removePeerPerMinute: 600,
-    },
-  })
-  const nemesis = new Nemesis(cluster, random.fork('nemesis'), options.fault)
-  const workloads: Workload[] = [
-    new RegisterWorkload(),
-    new LedgerWorkload(),
-    new BankWorkload(),
-    new CounterWorkload(),
-    new ListAppendWorkload(),
-    new BankWorkload('pessimistic'),
-    new DutyWorkload(),
-    new TicketWorkload(),
-    new ChangeStreamWorkload(),
-    ...(cluster.apiVersion === 'V2' ? [new RawChangeStreamWorkload()] : []),
-    ...(cluster.pdMachines.length > 1 ? [new TimestampWorkload()] : []),
-  ]
+  const drawn = drawFeatures(allFeatures, random.fork('features'), options)
+  const names = new Set(drawn.map(({ name }) => name))
+  const features = drawn.map((feature) => feature.create(random.fork(`feature ${feature.name}`), names))
+  const logger = options.log === true ? stderrLogger(() => cluster.clock.now()) : silentLogger()
+  const settings = clusterOptions(features, logger)
+  const cluster: SimulatedCluster = new SimulatedCluster(random.fork('cluster'), settings)
+  logger.info('settings', { features: [...names].join(), settings: JSON.stringify(settings) })
+  const reportProgress = () => {
+    onProgress()
+    cluster.clock.after(progressIntervalMs, reportProgress)
+  }
+  reportProgress()
+  const nemesis = new Nemesis(cluster, random.fork('nemesis'), features, options.fault)
   const violations: string[] = []
   try {
-    await live(cluster, nemesis, workloads, random.fork('clients'), options, violations)
+    await live(nemesis, features, random.fork('clients'), options, violations)
   } catch (error) {
-    violations.push(`it came to no end: ${describe(error)}`)
+    violations.push(`the run did not finish: ${describe(error)}`)
   }
   const timestamp = cluster.timestamps.violation()
   if (timestamp !== undefined) violations.push(timestamp)
-  violations.push(...cluster.wire.violations, ...unexplained(cluster))
+  violations.unshift(...cluster.wire.violations, ...unexplained(cluster))
   const report = {
     seed,
-    apiVersion: cluster.apiVersion,
+    features: [...names],
     simulatedMs: Math.round(cluster.clock.now()),
-    faults: nemesis.counts,
-    calls: sum(workloads),
+    faults: nemesis.faults,
+    events: nemesis.events,
+    calls: sum(features.flatMap((feature) => feature.workloads ?? [])),
     messageCount: cluster.network.sentCount,
     snapshotCount: cluster.links.snapshotCount,
     digest: cluster.wire.digest,
     violations,
   }
   cluster.end()
+  if (options.fault !== undefined && nemesis.faults.size === 0 && violations.length === 0) {
+    throw new Error(
+      `no feature of seed ${seed} has the fault "${options.fault}"; check the name, and force its feature`,
+    )
+  }
   return report
 }
 
+function clusterOptions(features: readonly FeatureParts[], logger: Logger): SimulatedClusterOptions {
+  let options: SimulatedClusterOptions = {
+    storeCount: 3,
+    pdCount: 1,
+    driftMax: 0,
+    logger,
+    limits: {},
+    config: fastStore,
+    placement: fastPlacement,
+  }
+  for (const { cluster } of features) {
+    const config = { ...options.config, ...cluster?.config }
+    options = { ...options, ...cluster, config, placement: { ...options.placement, ...cluster?.placement } }
+  }
+  return options
+}
+
+/** Writes synchronously, so that the lines before a livelock are not lost. */
+function stderrLogger(now: () => number): Logger {
+  const at = (level: string) => (message: string, fields?: unknown) => {
+    const details = fields === undefined ? '' : inspect(fields, { breakLength: Infinity })
+    writeSync(2, `${now().toFixed(1)} ${level} ${message} ${details}\n`)
+  }
+  return { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') }
+}
+
 async function live(
-  cluster: SimulatedCluster,
   nemesis: Nemesis,
-  workloads: readonly Workload[],
-  random: ReturnType<typeof seededRandom>,
-  options: SeedOptions,
+  features: readonly FeatureParts[],
+  random: SeededRandom,
+  { roundCount = 3 }: SeedOptions,
   violations: string[],
 ): Promise<void> {
+  const { context } = nemesis
+  const { cluster } = context
   const { clock } = cluster
+  const workloads = features.flatMap((feature) => feature.workloads ?? [])
   await cluster.startPd()
   for (const machine of cluster.machines) {
     machine.start()
@@ -147,6 +155,8 @@ async function live(
   }
   // As the first client of API V2 does. Regions are split at the borders of its keyspace.
   if (cluster.apiVersion === 'V2') await clock.settle(cluster.pd.keyspace(simulatedKeyspace.name), startMsMax)
+  await until(cluster, startMsMax, () => unequalReplicas(cluster))
+  for (const feature of features) await feature.prepare?.(context)
   const first = cluster.addClient()
   for (const workload of workloads) await clock.settle(workload.prepare(first.client), startMsMax)
   let isOver = false
@@ -161,19 +171,24 @@ async function live(
       })
     }),
   )
-  for (let round = 0; round < options.roundCount && violations.length === 0; round++) await nemesis.round()
-  nemesis.mend()
-  await clock.advance(options.calmMs ?? calmMsDefault)
+  await nemesis.passTime(calmMs)
+  for (let round = 0; round < roundCount && violations.length === 0; round++) await nemesis.round()
+  nemesis.heal()
+  for (const feature of features) await feature.finish?.(context)
+  await until(cluster, startMsMax, async () => {
+    const down = cluster.machines.find(({ running }) => running === undefined)
+    return down && `${down.host} does not start`
+  })
+  await clock.advance(calmMs)
   isOver = true
   await clock.settle(Promise.all(running), callMsMax)
   await until(cluster, commandMsMax, () => unendedCommands(cluster))
   await until(cluster, equalMsMax, () => unequalReplicas(cluster))
   await until(cluster, throttledMsMax, () => unsettledFlowControl(cluster))
-  const lost = await lostLocks(cluster, first.client, cluster.addClient().client)
-  if (lost !== undefined) violations.push(lost)
   for (const workload of workloads) {
     violations.push(...(await clock.settle(workload.check(first.client), callMsMax)))
   }
+  for (const feature of features) violations.push(...((await feature.check?.(context)) ?? []))
 }
 
 /** Lets time pass until `look` has nothing to say. @throws with what it said last */
@@ -223,16 +238,13 @@ function sum(workloads: readonly Workload[]): SeedReport['calls'] {
   return all
 }
 
-/** Where pessimistic locks are kept: in memory in half of the seeds. */
-const lockPlaces = [
-  {},
-  {},
-  { 'pessimistic-txn.in-memory': false },
-  { 'pessimistic-txn.in-memory': false, 'pessimistic-txn.pipelined': false },
-] as const
-
-/** In half of the seeds raw keys are kept as versions, and regions belong to a keyspace. */
-const apiVersions = [{}, { 'storage.api-version': 2, 'storage.enable-ttl': true }] as const
+const fastPlacement = {
+  maxReplicas: 3,
+  splitMergeIntervalMs: 8000,
+  maxStoreDownTimeMs: 30_000,
+  addPeerPerMinute: 600,
+  removePeerPerMinute: 600,
+} as const
 
 /** A store whose life goes ten times as fast: elections in 1 to 2 s, regions told every second, logs cut after few entries. */
 const fastStore = {
@@ -240,6 +252,10 @@ const fastStore = {
   // Caches take their size from this. By default it depends on the machine, and then so would the story of a seed.
   'memory-usage-limit': GiB(1),
   'storage.reserve-space': 0,
+  'storage.scheduler-concurrency': 4096,
+  'resolved-ts.advance-ts-interval': 500,
+  'cdc.min-ts-interval': 200,
+  'raftstore.hibernate-regions': false,
   'gc.enable': false,
   'server.graceful-shutdown-timeout': 2000,
   'raftstore.raft-base-tick-interval': 100,

@@ -1,20 +1,45 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { transform } from 'esbuild'
 import { describe, expect, it } from 'vitest'
-import { withBug } from '../src/bugs/plant.ts'
+import { changesOf, withBug } from '../src/bugs/plant.ts'
 import { plantedBugs } from '../src/bugs/planted-bugs.ts'
+import { injectLimits, setLimits, tinyLimits } from '../src/limits.ts'
 
-const packages = join(import.meta.dirname, '..', '..', 'packages')
+const sourceOf = (file: string) => readFileSync(join(import.meta.dirname, '..', '..', 'packages', file), 'utf8')
 
 describe('planted bugs', () => {
-  for (const bug of plantedBugs) {
-    it.skipIf(!existsSync(join(packages, bug.file)))(`${bug.name} has its place in the built code`, () => {
-      const source = readFileSync(join(packages, bug.file), 'utf8')
-      expect(withBug(source, bug)).not.toBe(source)
-    })
-  }
+  it.each(plantedBugs)('$name applies to the sources', async (bug) => {
+    for (const { file } of changesOf(bug)) {
+      const changed = withBug(file, sourceOf(file), bug)
+      expect(changed).not.toBe(sourceOf(file))
+      await transform(changed, { loader: 'ts' })
+    }
+  })
 
-  it('says so when its place is gone', () => {
-    expect(() => withBug('something else', plantedBugs[0]!)).toThrow(/0 times/)
+  it('cannot be planted when the pattern has moved', () => {
+    const bug = plantedBugs[0]!
+    expect(() => withBug(bug.file, 'something else', bug)).toThrow(/0 times/)
+  })
+})
+
+describe('tiny limits', () => {
+  const file = 'client/src/region-cache.ts'
+
+  it('are all in the sources', () => {
+    for (const each of Object.keys(tinyLimits)) expect(injectLimits(each, sourceOf(each))).not.toBe(sourceOf(each))
+  })
+
+  it('cannot be injected when a limit has moved', () => {
+    expect(() => injectLimits(file, 'something else')).toThrow(/0 times/)
+  })
+
+  it('replace constants and defaults until the next seed', () => {
+    const source = injectLimits(file, 'const rangeLoadCountMax = 128\nconst defaults = {\n  regionCountMax: 1000,\n}')
+    const read = new Function(`${source}\nreturn () => [rangeLoadCountMax, defaults.regionCountMax]`)()
+    setLimits({ [`${file}#rangeLoadCountMax`]: 1, [`${file}#regionCountMax`]: 2 })
+    expect(read()).toEqual([1, 2])
+    setLimits({})
+    expect(read()).toEqual([128, 1000])
   })
 })

@@ -1,13 +1,48 @@
-import { describe, expect, it } from 'vitest'
-import { runSeed } from '../src/run-seed.ts'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { huntBugs } from '../src/bugs/hunt.ts'
+import type { PlantedBug } from '../src/bugs/planted-bugs.ts'
+import { SeedRunner, type SeedRunnerOptions } from '../src/seed-runner.ts'
 
-describe('a seed', () => {
-  it('makes the same happen twice, message for message', { tags: 'long' }, async () => {
-    const options = { roundCount: 1, calmMs: 1000 }
-    const first = await runSeed(7, options)
-    const second = await runSeed(7, options)
+function openRunner(options?: SeedRunnerOptions): SeedRunner {
+  const runner = new SeedRunner(options)
+  onTestFinished(() => runner.close())
+  return runner
+}
+
+/** Runs `code` when a store starts. */
+function atStartup(code: string): PlantedBug {
+  const find = 'gcWorker.start()'
+  const hunt = { only: true, roundCount: 1 }
+  return { name: 'test', summary: '', file: 'server/src/compose-node.ts', find, replacement: `${code}; ${find}`, hunt }
+}
+
+describe('a seed', { tags: 'long' }, () => {
+  it('replays message for message, whichever seed ran before', async () => {
+    const runner = openRunner()
+    const first = await runner.run(7, { roundCount: 1 })
+    await runner.run(8, { roundCount: 1 })
     expect(first.violations).toEqual([])
-    expect(second).toEqual(first)
-    expect(first.messageCount).toBeGreaterThan(1000)
+    expect(await runner.run(7, { roundCount: 1 })).toEqual(first)
+    expect('messageCount' in first && first.messageCount).toBeGreaterThan(1000)
+  })
+
+  it.each([
+    ['a loop of microtasks', 'for (;;) await undefined', /^livelock/],
+    ['a loop of timers without delay', 'const spin = () => clock.after(0, spin); spin()', /^livelock/],
+    ['an unhandled rejection', 'void Promise.reject(new Error("planted"))', /unhandled rejection.*planted/],
+  ])('fails on %s', async (_, code, violation) => {
+    const runner = openRunner({ bug: atStartup(code), livelockCpuSeconds: 2 })
+    expect((await runner.run(1, { only: true })).violations).toEqual([expect.stringMatching(violation)])
+  })
+})
+
+describe('the hunt for planted bugs', { tags: 'long' }, () => {
+  it('reports bugs that survive or whose file has moved', async () => {
+    const bugs = [
+      { ...atStartup('throw new Error("planted")'), name: 'caught' },
+      { ...atStartup(''), name: 'harmless' },
+      { ...atStartup(''), name: 'moved', file: 'server/src/moved.ts' },
+    ]
+    expect(await huntBugs(bugs, { firstSeed: 1, seedCountMax: 1 }, () => {})).toEqual(['harmless', 'moved'])
   })
 })

@@ -1,27 +1,45 @@
-import { spawnSync } from 'node:child_process'
-import { join } from 'node:path'
-import { plantedBugs } from './planted-bugs.ts'
+import { SeedRunner } from '../seed-runner.ts'
+import type { PlantedBug } from './planted-bugs.ts'
 
-const main = join(import.meta.dirname, '..', 'main.js')
+export interface HuntOptions {
+  readonly firstSeed: number
+  /** A bug that survives this many seeds is not caught. */
+  readonly seedCountMax: number
+}
 
-/** Plants one bug after another and runs seeds until it is caught. @returns how many were not, within `seconds` each */
-export function huntBugs(seconds: number, say: (line: string) => void): number {
-  let missedCount = 0
-  say('| Bug | Seeds until caught | Caught by |')
-  say('| --- | ------------------ | --------- |')
-  for (const { name } of plantedBugs) {
-    const { stdout, status } = spawnSync(process.execPath, [main, '--bug', name, '--seconds', `${seconds}`], {
-      encoding: 'utf8',
-      stdio: ['ignore', 'pipe', 'inherit'],
+/** Plants each bug in turn, runs seeds until one fails, and prints a Markdown table. @returns the names of the bugs that were not caught */
+export async function huntBugs(
+  bugs: readonly PlantedBug[],
+  options: HuntOptions,
+  print: (line: string) => void,
+): Promise<string[]> {
+  const missed: string[] = []
+  const control = new SeedRunner()
+  print('| Bug | Features | Seeds | Caught by |\n| --- | --- | --- | --- |')
+  for (const bug of bugs) {
+    const outcome = await hunt(bug, options, control).catch((error: Error) => {
+      missed.push(bug.name)
+      return `NOT CAUGHT | ${error.message.replaceAll('\n', ' ')}`
     })
-    const lines = stdout.split('\n')
-    const seedCount = lines.filter((line) => line.startsWith('seed ')).length
-    const failedAt = lines.findIndex((line) => line.includes('FAILED'))
-    if (status === 1 && failedAt >= 0) say(`| ${name} | ${seedCount} | ${lines[failedAt + 1]!.trim().slice(0, 160)} |`)
-    else {
-      missedCount++
-      say(`| ${name} | not in ${seedCount} | |`)
-    }
+    print(`| ${bug.name} | ${bug.hunt?.features?.join(', ') ?? 'random'} | ${outcome} |`)
   }
-  return missedCount
+  await control.close()
+  return missed
+}
+
+async function hunt(bug: PlantedBug, { firstSeed, seedCountMax }: HuntOptions, control: SeedRunner): Promise<string> {
+  const runner = new SeedRunner({ bug })
+  try {
+    for (let seed = firstSeed; seed < firstSeed + seedCountMax; seed++) {
+      const [violation] = (await runner.run(seed, bug.hunt ?? {})).violations
+      if (violation === undefined) continue
+      if (violation.includes('ReferenceError')) throw new Error(`the planted code is out of date: ${violation}`)
+      const [unrelated] = (await control.run(seed, bug.hunt ?? {})).violations
+      if (unrelated !== undefined) throw new Error(`seed ${seed} also fails without the bug: ${unrelated}`)
+      return `${seed - firstSeed + 1} | ${violation.split('\n')[0]!.slice(0, 160)}`
+    }
+    throw new Error(`${seedCountMax} seeds are clean`)
+  } finally {
+    await runner.close()
+  }
 }

@@ -1,170 +1,175 @@
+import type { SeedOptions } from '../run-seed.ts'
+
 export interface CodeChange {
-  /** Stands in the file once; otherwise planting fails, so that a bug cannot get lost unnoticed. */
+  /** A source file below `packages/`. Default: that of the bug. */
+  readonly file?: string
+  /** Must occur exactly once in the file. */
   readonly find: string
   readonly replacement: string
 }
 
-/** A mistake that is put into one built file of production code, for one run of the simulator: nothing of it is in the code itself. */
+/** A bug that is put into the simulator's bundle of the production code. The code itself has no switch for it. */
 export interface PlantedBug extends CodeChange {
   readonly name: string
   readonly summary: string
-  /** The end of the path of a built file. */
   readonly file: string
-  /** What else has to change in the same file. */
   readonly more?: readonly CodeChange[]
+  /** Narrows the search of `--bugs`. Absent: random seeds with nothing forced must find the bug. */
+  readonly hunt?: SeedOptions
 }
 
 export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'skip-fsync',
     summary: 'the Raft log is written and not synced before it is answered for',
-    file: 'raftstore/dist/store/log-writer.js',
+    file: 'raftstore/src/store/log-writer.ts',
     find: '.write(batch.changes, { sync: true })',
     replacement: '.write(batch.changes, { sync: false })',
   },
   {
     name: 'apply-before-commit',
     summary: 'a leader takes for committed what it has in its own log',
-    file: 'raft/dist/raft-core.js',
-    find: 'const index = jointCommitted(this.voters, (id) => this.progress(id)?.match);',
-    replacement: 'const index = this.log.lastIndex;',
+    file: 'raft/src/raft-core.ts',
+    find: 'const index = jointCommitted(this.voters, (id) => this.progress(id)?.match)',
+    replacement: 'const index = this.log.lastIndex',
   },
   {
     name: 'forget-epoch',
     summary: 'a command is applied to a region whose range or members have changed since it was proposed',
-    file: 'raftstore/dist/apply/apply-entry.js',
-    find: 'const refusal = epochRefusal(state.region, command);',
-    replacement: 'const refusal = undefined;',
+    file: 'raftstore/src/apply/apply-entry.ts',
+    find: 'const refusal = epochRefusal(state.region, command)',
+    replacement: 'const refusal = undefined',
   },
   {
     name: 'long-lease',
     summary: 'a lease holds eight times as long as the others keep from electing',
-    file: 'raft/dist/lease.js',
+    file: 'raft/src/lease.ts',
     find: 'sentAt + this.#lengthMs',
     replacement: 'sentAt + 8 * this.#lengthMs',
   },
   {
     name: 'compact-ahead',
     summary: "the Raft log is compacted before the engine's write-ahead log is durable",
-    file: 'raftstore/dist/store/log-compactor.js',
-    find: 'await this.#deps.engine.syncWal();',
+    file: 'raftstore/src/store/log-compactor.ts',
+    find: 'await this.#deps.engine.syncWal()',
     replacement: '',
   },
   {
     name: 'deposed-read',
     summary: 'whoever takes itself for the leader reads, however long ago it heard from the others',
-    file: 'raft/dist/lease.js',
-    find: 'return term === this.#term && now < this.#until;',
-    replacement: 'return term === this.#term;',
+    file: 'raft/src/lease.ts',
+    find: 'return term === this.#term && now < this.#until',
+    replacement: 'return term === this.#term',
   },
   {
     name: 'read-unapplied',
     summary: 'a read does not wait for writes that were acknowledged and are not applied',
-    file: 'raftstore/dist/replica/replica-reads.js',
-    find: 'return this.#awaitApplied(Math.max(this.#proposer.answeredIndex, mayBeSeen));',
-    replacement: 'return undefined;',
+    file: 'raftstore/src/replica/replica-reads.ts',
+    find: 'return this.#awaitApplied(Math.max(this.#proposer.answeredIndex, mayBeSeen))',
+    replacement: 'return undefined',
   },
   {
     name: 'write-in-new-term',
     summary: 'a command writes in whatever term it is by then, although it has read in an earlier one',
-    file: 'storage/dist/command-scheduler.js',
+    file: 'storage/src/command-scheduler.ts',
     find: 'epoch: snapshot.region?.epoch, term: snapshot.term }',
     replacement: 'epoch: snapshot.region?.epoch }',
   },
   {
     name: 'refusal-after-proposal',
     summary: 'a write that Raft has taken, and that may still be applied, is refused with a region error',
-    file: 'raftstore/dist/replica/proposer.js',
-    find: 'return new WriteOutcomeUnknownError(this.#deps.regionId, reason, cause === undefined ? undefined : { cause });',
-    replacement: 'return new NotLeaderError(this.#deps.regionId, undefined);',
+    file: 'raftstore/src/replica/proposer.ts',
+    find: 'return new WriteOutcomeUnknownError(this.#deps.regionId, reason, cause === undefined ? undefined : { cause })',
+    replacement: 'return new NotLeaderError(this.#deps.regionId, undefined)',
   },
   {
     name: 'failure-for-unknown',
     summary: 'a client is told that its write has failed, where nobody knows',
-    file: 'server/dist/edge/answer.js',
-    find: 'throw withoutAnswer(error);',
-    replacement: 'return failures.command(error);',
+    file: 'server/src/edge/answer.ts',
+    find: 'throw withoutAnswer(error)',
+    replacement: 'return failures.command(error)',
   },
   {
     name: 'unanswered-proposals',
     summary: 'what a deposed leader has proposed is never answered',
-    file: 'raftstore/dist/replica/proposals.js',
-    find: 'return proposal.index === index ? proposal.term !== term : proposal.index > index && proposal.term < term;',
-    replacement: 'return false;',
+    file: 'raftstore/src/replica/proposals.ts',
+    find: 'return proposal.index === index ? proposal.term !== term : proposal.index > index && proposal.term < term',
+    replacement: 'return false',
   },
   {
     name: 'close-waits-for-quorum',
     summary: 'a store that is told to end waits for other stores for as long as they are away',
-    file: 'server/dist/compose-node.js',
-    find: 'void raftStore.close().catch(() => { });',
+    file: 'server/src/compose-node.ts',
+    find: 'void raftStore.close().catch(() => {})',
     replacement: '',
   },
   {
     name: 'close-waits-for-safe-point',
     summary: 'a store that is told to end waits for the answer of a placement driver that is away',
-    file: 'storage/dist/gc/gc-worker.js',
-    find: 'await this.#sweeping;',
-    replacement: 'await this.polling; await this.#sweeping;',
+    file: 'storage/src/gc/gc-worker.ts',
+    find: 'await this.#sweeping',
+    replacement: 'await this.polling; await this.#sweeping',
     more: [{ find: 'void this.#look()', replacement: 'this.polling = this.#look()' }],
   },
   {
     name: 'impatient-start',
     summary: 'a store that finds no placement driver at its start gives up',
-    file: 'server/dist/node-pd.js',
+    file: 'server/src/node-pd.ts',
     find: 'if (!(error instanceof PdUnavailableError))',
     replacement: '',
   },
   {
     name: 'malformed-boundary',
     summary: 'the client decodes the bounds of regions, which may be any bytes, as transactional keys',
-    file: 'client/dist/src/txn/region-boundary.js',
-    find: 'const key = [];',
-    replacement: "if (boundary.length % 9 !== 0) throw new Error('malformed memcomparable bytes'); const key = [];",
+    file: 'client/src/txn/region-boundary.ts',
+    find: 'const key: number[] = []',
+    replacement:
+      "if (boundary.length % 9 !== 0) throw new Error('malformed memcomparable bytes'); const key: number[] = []",
   },
   {
     name: 'locks-left-behind',
     summary: 'a region is handed over without the pessimistic locks that its leader has in memory',
-    file: 'pessimistic-lock/dist/lock-table.js',
-    find: 'const writes = lockRecords(leaving.entries).map(write);',
-    replacement: 'const writes = [];',
+    file: 'pessimistic-lock/src/lock-table.ts',
+    find: 'const writes = lockRecords(leaving.entries).map(write)',
+    replacement: 'const writes = []',
   },
   {
     name: 'locks-lost-on-split',
     summary: 'the pessimistic locks in memory do not move to the regions that a split creates',
-    file: 'pessimistic-lock/dist/lock-table.js',
-    find: 'entries.moveTo(moved, entry);',
-    replacement: 'entries.delete(entry);',
+    file: 'pessimistic-lock/src/lock-table.ts',
+    find: 'entries.moveTo(moved, entry)',
+    replacement: 'entries.delete(entry)',
   },
   {
     name: 'stale-locks',
     summary:
       'a store keeps the pessimistic locks of a region that it has lost, and uses them when it leads the region again',
-    file: 'pessimistic-lock/dist/lock-table.js',
-    find: 'ended.entries.clear();',
-    replacement: 'unclaimed.set(id, ended.entries);',
+    file: 'pessimistic-lock/src/lock-table.ts',
+    find: 'ended.entries.clear()',
+    replacement: 'unclaimed.set(id, ended.entries)',
     more: [{ find: 'if (!isFirst)', replacement: 'if (false)' }],
   },
   {
     name: 'lost-refund',
     summary:
       'a write that has failed stays charged, so flow control slows clients down for writes that never took place',
-    file: 'storage/dist/command-scheduler.js',
-    find: 'this.#deps.admission.refund(task.refundableBytes);',
+    file: 'storage/src/command-scheduler.ts',
+    find: 'this.#deps.admission.refund(task.refundableBytes)',
     replacement: '',
   },
   {
     name: 'deposed-timestamps',
     summary:
       'a member of the placement driver that takes itself for the leader gives out timestamps, although another may lead',
-    file: 'pd-scheduler/dist/member/member-node.js',
-    find: 'return this.leadingTerm === term && this.#lease.isValid(term);',
-    replacement: 'return this.leadingTerm === term;',
+    file: 'pd-scheduler/src/member/member-node.ts',
+    find: 'return this.leadingTerm === term && this.#lease.isValid(term)',
+    replacement: 'return this.leadingTerm === term',
   },
   {
     name: 'resolved-without-memory-locks',
     summary:
       'resolved timestamps forget the locks in memory, so changes come after a timestamp that has said there are no more',
-    file: 'change-feed/dist/resolved-timestamps.js',
+    file: 'change-feed/src/resolved-timestamps.ts',
     find: 'writes.lowest(led.region)',
     replacement: 'undefined',
   },

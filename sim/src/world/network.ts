@@ -44,15 +44,14 @@ export class Network {
   }
 
   isCut(from: Host, to: Host): boolean {
-    return this.#cut.has(`${from}>${to}`)
+    return this.#cut.size > 0 && this.#cut.has(`${from}>${to}`)
   }
 
   /** The delays after which copies of a message arrive: none, one or two. */
   fate(from: Host, to: Host): number[] {
     this.sentCount++
     if (this.isCut(from, to) || fraction(this.#random) < this.mood.dropping) return []
-    const copyCount = fraction(this.#random) < this.mood.doubling ? 2 : 1
-    return Array.from({ length: copyCount }, () => this.delayMs())
+    return fraction(this.#random) < this.mood.doubling ? [this.delayMs(), this.delayMs()] : [this.delayMs()]
   }
 
   /** What one message takes. */

@@ -59,6 +59,12 @@ export class ProcessClock implements Clock {
     }
   }
 
+  /** Hands the process an event: at once if it runs, when it resumes if it is paused, never if it was killed. */
+  deliver(event: () => void): void {
+    if (this.#state === 'running') event()
+    else this.after(0, event)
+  }
+
   /** As SIGSTOP: time goes on, the process does not. */
   pause(): void {
     if (this.#state === 'running') this.#state = 'paused'

@@ -12,6 +12,7 @@ import { type Config, completeConfig, type Logger } from '@stratakv/server'
 import { type SimulatedClock, simulatedClock } from '@stratakv/testkit'
 import { createChecksum, createKernels } from '@stratakv/wasm'
 import { TimestampWatch } from '../check/timestamps.ts'
+import { type LimitValues, setLimits } from '../limits.ts'
 import { type Host, Network } from './network.ts'
 import { PdMachine, pdAddressOf } from './pd-machine.ts'
 import { ProcessClock } from './process-clock.ts'
@@ -30,6 +31,8 @@ export interface SimulatedClusterOptions {
   /** Machines' clocks run this much faster or slower, at most: 0.01 is one percent. */
   readonly driftMax: number
   readonly logger: Logger
+  /** They hold for the whole thread, so only one cluster may run at a time. */
+  readonly limits: LimitValues
 }
 
 /** A client as a process of its own. */
@@ -43,6 +46,7 @@ export interface ClientProcess {
 export class SimulatedCluster {
   readonly clock: SimulatedClock = simulatedClock()
   readonly checksum: Checksum = createChecksum({ kernels: createKernels() })
+  readonly logger: Logger
   readonly network: Network
   readonly servers: SimulatedServers
   readonly links: StoreLinks
@@ -59,6 +63,8 @@ export class SimulatedCluster {
   #lastPd: EmbeddedPlacementDriver | undefined
 
   constructor(random: SeededRandom, options: SimulatedClusterOptions) {
+    setLimits(options.limits)
+    this.logger = options.logger
     this.#random = random
     this.#options = options
     this.apiVersion = options.config['storage.api-version'] === 2 ? 'V2' : 'V1'

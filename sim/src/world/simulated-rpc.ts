@@ -173,7 +173,11 @@ class SimulatedStream<Req, Res> implements RpcCallStream<Req, Res> {
   readonly #inner: RpcCallStream<Req, Res>
   readonly #near: SimulatedRpcDeps
   readonly #far: Served
-  #arrivals = { near: 0, far: 0 }
+  readonly #arrivals = { near: 0, far: 0 }
+  /** Timers only say that the next message is due: rounding can swap two that are set for the same time. */
+  readonly #inFlight: Record<'near' | 'far', (() => void)[]> = { near: [], far: [] }
+  /** Nothing arrives after a lost message. */
+  readonly #hasLost = { near: false, far: false }
   #isOver = false
   #ended: ((error: RpcStatusError | undefined) => void) | undefined
 
@@ -216,21 +220,23 @@ class SimulatedStream<Req, Res> implements RpcCallStream<Req, Res> {
   }
 
   #carry(to: 'near' | 'far', deliver: () => void): void {
-    if (this.#isOver) return
+    if (this.#isOver || this.#hasLost[to]) return
     const { network, host } = this.#near
     const [source, target] = to === 'far' ? [host, this.#far.host] : [this.#far.host, host]
     const process = to === 'far' ? this.#far.process : this.#near.process
     const [delayMs] = network.fate(source, target)
     const now = network.clock.now()
     if (delayMs === undefined) {
+      this.#hasLost[to] = true
       this.#near.process.after(silenceMs, () => this.#break())
       return
     }
     const arrival = Math.max(this.#arrivals[to], now + delayMs)
     this.#arrivals[to] = arrival
+    this.#inFlight[to].push(deliver)
     network.clock.after(arrival - now, () =>
-      process.after(0, () => {
-        if (!this.#isOver) deliver()
+      process.deliver(() => {
+        if (!this.#isOver) this.#inFlight[to].shift()!()
       }),
     )
   }

@@ -95,7 +95,7 @@ class StoreLink implements Transport {
     for (const delayMs of network.fate(host, target.#deps.host)) {
       // As on a wire: what the receiver does to the bytes is its own.
       const bytes = message.slice()
-      network.clock.after(delayMs, () => target.#deps.process.after(0, () => target.#receive(this.storeId, bytes)))
+      network.clock.after(delayMs, () => target.#deps.process.deliver(() => target.#receive(this.storeId, bytes)))
     }
     return true
   }

@@ -1,0 +1,50 @@
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { build, type Plugin } from 'esbuild'
+import { changesOf, withBug } from './bugs/plant.ts'
+import type { PlantedBug } from './bugs/planted-bugs.ts'
+import { injectLimits, tinyLimits } from './limits.ts'
+
+const root = join(import.meta.dirname, '..', '..')
+
+/**
+ * Bundles the seed worker from the sources of all packages, with variable limits and optionally a planted bug.
+ *
+ * @throws Error when a file or a pattern to change is not in the bundle
+ */
+export async function bundleWorker(outfile: string, bug: PlantedBug | undefined): Promise<void> {
+  const files = [...Object.keys(tinyLimits), ...(bug === undefined ? [] : changesOf(bug).map(({ file }) => file))]
+  const pending = new Map(files.map((file) => [join(root, 'packages', file), file]))
+  const rewrite: Plugin = {
+    name: 'rewrite',
+    setup(bundler) {
+      bundler.onLoad({ filter: /\.ts$/ }, async ({ path }) => {
+        const file = pending.get(path)
+        if (file === undefined) return undefined
+        pending.delete(path)
+        const source = await readFile(path, 'utf8')
+        return { loader: 'ts', contents: injectLimits(file, bug === undefined ? source : withBug(file, source, bug)) }
+      })
+    },
+  }
+  await build({
+    absWorkingDir: root,
+    entryPoints: ['sim/src/seed-worker.ts'],
+    outfile,
+    bundle: true,
+    platform: 'node',
+    format: 'esm',
+    target: 'node20.19',
+    conditions: ['stratakv-source'],
+    // These have native code.
+    external: ['classic-level', '@datadog/pprof', 'fs-native-extensions'],
+    banner: { js: "const require = (await import('node:module')).createRequire(import.meta.url);" },
+    plugins: [rewrite],
+    logLevel: 'silent',
+  })
+  if (pending.size > 0) {
+    throw new Error(
+      `the simulator does not load ${[...pending.values()].join(', ')}; update the limit or planted bug that names it`,
+    )
+  }
+}

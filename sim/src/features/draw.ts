@@ -1,0 +1,50 @@
+import { fraction, type SeededRandom } from '@stratakv/core'
+import { pick } from '../pick.ts'
+import type { Feature } from './feature.ts'
+
+export interface FeatureChoice {
+  /** Features that the seed must have. */
+  readonly features?: readonly string[] | undefined
+  /** Features that it must not have. */
+  readonly without?: readonly string[] | undefined
+  /** Draws no features beyond `features` and what they require. */
+  readonly only?: boolean | undefined
+}
+
+/** The features of one seed, in the order of `all`. @throws Error for unknown names and for forced features that exclude each other */
+export function drawFeatures(all: readonly Feature[], random: SeededRandom, choice: FeatureChoice): Feature[] {
+  const named = (name: string): Feature => {
+    const feature = all.find((each) => each.name === name)
+    if (feature === undefined)
+      throw new Error(`unknown feature ${name}; use one of ${all.map((each) => each.name).join(', ')}`)
+    return feature
+  }
+  const banned = (choice.without ?? []).map(named)
+  const chosen: Feature[] = []
+  const withRequired = (feature: Feature): Feature[] => [
+    feature,
+    ...(feature.requires ?? []).map(named).flatMap(withRequired),
+  ]
+  const fits = (feature: Feature) => {
+    const together = [...chosen, ...withRequired(feature)]
+    return !together.some((one) => banned.includes(one) || one.excludes?.some((name) => together.includes(named(name))))
+  }
+  for (const feature of (choice.features ?? []).map(named)) {
+    if (!fits(feature))
+      throw new Error(`feature ${feature.name} conflicts with another --feature or --without; remove one`)
+    chosen.push(...withRequired(feature))
+  }
+  if (choice.only !== true) {
+    // Each feature has its own generator, so a new feature leaves the other draws alone. The lower draw wins a conflict.
+    const draws = all.map((feature) => ({ feature, draw: fraction(random.fork(feature.name)) / feature.chance }))
+    for (const { feature, draw } of draws.sort((left, right) => left.draw - right.draw)) {
+      if (draw < 1 && fits(feature)) chosen.push(...withRequired(feature))
+    }
+    for (const kind of ['workload', 'faults']) {
+      if (chosen.some((feature) => feature.kind === kind)) continue
+      const possible = all.filter((feature) => feature.kind === kind && fits(feature))
+      if (possible.length > 0) chosen.push(...withRequired(pick(random, possible)))
+    }
+  }
+  return all.filter((feature) => chosen.includes(feature))
+}

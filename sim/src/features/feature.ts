@@ -1,0 +1,57 @@
+import type { SeededRandom } from '@stratakv/core'
+import type { Workload } from '../workload/workload.ts'
+import type { SimulatedCluster, SimulatedClusterOptions } from '../world/simulated-cluster.ts'
+
+/** Something that goes wrong. It lasts until the cluster is healed, or ends by itself. */
+export interface Fault {
+  /** The name in reports and for `--fault`. */
+  readonly name: string
+  /** May advance the cluster's clock. */
+  readonly run: () => void | Promise<void>
+}
+
+export interface FeatureContext {
+  readonly cluster: SimulatedCluster
+  readonly random: SeededRandom
+  /** Region boundaries among the keys of this seed's workloads. */
+  readonly splitKeys: () => Uint8Array[]
+  /** Counts an event for the report, such as a requested split. Faults are counted without this. */
+  readonly count: (event: string) => void
+}
+
+/** What a feature adds to one seed. Hooks that return a promise drive the cluster's clock themselves. */
+export interface FeatureParts {
+  /** Overrides the defaults. `config` and `placement` are merged key by key. */
+  readonly cluster?: Partial<SimulatedClusterOptions>
+  readonly workloads?: readonly Workload[]
+  readonly splitKeys?: { readonly raw?: readonly string[]; readonly txn?: readonly string[] }
+  /** Runs once when the cluster is up, before the workloads start. */
+  prepare?(context: FeatureContext): void | Promise<void>
+  /** The faults that are possible now. Each round injects one fault of one feature. */
+  faults?(context: FeatureContext): readonly Fault[]
+  /** Runs a few times a second, with or without a fault. */
+  tick?(context: FeatureContext): void
+  /** Runs after the last round, when all faults are healed and the workloads still run. */
+  finish?(context: FeatureContext): void | Promise<void>
+  /** Runs last, on a healthy and idle cluster. Returns violations. */
+  check?(context: FeatureContext): Promise<readonly string[]>
+}
+
+/** A workload, a family of faults or a configuration. Each seed runs a random subset (Groce et al., "Swarm Testing", 2012). */
+export interface Feature {
+  readonly name: string
+  /** Each seed has at least one workload and one family of faults. */
+  readonly kind: 'workload' | 'faults' | 'setup'
+  /** Probability of being drawn, from 0 to 1. */
+  readonly chance: number
+  /** Features that this one enables. */
+  readonly requires?: readonly string[]
+  /** Features that never run with this one. It is enough that one of the two names the other. */
+  readonly excludes?: readonly string[]
+  /** @param enabled the names of all features of this seed */
+  create(random: SeededRandom, enabled: ReadonlySet<string>): FeatureParts
+}
+
+export function fault(name: string, run: Fault['run']): Fault {
+  return { name, run }
+}

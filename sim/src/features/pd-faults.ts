@@ -1,0 +1,36 @@
+import { below } from '@stratakv/core'
+import { pick } from '../pick.ts'
+import { cutPower, hostsExcept, isolate, isolateWithClients, pauseIsolated } from './fault-actions.ts'
+import { type Fault, type Feature, type FeatureContext, fault } from './feature.ts'
+
+export const pdFaultFeatures: readonly Feature[] = [
+  { name: 'pd-group', kind: 'setup', chance: 0.1, create: () => ({ cluster: { pdCount: 3 } }) },
+  {
+    name: 'pd-faults',
+    kind: 'faults',
+    chance: 0.2,
+    requires: ['pd-group', 'timestamps'],
+    create: () => ({ faults: memberFaults }),
+  },
+]
+
+/** Mostly the leader is hit. */
+function memberFaults(context: FeatureContext): Fault[] {
+  const { cluster, random } = context
+  const victim = (below(random, 3) > 0 ? cluster.leadingPd : undefined) ?? pick(random, cluster.pdMachines)
+  return [
+    fault('PD member isolated', () => isolate(context, [victim.host])),
+    fault('PD member isolated with clients', () => isolateWithClients(context, victim)),
+    fault('PD member cannot send', () => cluster.network.cut([victim.host], hostsExcept(context, [victim.host]))),
+    // Shorter than a window of timestamps: past its end a member cannot allocate any, whatever it believes.
+    fault('PD member paused and isolated with clients', () => pauseIsolated(context, victim, 1200)),
+    fault('PD member power cut', () => cutPower(context, victim)),
+    fault('PD member slow disk', () => {
+      victim.disk.mood.syncMs = 20 + below(random, 1000)
+    }),
+    fault('PD member failing disk', () => {
+      Object.assign(victim.disk.mood, below(random, 2) === 0 ? { failing: 0.05 } : { failingLate: 0.05 })
+    }),
+    fault('PD member wall clock jump', () => victim.clock.stepWall(below(random, 20_000) - 10_000)),
+  ]
+}

@@ -1,0 +1,159 @@
+import { below, fraction, KiB } from '@stratakv/core'
+import { pick } from '../pick.ts'
+import { transferLeadership } from '../world/leadership.ts'
+import type { StoreMachine } from '../world/simulated-store.ts'
+import { cutPower, hostsExcept, isolate, isolateWithClients, leadingStore, pauseIsolated } from './fault-actions.ts'
+import { type Fault, type Feature, type FeatureContext, fault } from './feature.ts'
+
+/** Longer than a PD client retries before it gives up. */
+const pdOutageMsMin = 12_000
+
+function family(
+  name: string,
+  chance: number,
+  faults: (context: FeatureContext, victim: StoreMachine) => Fault[],
+): Feature {
+  const victimOf = (context: FeatureContext) =>
+    below(context.random, 2) === 0 ? leadingStore(context) : pick(context.random, context.cluster.machines)
+  return { name, kind: 'faults', chance, create: () => ({ faults: (context) => faults(context, victimOf(context)) }) }
+}
+
+export const storeFaultFeatures: readonly Feature[] = [
+  family('partitions', 0.4, (context, victim) => {
+    const { cluster, random } = context
+    const others = hostsExcept(context, [victim.host])
+    return [
+      fault('store isolated', () => isolate(context, [victim.host])),
+      fault('store isolated from stores', () => isolateFromStores(context, victim)),
+      fault('store cannot send', () => cluster.network.cut([victim.host], others)),
+      fault('store cannot receive', () => cluster.network.cut(others, [victim.host])),
+      fault('network in halves', () =>
+        isolate(
+          context,
+          cluster.hosts.filter(() => below(random, 2) === 0),
+        ),
+      ),
+      fault('leader isolated with clients', () => isolateWithClients(context, leadingStore(context))),
+      fault('client isolated', () => isolate(context, [pick(random, cluster.clients).host])),
+    ]
+  }),
+  family('lossy-network', 0.2, ({ cluster, random }) => [
+    fault('lossy network', () => {
+      Object.assign(cluster.network.mood, {
+        dropping: fraction(random) * 0.3,
+        doubling: fraction(random) * 0.3,
+        straggling: fraction(random) * 0.1,
+        latencyMs: 0.2 + below(random, 30),
+      })
+    }),
+  ]),
+  family('power-cuts', 0.35, (context, victim) => [
+    fault('power cut', () => cutPower(context, victim)),
+    fault('power cut everywhere', () => {
+      for (const machine of context.cluster.machines) cutPower(context, machine)
+    }),
+  ]),
+  family('pauses', 0.2, (context, victim) => [
+    fault('store paused', () => {
+      victim.clock.pause()
+      context.cluster.clock.after(500 + below(context.random, 4000), () => victim.clock.resume())
+    }),
+    fault('leader paused and isolated with clients', () => pauseIsolated(context, leadingStore(context), 2500)),
+    fault('wall clock jump', () => victim.clock.stepWall(below(context.random, 20_000) - 10_000)),
+  ]),
+  family('slow-disks', 0.3, (context, victim) => {
+    const { cluster, random } = context
+    return [
+      fault('slow disk', () => {
+        victim.disk.mood.syncMs = 20 + below(random, 500)
+      }),
+      fault('slow disks', () => {
+        for (const { disk } of cluster.machines) disk.mood.syncMs = 1 + below(random, 60)
+      }),
+      fault('slow compaction', () => {
+        for (const { disk } of cluster.machines) disk.mood.compactionBytesPerSecond = KiB(1 + below(random, 16))
+      }),
+      fault('stalled compaction', () => {
+        victim.disk.mood.compactionBytesPerSecond = 0
+      }),
+      fault('slow reads', () => slowReads(context)),
+    ]
+  }),
+  family('disk-errors', 0.2, (_, victim) => [
+    fault('failing disk', () => {
+      victim.disk.mood.failing = 0.03
+    }),
+    fault('sync fails after writing', () => {
+      // Slow too, so that more than one write is in flight when a sync fails.
+      Object.assign(victim.disk.mood, { failingLate: 0.05, syncMs: 20 })
+    }),
+  ]),
+  family('leader-churn', 0.2, (context) => [fault('leadership away and back', () => awayAndBack(context))]),
+  family('restarts', 0.25, (context, victim) => {
+    const { cluster, random } = context
+    const closeIsolated = async (machine: StoreMachine) => {
+      await cluster.clock.advance(below(random, 500))
+      restart(context, machine)
+      // Longer than closing may take, so that healing cannot help it.
+      await cluster.clock.advance(4000)
+    }
+    return [
+      fault('store restarted', () => restart(context, victim)),
+      fault('store closed without quorum', () => {
+        const leader = leadingStore(context)
+        isolateFromStores(context, leader)
+        return closeIsolated(leader)
+      }),
+      fault('store closed without PD', async () => {
+        cluster.network.part([victim.host], cluster.pdHosts)
+        await cluster.clock.advance(below(random, 4000))
+        await closeIsolated(victim)
+      }),
+      fault('store started without PD', async () => {
+        cutPower(context, victim)
+        await cluster.restartPd(pdOutageMsMin + below(random, 4000))
+      }),
+      fault('PD restarted', () => cluster.restartPd()),
+    ]
+  }),
+]
+
+function isolateFromStores({ cluster }: FeatureContext, victim: StoreMachine): void {
+  const others = cluster.machines.filter((machine) => machine !== victim)
+  cluster.network.part(
+    [victim.host],
+    others.map(({ host }) => host),
+  )
+}
+
+/** Puts milliseconds between what a command reads and what it writes. */
+function slowReads({ cluster, random }: FeatureContext): void {
+  for (const { disk } of cluster.machines) disk.mood.readMs = 1 + below(random, 100)
+}
+
+/**
+ * Leadership goes to another store and comes back at once, again and again. A command that reads meanwhile finds itself on the leader
+ * when it writes, although others have written in between.
+ */
+async function awayAndBack(context: FeatureContext): Promise<void> {
+  const { cluster, random } = context
+  slowReads(context)
+  for (let turn = 0; turn < 25; turn++) {
+    const { region, leader: home } = cluster.pd.regions.byKey(pick(random, context.splitKeys())) ?? {}
+    const away = region?.peers.find(({ id, role }) => role === 'voter' && id !== home?.id)
+    if (region === undefined || home === undefined || away === undefined) continue
+    for (const transfer of [
+      { from: home, to: away },
+      { from: away, to: home },
+    ]) {
+      if (!(await transferLeadership(cluster, region, transfer, 80))) break
+      await cluster.clock.advance(below(random, 10))
+    }
+    await cluster.clock.advance(below(random, 30))
+  }
+}
+
+/** A graceful shutdown and a start, as for an upgrade. */
+function restart({ cluster, random }: FeatureContext, machine: StoreMachine): void {
+  void machine.close().then(() => cluster.clock.after(10 + below(random, 2000), () => machine.start()))
+}

@@ -1,0 +1,53 @@
+import { lostLocks } from '../check/held-locks.ts'
+import { BankWorkload } from '../workload/bank.ts'
+import { ChangeStreamWorkload } from '../workload/change-stream.ts'
+import { CounterWorkload } from '../workload/counter.ts'
+import { DutyWorkload } from '../workload/duty.ts'
+import { LedgerWorkload } from '../workload/ledger.ts'
+import { ListAppendWorkload } from '../workload/list-append.ts'
+import { RawChangeStreamWorkload } from '../workload/raw-change-stream.ts'
+import { RegisterWorkload } from '../workload/register.ts'
+import { TicketWorkload } from '../workload/ticket.ts'
+import { TimestampWorkload } from '../workload/timestamps.ts'
+import type { Workload } from '../workload/workload.ts'
+import type { Feature, FeatureParts } from './feature.ts'
+
+function workload(
+  name: string,
+  chance: number,
+  create: () => Workload,
+  splitKeys: FeatureParts['splitKeys'] = {},
+): Feature {
+  return { name, kind: 'workload', chance, create: () => ({ workloads: [create()], splitKeys }) }
+}
+
+export const workloadFeatures: readonly Feature[] = [
+  workload('register', 0.2, () => new RegisterWorkload(), { raw: ['r/register/2', 'r/register/4'] }),
+  workload('ledger', 0.15, () => new LedgerWorkload(), { raw: ['t/ledger/d', 't/ledger/h', 't/ledger/m'] }),
+  workload('bank', 0.15, () => new BankWorkload(), { txn: ['t/bank/2', 't/bank/4'] }),
+  workload('pessimistic-bank', 0.12, () => new BankWorkload('pessimistic'), { txn: ['t/acct/2', 't/acct/4'] }),
+  workload('counter', 0.1, () => new CounterWorkload(), { txn: ['t/counter/1'] }),
+  workload('list-append', 0.15, () => new ListAppendWorkload(), { txn: ['t/list/2', 't/list/5x'] }),
+  workload('duty', 0.1, () => new DutyWorkload(), { txn: ['t/duty/1'] }),
+  workload('ticket', 0.1, () => new TicketWorkload(), { txn: ['t/next/1', 't/tick/'] }),
+  workload('changes', 0.4, () => new ChangeStreamWorkload(), {
+    txn: [...'cegikm'].map((letter) => `t/feed/${letter}`),
+  }),
+  {
+    ...workload('raw-changes', 0.1, () => new RawChangeStreamWorkload(), { raw: ['r/feed/d', 'r/feed/g', 'r/feed/k'] }),
+    requires: ['api-v2'],
+  },
+  // Not of the kind `workload`, because it writes nothing.
+  { ...workload('timestamps', 0.05, () => new TimestampWorkload()), kind: 'setup' },
+  {
+    name: 'held-locks',
+    kind: 'setup',
+    chance: 0.15,
+    create: () => ({
+      async check({ cluster }) {
+        const lost = await lostLocks(cluster, cluster.addClient().client, cluster.addClient().client)
+        return lost === undefined ? [] : [lost]
+      },
+    }),
+  },
+]

@@ -1,0 +1,132 @@
+import type { Config } from '@stratakv/server'
+
+const counts = [1, 2, 5]
+const bytes = [1, 200, 2000]
+
+/** Tiny values for the limits that have a configuration key. */
+export const tinyConfig = {
+  'raftstore.raft-max-size-per-msg': [1024],
+  'raftstore.raft-max-inflight-msgs': [2, 8],
+  'storage.scheduler-concurrency': [2, 16],
+  'storage.scheduler-pending-write-threshold': [1024, 4096],
+  'cdc.incremental-scan-concurrency': [1, 2],
+} satisfies { [Key in keyof Config]?: readonly number[] }
+
+/**
+ * Tiny values for internal limits, by source file below `packages/` and by name. A limit is a top-level constant, or a property of a
+ * top-level object of defaults. {@link injectLimits} makes them variable in the simulator's bundle only.
+ */
+export const tinyLimits: Readonly<Record<string, Readonly<Record<string, readonly number[]>>>> = {
+  'change-feed/src/change-queue.ts': { scanMarkBytes: bytes, gatheredBytesMax: bytes },
+  'change-feed/src/change-scan.ts': { pageRecordsMax: counts, pageBytesMax: bytes, stepsBeforeSeek: counts },
+  'change-feed/src/resolved-timestamps.ts': { scanPauseCount: counts },
+  'change-feed/src/row-memory.ts': { blockBytesMax: bytes },
+  'change-feed/src/safe-timestamps.ts': { waitingCountMax: [2, 3] },
+  'client/src/changes/change-feed.ts': { batchCountMax: counts, routeCountMax: counts },
+  'client/src/page-size.ts': { pageBytesMax: [200, 2000] },
+  'client/src/raw-options.ts': {
+    parallelRequestsMax: counts,
+    batchKeyCountMax: counts,
+    batchBytesMax: bytes,
+    scanPageCount: [2, 5],
+  },
+  'client/src/region-cache.ts': { rangeLoadCountMax: counts, regionCountMax: [2, 5] },
+  'client/src/txn/commit-plan.ts': { batchBytesMax: bytes, asyncCommitKeyCountMax: [0, 1, 2] },
+  'client/src/txn/committer.ts': { requestsAtOnceMax: counts },
+  'client/src/txn/lock-acquisition.ts': { requestsAtOnceMax: counts },
+  'client/src/txn/lock-resolver.ts': { requestsAtOnceMax: counts },
+  'client/src/txn/lock-sweep.ts': { defaultLockPageCount: counts },
+  'client/src/txn/prewriter.ts': { requestsAtOnceMax: counts },
+  'client/src/txn/snapshot-reads.ts': { batchGetKeyCountMax: counts, requestsAtOnceMax: counts },
+  'client/src/txn/snapshot-scan.ts': { defaultScanPageCount: [2, 5] },
+  'grpc/src/pd-client.ts': { scanCountMax: counts },
+  'grpc/src/pd-timestamps.ts': { inFlightMax: [1, 2] },
+  'mvcc/src/lock-scan.ts': { memoryPageCount: counts },
+  'mvcc/src/record-cache/cached-snapshot.ts': { orderedCountMax: counts },
+  'mvcc/src/record-cache/ordered-cursor.ts': { learnedCountMax: counts },
+  'mvcc/src/record-cache/version-order.ts': { recentChangeCount: [2, 8] },
+  'mvcc/src/version-cursor.ts': { stepsBeforeSeek: counts },
+  'pd-scheduler/src/id-allocator.ts': { idWindowCount: counts },
+  'pd-scheduler/src/member/group-log.ts': { entryCountMax: [4, 20] },
+  'pd-scheduler/src/member/member-links.ts': { packetCountMax: [2, 4] },
+  'pd-scheduler/src/member/member-node.ts': { applyingBytesMax: bytes },
+  'pd-scheduler/src/member/snapshot-transfer.ts': { partBytes: [200, 2000] },
+  'pd-scheduler/src/metadata-store.ts': { snapshotRecordBytes: bytes },
+  'pd-scheduler/src/placement-driver.ts': { rewriteAfterBytesDefault: [200, 2000] },
+  'pd-scheduler/src/region-saver.ts': { batchCount: counts, commitCount: counts, commitBytesMax: bytes },
+  'pd-scheduler/src/region-tree.ts': { leafCountMax: [4] },
+  'pessimistic-lock/src/lock-table.ts': { handOverWriteBytesMax: bytes },
+  'pessimistic-lock/src/lock-waits.ts': { waitCountMax: counts },
+  'raft-engine/src/rewriter.ts': { copyRegionsMax: counts, marksMax: counts },
+  'raft/src/election.ts': { scanPageBytes: bytes },
+  'raftstore/src/agent/region-agent.ts': { heartbeatSliceMin: counts },
+  'raftstore/src/agent/split-scan.ts': { sliceCount: [5, 50] },
+  'raftstore/src/raft-kv.ts': { neighboursMax: counts },
+  'raftstore/src/replica/log-gc.ts': { cachedCountMax: counts },
+  'raftstore/src/snapshot/apply-snapshot.ts': { batchBytesMax: bytes },
+  'raftstore/src/store/consistency-check.ts': { sliceCount: [5, 50] },
+  'raftstore/src/store/raft-store-options.ts': {
+    applyingBytesMax: bytes,
+    applyBatchBytesMax: [1, 100, 500],
+    snapshotChunkBytes: [200, 2000],
+  },
+  'raftstore/src/store/replica-table.ts': { earlyVoteCountMax: counts },
+  'raftstore/src/store/tick-slots.ts': { replicasPerSlot: [2, 5] },
+  'server/src/edge/change-data/event-feed.ts': { eventsPauseCount: counts },
+  'server/src/edge/change-data/event-message.ts': { messageBytesMax: bytes },
+  'storage/src/commands/command-pace.ts': { keysPerLook: counts },
+  'storage/src/commands/lock-sweep.ts': { resolveBatchLockCount: counts },
+  'storage/src/commands/prewrite.ts': { bulkCheckMutationCountMin: [1, 2] },
+  'storage/src/cursor-walk.ts': { entriesPerLook: counts },
+  'storage/src/gc/garbage-collector.ts': { scanKeyCount: counts, batchKeyCount: counts, writeBytesMax: bytes },
+  'storage/src/newest-versions.ts': { stepsBeforeSeek: counts },
+  'storage/src/storage.ts': { pendingCommandCountMax: [4, 16] },
+  'storage/src/txn-reads.ts': { pageEntryCount: counts },
+}
+
+/** Values by `file#name`. An absent limit has its production value. */
+export type LimitValues = Readonly<Record<string, number>>
+
+/** Modules with injected limits register here as they load. */
+const registry = globalThis as { limitSetters?: ((values: LimitValues) => void)[] }
+
+export function drawLimits(draw: (id: string, values: readonly number[]) => number | undefined): LimitValues {
+  const drawn: Record<string, number> = {}
+  for (const [file, limits] of Object.entries(tinyLimits)) {
+    for (const [name, values] of Object.entries(limits)) {
+      const value = draw(`${file}#${name}`, values)
+      if (value !== undefined) drawn[`${file}#${name}`] = value
+    }
+  }
+  return drawn
+}
+
+/** Sets all internal limits of this thread. @throws Error when values are given outside the simulator's bundle */
+export function setLimits(values: LimitValues): void {
+  if (registry.limitSetters === undefined && Object.keys(values).length > 0) {
+    throw new Error(
+      'internal limits are variable only in the bundle; run the seed with a SeedRunner, or without tiny-limits',
+    )
+  }
+  for (const set of registry.limitSetters ?? []) set(values)
+}
+
+/** Rewrites a source file so that {@link setLimits} controls its limits. @throws Error when a limit is not found exactly once */
+export function injectLimits(file: string, source: string): string {
+  let changed = source
+  for (const name of Object.keys(tinyLimits[file] ?? {})) {
+    const matches = [
+      ...changed.matchAll(new RegExp(`^(?:(?:export )?const ${name} =|  ${name}: (?:\\d|[KM]iB).*,$)`, 'gm')),
+    ]
+    if (matches.length !== 1)
+      throw new Error(`limit ${name} is in ${file} ${matches.length} times; update sim/src/limits.ts`)
+    const { 0: text, index } = matches[0]!
+    const before = changed.slice(0, index)
+    const owner = [...before.matchAll(/^(?:export )?const (\w+)/gm)].at(-1)?.[1]
+    const target = text.startsWith(' ') ? `${owner}.${name}` : name
+    const setter = `(values) => { ${target} = values['${file}#${name}'] ?? usual }`
+    changed = `${before}${text.replace('const ', 'let ')}${changed.slice(index + text.length)}
+;{ const usual = ${target}; (globalThis.limitSetters ??= []).push(${setter}) }`
+  }
+  return changed
+}

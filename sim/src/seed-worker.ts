@@ -1,0 +1,11 @@
+import { parentPort, workerData } from 'node:worker_threads'
+import { runSeed, type SeedOptions } from './run-seed.ts'
+
+/** Changes whenever simulated time advances. The main thread watches it. */
+const progress = workerData as Int32Array
+
+parentPort!.on('message', async ({ seed, options }: { seed: number; options: SeedOptions }) => {
+  const result = await runSeed(seed, options, () => Atomics.add(progress, 0, 1)).catch((error: Error) => error)
+  parentPort!.postMessage(result)
+})
+parentPort!.postMessage('ready')
