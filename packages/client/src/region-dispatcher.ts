@@ -47,7 +47,7 @@ export interface RegionDispatcherOptions {
 }
 
 /** Statuses that another attempt would meet again. All others come from a connection or a server that may work again in a moment. */
-const finalStatuses: ReadonlySet<RpcStatusCode> = new Set([
+export const finalStatuses: ReadonlySet<RpcStatusCode> = new Set([
   rpcStatus.invalidArgument,
   rpcStatus.notFound,
   rpcStatus.failedPrecondition,

@@ -27,6 +27,8 @@ export interface AbandonedLocksDeps {
 /**
  * Ends transactions whose clients have crashed in the middle of a commit. A region with such a lock cannot tell how far it is, because the
  * transaction might still commit. So one lock would hold back all changes until somebody reads its key.
+ *
+ * This is for TiKV's stores. StrataKV's resolve such locks themselves, including those outside the followed keys.
  */
 export class AbandonedLocks {
   readonly #deps: AbandonedLocksDeps

@@ -7,7 +7,6 @@ import {
   type RegionWithLeader,
   type Rpc,
   type RpcStatusError,
-  rpcStatus,
   type Timestamp,
 } from '@stratakv/core'
 import { changeDataMethods } from '@stratakv/proto'
@@ -22,7 +21,7 @@ import type { ChangeBatch, HistoryFor } from './change.ts'
 import type { ChangeSource } from './change-source.ts'
 import { ChangesGoneError } from './errors.ts'
 import { EventStream } from './event-stream.ts'
-import { judgeFeedError, type Retry, routeMiss } from './feed-error.ts'
+import { isFatal, judgeFeedError, type Retry, routeMiss } from './feed-error.ts'
 import { HistoryHold } from './history-hold.ts'
 import { MergedChanges } from './merged-changes.ts'
 import { type FollowerHost, RegionFollower } from './region-follower.ts'
@@ -160,7 +159,7 @@ export class ChangeFeed implements FollowerHost {
 
   onLost(follower: RegionFollower, error: RpcStatusError | undefined): void {
     const store = this.#deps.stores.entry(targetOf(follower.route).storeId)
-    if (error?.status === rpcStatus.unimplemented) {
+    if (error !== undefined && isFatal(error)) {
       this.close(new CallRefusedError(store.address ?? `store ${store.id}`, changeDataMethods.eventFeed.path, error))
       return
     }

@@ -12,6 +12,8 @@ export interface Change {
   readonly value: Uint8Array | undefined
   /** When the change was committed. All changes of one transaction have the same timestamp. */
   readonly timestamp: Timestamp
+  /** Identifies the transaction, because two of them can have the same commit timestamp. For a raw write it equals `timestamp`. */
+  readonly startTimestamp: Timestamp
   /** When the value expires, in Unix seconds; 0 = never. Only raw values can expire. */
   readonly expiresAtUnixSeconds: number
 }

@@ -96,6 +96,7 @@ export class CommitOrder {
 
 function compareChanges(left: Change, right: Change): number {
   if (left.timestamp !== right.timestamp) return left.timestamp < right.timestamp ? -1 : 1
+  if (left.startTimestamp !== right.startTimestamp) return left.startTimestamp < right.startTimestamp ? -1 : 1
   if (left.kind !== right.kind) return left.kind < right.kind ? -1 : 1
   return compareBytes(left.key, right.key)
 }

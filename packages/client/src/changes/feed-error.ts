@@ -1,9 +1,10 @@
-import type { RegionWithLeader, StoreId } from '@stratakv/core'
+import { type RegionWithLeader, type RpcStatusError, rpcStatus, type StoreId } from '@stratakv/core'
 import { regionFromMessage } from '@stratakv/proto'
 import type { Error as FeedError } from '@stratakv/proto/cdcpb'
 import * as errorpb from '@stratakv/proto/errorpb'
 import type { BackoffKind } from '../backoff-curve.ts'
 import { RegionErrorMet, RouteUnknownError } from '../errors.ts'
+import { finalStatuses } from '../region-dispatcher.ts'
 import { judgeRegionError, regionErrorMet } from '../region-verdict.ts'
 import { ChangesGoneError, ChangesUnavailableError } from './errors.ts'
 
@@ -15,6 +16,11 @@ export interface Retry {
   readonly retryAfterMs: number
   /** Where the keys are now, as far as the store knows. Empty: the placement driver is asked. */
   readonly routes: readonly RegionWithLeader[]
+}
+
+/** True when a new stream would not recover what this one failed to deliver. */
+export function isFatal({ status }: RpcStatusError): boolean {
+  return status === rpcStatus.dataLoss || finalStatuses.has(status)
 }
 
 /** Backs off, and then looks the keys up in PD. */
@@ -34,8 +40,9 @@ export function judgeFeedError(error: FeedError, route: RegionWithLeader, storeI
     throw new ChangesGoneError(changesCollected.checkpointTs, changesCollected.safePoint)
   }
   if (compatibility !== undefined) {
-    const wanted = `that needs version ${compatibility.requiredVersion} and, for raw keys, API V2`
-    throw new ChangesUnavailableError(`the store does not tell about changes of these keys: ${wanted}`)
+    throw new ChangesUnavailableError(
+      `store ${storeId} does not serve changes of these keys (required version ${compatibility.requiredVersion}). Connect with a keyspace if the cluster uses API V2, and without one otherwise`,
+    )
   }
   if (clusterIdMismatch !== undefined) {
     const { current, request } = clusterIdMismatch

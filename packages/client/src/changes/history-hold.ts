@@ -2,9 +2,12 @@ import type { Clock, PlacementDriver, Timer, Timestamp } from '@stratakv/core'
 import { askUntilAnswered, type CallScope } from '../call-scope.ts'
 import { TimestampUnavailableError } from '../txn/errors.ts'
 import type { HistoryFor } from './change.ts'
+import { ChangesGoneError } from './errors.ts'
 
 /** The hold is renewed this many times before it would expire. */
 const renewalCount = 3
+/** A consumer that keeps up holds garbage collection back by about this long, however long its hold lasts. */
+const renewalSecondsMax = 60
 /** The placement driver knows holds by name. Ours begin like this, so that nobody else's is replaced. */
 const namePrefix = 'changes/'
 
@@ -13,7 +16,7 @@ export interface HistoryHoldDeps {
   readonly clock: Clock
   /** For the waits while the placement driver does not answer. Its signal ends the hold's requests. */
   readonly scope: CallScope
-  /** Called when a renewal has failed for good, which happens only at the end of the client or of its placement driver. */
+  /** Called when a renewal has failed for good: the client or PD is closed, or the hold expired and GC has passed it. */
   readonly onFailed: (error: unknown) => void
 }
 
@@ -31,7 +34,7 @@ export class HistoryHold {
     this.#from = from
   }
 
-  /** Resolves once all changes after `from` that are there now will stay. */
+  /** Resolves once all changes after `from` that are there now will stay. @throws ChangesGoneError */
   static async open(deps: HistoryHoldDeps, consumer: HistoryFor, from: Timestamp): Promise<HistoryHold> {
     const hold = new HistoryHold(deps, consumer, from)
     await hold.#renew()
@@ -53,12 +56,18 @@ export class HistoryHold {
     const { placementDriver, clock, scope } = this.#deps
     const { name, seconds } = this.#consumer
     const failed = (cause: unknown) => new TimestampUnavailableError('safe point', cause)
-    const hold = () => placementDriver.updateServiceSafePoint(`${namePrefix}${name}`, this.#from, seconds)
-    await askUntilAnswered(scope, hold, failed)
+    const from = this.#from
+    const renewalSeconds = Math.min(seconds / renewalCount, renewalSecondsMax)
+    // The consumer may stop just before the next renewal, and PD rounds its clock down to whole seconds.
+    const ttlSeconds = seconds + Math.ceil(renewalSeconds) + 1
+    const hold = () => placementDriver.updateServiceSafePoint(`${namePrefix}${name}`, from, ttlSeconds)
+    const lowest = await askUntilAnswered(scope, hold, failed)
+    // PD ignores a service safe point below the lowest one, without an error.
+    if (lowest.safePoint > from) throw new ChangesGoneError(from, lowest.safePoint)
     if (this.#isClosed) return
     const again = () => {
       this.#renew().catch(this.#deps.onFailed)
     }
-    this.#timer = clock.after((seconds * 1000) / renewalCount, again)
+    this.#timer = clock.after(renewalSeconds * 1000, again)
   }
 }

@@ -124,6 +124,7 @@ export class RowReader {
       key: this.#own(key),
       value: opType === OpType.DELETE ? undefined : this.#own(value),
       timestamp: row.commitTs,
+      startTimestamp: row.startTs,
       expiresAtUnixSeconds: Number(row.expireTsUnixSecs),
     })
   }
