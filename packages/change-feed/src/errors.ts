@@ -25,3 +25,16 @@ export class ChangesCollectedError extends StrataError {
     this.safePoint = safePoint
   }
 }
+
+/** An incremental scan has met corrupt data in the subscribed range. Resubscribing would meet it again. */
+export class ChangesUnreadableError extends StrataError {
+  readonly code = 'CHANGE_FEED_CHANGES_UNREADABLE'
+  readonly regionId: RegionId
+  constructor(regionId: RegionId, cause: Error) {
+    super(
+      `cannot read the changes of region ${regionId}: ${cause.message}. Repair the data or subscribe to a range without it`,
+      { cause },
+    )
+    this.regionId = regionId
+  }
+}

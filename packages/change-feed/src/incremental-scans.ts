@@ -1,18 +1,20 @@
 import {
   type ApiVersion,
   type Clock,
+  EngineCorruptionError,
   type KvContext,
   type KvSnapshot,
   type LogIndex,
+  MalformedRawDataError,
   type MaybePromise,
   ServerIsBusyError,
   type Timestamp,
 } from '@stratakv/core'
-import { encodeKey } from '@stratakv/mvcc'
+import { encodeKey, MvccCorruptionError } from '@stratakv/mvcc'
 import type { CaptureMetrics } from './capture-metrics.ts'
 import { rowBytes } from './change-row.ts'
 import { type ChangeScan, commonRange } from './change-scan.ts'
-import { ChangesCollectedError } from './errors.ts'
+import { ChangesCollectedError, ChangesUnreadableError } from './errors.ts'
 import { RawScan } from './raw-scan.ts'
 import { ScanTurns } from './scan-turns.ts'
 import type { Subscription, SubscriptionRequest } from './subscription.ts'
@@ -66,7 +68,7 @@ export class IncrementalScans {
    * Scans the subscription's region. Resolves when everything was told that the snapshot has, or when the subscription has ended.
    *
    * @param onBegin called right before the snapshot is taken: the subscription must hear of all writes from then on
-   * @throws RegionError, MvccCorruptionError, MalformedRawDataError, ChangesCollectedError
+   * @throws RegionError, ChangesUnreadableError, ChangesCollectedError
    */
   async run(subscription: Subscription, onBegin: () => void): Promise<void> {
     if (this.#count >= this.#options.scanCountMax) throw new ServerIsBusyError('too many pending incremental scans')
@@ -127,6 +129,12 @@ export class IncrementalScans {
         since = await this.#turns.pause(since, readBytes)
         await subscription.roomForScan()
       }
+    } catch (error) {
+      const isCorrupt =
+        error instanceof MvccCorruptionError ||
+        error instanceof MalformedRawDataError ||
+        error instanceof EngineCorruptionError
+      throw isCorrupt ? new ChangesUnreadableError(subscription.request.regionId, error) : error
     } finally {
       scan.close()
     }

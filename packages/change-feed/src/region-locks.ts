@@ -51,6 +51,10 @@ export class RegionLocks {
     return this.#startTs.size
   }
 
+  startTimestamps(): ReadonlySet<Timestamp> {
+    return new Set(this.#startTs.values())
+  }
+
   /** The lowest start timestamp of a lock; `undefined` when there is no lock. */
   get lowest(): Timestamp | undefined {
     if (this.#startTs.size === 0) return undefined

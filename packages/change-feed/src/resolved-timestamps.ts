@@ -102,6 +102,20 @@ export class ResolvedTimestamps implements RegionObserver {
     for (const { latest } of this.#led.values()) if (latest !== undefined) yield latest
   }
 
+  /**
+   * The regions led here whose timestamps locks may hold back, with the start timestamps of those locks. `startTimestamps` is `undefined` while
+   * the locks are unknown: they are being scanned, or exceed `lockBytesMax`.
+   */
+  *lockedRegions(): Generator<{
+    readonly region: Region
+    readonly startTimestamps: ReadonlySet<Timestamp> | undefined
+  }> {
+    for (const { region, locks } of this.#led.values()) {
+      if (!locks.isComplete) yield { region, startTimestamps: undefined }
+      else if (locks.count > 0) yield { region, startTimestamps: locks.startTimestamps() }
+    }
+  }
+
   /** Number of regions that are led here. */
   get ledCount(): number {
     return this.#led.size

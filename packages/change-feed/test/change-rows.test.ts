@@ -1,5 +1,5 @@
 import { keyspaceKey, v2 } from '@stratakv/api-v2'
-import { encodeKey, MvccTxn } from '@stratakv/mvcc'
+import { createLock, encodeKey, MvccTxn } from '@stratakv/mvcc'
 import { settled } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { bytes, CapturedStore, shown, TestStream, wanted } from './support/captured-store.ts'
@@ -40,6 +40,15 @@ describe('a write of a transaction', () => {
       'commit put b start 10 commit 12',
       'commit delete c start 10 commit 12',
     ])
+  })
+
+  it('that extends the TTL of a lock emits no prewrite without its long value', async () => {
+    const { store, transactions, told } = await subscribed()
+    await transactions.prewrite(10n, [{ kind: 'put', key: 'a', value: long }])
+    const txn = new MvccTxn(10n)
+    txn.putLock(encodeKey(bytes('a')), createLock({ kind: 'put', primary: bytes('a'), startTs: 10n, ttlMs: 9000 }))
+    await store.regions.write({ regionId: 1 }, txn.changes)
+    expect(await told()).toEqual(['prewrite put a = 300 bytes start 10'])
   })
 
   it('is told as a rollback', async () => {

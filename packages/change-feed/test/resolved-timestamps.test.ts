@@ -1,6 +1,7 @@
-import type { Modify, Timestamp } from '@stratakv/core'
+import { ByteQuota, type Modify, type Timestamp } from '@stratakv/core'
 import { createLock, encodeKey, encodeLock, type LockKind } from '@stratakv/mvcc'
 import { describe, expect, it } from 'vitest'
+import { RegionLocks } from '../src/region-locks.ts'
 import { LedRegions } from './support/led-regions.ts'
 
 const ascii = (text: string) => new TextEncoder().encode(text)
@@ -13,6 +14,28 @@ function lock(name: string, startTs: Timestamp, kind: LockKind = 'put'): Modify 
 function unlock(name: string): Modify {
   return { type: 'delete', cf: 'lock', key: encodeKey(ascii(name)) }
 }
+
+describe('the lock tracker', () => {
+  it('handles locks that are replaced or removed during and after its scan', () => {
+    const locks = new RegionLocks(new ByteQuota(10_000))
+    locks.wrote([unlock('unknown'), unlock('a'), lock('b', 30n)])
+    for (const name of 'ab') locks.scanned(encodeKey(ascii(name)), 10n)
+    locks.scanEnded()
+    expect([locks.count, locks.lowest]).toEqual([1, 30n])
+    for (const startTs of [40n, 20n]) {
+      locks.wrote([lock('b', startTs)])
+      expect([locks.count, locks.lowest]).toEqual([1, startTs])
+    }
+  })
+
+  it('charges scanned locks and writes during the scan to its quota', () => {
+    const quota = new ByteQuota(300)
+    const [scanned, written] = [new RegionLocks(quota), new RegionLocks(quota)]
+    for (const name of 'abcd') scanned.scanned(encodeKey(ascii(name)), 10n)
+    written.wrote([...'abcd'].map(unlock))
+    expect([scanned.isForgotten, written.isForgotten, quota.usedBytes]).toEqual([true, true, 0])
+  })
+})
 
 describe('resolved timestamps', () => {
   it('follow the placement driver while nothing is locked', async () => {
@@ -101,6 +124,7 @@ describe('resolved timestamps', () => {
     )
     await resolved.advance()
     expect(told).toEqual([])
+    expect([...resolved.lockedRegions()]).toMatchObject([{ region: { id: 1 }, startTimestamps: undefined }])
     await regions.write({ regionId: 1 }, names.map(unlock))
     await resolved.advance()
     expect(resolved.of(1)).toBe(102n)

@@ -1,5 +1,6 @@
 import { v2 } from '@stratakv/api-v2'
 import { below } from '@stratakv/core'
+import { createLock, encodeKey, MvccTxn } from '@stratakv/mvcc'
 import { forSeeds, settled } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { bytes, CapturedStore, shown, TestStream, wanted } from './support/captured-store.ts'
@@ -158,6 +159,36 @@ describe('a subscription', () => {
 })
 
 describe('a scan', () => {
+  it('emits nothing after a region error, and queued scans fail or are cancelled', async () => {
+    const store = new CapturedStore({ scanConcurrency: 1 })
+    const mutations = Array.from({ length: 8 }, (_, at) => put(`k${at}`, 'v'.repeat(1 << 20)))
+    const transactions = new TestTransactions(store.regions)
+    for (const mutation of mutations) await transactions.commitAtOnce(1n, 2n, [mutation])
+    const running = new TestStream(store)
+    store.capture.subscribe(wanted, running.queue)
+    const queued = await told(store)
+    const cancelled = await told(store, { epoch: { confVer: 1, version: 2 } })
+    cancelled.subscription.end()
+    await store.regions.split(1, encodeKey(bytes('b')), { regionId: 4, peerIds: [5] })
+    expect(running.read().map(({ type }) => type)).toEqual(['rows', 'rows', 'rows', 'rows', 'ended'])
+    await settled()
+    expect([running.read(), cancelled.stream.read()]).toEqual([[], []])
+    expect(queued.stream.read().flatMap(shown)).toEqual(['ended: EpochNotMatchError'])
+    expect([store.observerCount, store.memory.usedBytes]).toEqual([0, 0])
+  })
+
+  it('reads the old value of a stale lock that is older than the latest commit', async () => {
+    const store = new CapturedStore()
+    const transactions = new TestTransactions(store.regions)
+    await transactions.commitAtOnce(1n, 2n, [put('a', 'old')])
+    await transactions.commitAtOnce(10n, 11n, [put('a', 'new')])
+    const txn = new MvccTxn(10n)
+    txn.putLock(encodeKey(bytes('a')), createLock({ kind: 'delete', primary: bytes('a'), startTs: 10n, ttlMs: 1 }))
+    await store.regions.write({ regionId: 1 }, txn.changes)
+    const { lines } = await told(store, { checkpoint: 11n, wantsOldValues: true })
+    expect(lines).toEqual(['prewrite delete a start 10 before old', 'initialized'])
+  })
+
   it('waits for a slow reader', async () => {
     const store = new CapturedStore()
     const transactions = new TestTransactions(store.regions)

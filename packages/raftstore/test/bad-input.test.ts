@@ -107,3 +107,13 @@ describe('a message is dropped', () => {
     await store.close()
   })
 })
+
+it('a tombstone message destroys a stale peer even if it names another role', async () => {
+  const store = await openLoneStore(await newEngine(), createMemoryRaftLog())
+  await store.awaitSoleLeaders()
+  const to = { ...voter, role: 'learner' } as const
+  const epoch = { confVer: 9, version: 1 }
+  store.receive(anyPeerMessage(newMessage('heartbeat', voter.id, 9, 0), { regionId: 1, to, epoch, isTombstone: true }))
+  await expect.poll(() => store.views()).toEqual([])
+  await store.close()
+})

@@ -32,6 +32,8 @@ export interface ChangeDataDeps {
   readonly store: Pick<RaftStore, 'observe'>
   readonly kv: Pick<RaftKv, 'indexedSnapshot' | 'leaderOf'>
   readonly resolved: Pick<ResolvedTimestamps, 'advance' | 'onAdvance' | 'of'>
+  /** Makes `resolved` track the regions of the store, if it does not yet. */
+  trackRegions(): void
   readonly news: Pick<PlacementDriverNews, 'failed'>
 }
 
@@ -63,6 +65,7 @@ export function openChangeData(deps: ChangeDataDeps, config: Config): ChangeData
       resolvedTs: (regionId) => resolved.of(regionId),
       onWaiting: () => steps.hurry(),
       observe(observer) {
+        deps.trackRegions()
         const stopHearing = store.observe(observer)
         steps.start()
         return () => {

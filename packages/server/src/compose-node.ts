@@ -176,7 +176,7 @@ async function compose(
       store: raftStore,
       diskSpace: diskSpaceGate,
       locks: memoryLocks,
-      safeTs: (regionId, appliedIndex) => resolvedTs.timestamps.safe.at(regionId, appliedIndex),
+      safeTs: (regionId, appliedIndex) => resolvedTs.safe.at(regionId, appliedIndex),
     },
     { raftEntryMaxBytes: config['raftstore.raft-entry-max-size'] },
   )
@@ -243,9 +243,10 @@ async function compose(
     },
   )
   raftStore.guardReads(storage.replicaReadGuard)
-  const resolvedTs = new ResolvedTsManager({
+  const resolvedTs: ResolvedTsManager = new ResolvedTsManager({
     ...{ store: raftStore, kv: raftKv, storage, clock, telemetry, logger, placementDriver, config: live, storeId },
     rpc: parts.rpc,
+    resolveLocks: (region, maxTs, signal) => client.resolveRegionLocks(region, maxTs, signal),
   })
   undo.push(async () => resolvedTs.close())
   const readIndex: ReadIndex = (context, read) => raftKv.readIndex(context, read)
@@ -258,6 +259,7 @@ async function compose(
       apiVersion: () => (apiMove?.isCommitted ? v2() : apiVersion),
       store: raftStore,
       resolved: resolvedTs.timestamps,
+      trackRegions: () => resolvedTs.trackRegions(),
     },
     config,
   )

@@ -3,6 +3,7 @@ import {
   type ClientOptions,
   createClient,
   findKeyspace,
+  firstKeyFrom,
   type LockSweepOptions,
   type LockSweepReport,
   type TikvClient,
@@ -14,6 +15,7 @@ import {
   type MethodBinding,
   type PlacementDriver,
   type Random,
+  type Region,
   type Rpc,
   StrataError,
   type Timestamp,
@@ -68,6 +70,12 @@ export class EmbeddedClient {
   /** Removes locks of ended transactions in all keyspaces, for garbage collection. Only the client of API V1 is bound to no keyspace. */
   resolveLocksBefore(safePoint: Timestamp, options: LockSweepOptions): Promise<LockSweepReport> {
     return this.#clientOf(undefined).resolveLocksBefore(safePoint, {}, options)
+  }
+
+  /** Like `resolveLocksBefore`, for the key range of one region. */
+  resolveRegionLocks({ startKey, endKey }: Region, maxTs: Timestamp, signal: AbortSignal): Promise<LockSweepReport> {
+    const range = { start: firstKeyFrom(startKey), end: firstKeyFrom(endKey) }
+    return this.#clientOf(undefined).resolveLocksBefore(maxTs, range, { signal })
   }
 
   /** @throws KeyspacesOffError, KeyspaceNotFoundError, KeyspaceNotEnabledError, and the errors of the placement driver */

@@ -1,4 +1,4 @@
-import { ResolvedTimestamps } from '@stratakv/change-feed'
+import { ResolvedTimestamps, type SafeTimestamps } from '@stratakv/change-feed'
 import {
   type Clock,
   type Gauge,
@@ -14,6 +14,7 @@ import {
 } from '@stratakv/core'
 import type { RaftKv, RaftStore } from '@stratakv/raftstore'
 import type { Storage } from '@stratakv/storage'
+import { AbandonedLockResolver, type AbandonedLockResolverDeps } from './abandoned-lock-resolver.ts'
 import type { LiveConfig } from './config/live-config.ts'
 import { LeaderNews } from './edge/leader-news.ts'
 import { leaderNewsService } from './edge/leader-news-service.ts'
@@ -33,6 +34,7 @@ export interface ResolvedTsManagerDeps {
   readonly rpc: Rpc | undefined
   readonly config: LiveConfig
   readonly storeId: StoreId
+  readonly resolveLocks: AbandonedLockResolverDeps['resolveLocks']
 }
 
 /** Room for about half a million locked keys. */
@@ -41,19 +43,22 @@ const lockBytesMax = MiB(64)
 /** The resolved timestamps of a store, which move forward by themselves, and what its leaders tell the other replicas about them. */
 export class ResolvedTsManager {
   readonly timestamps: ResolvedTimestamps
+  /** The safe timestamps for stale reads. All are 0 when `resolved-ts.enable` is false. */
+  readonly safe: Pick<SafeTimestamps, 'at' | 'heard'>
   /** Methods that other stores and clients call. */
   readonly methods: readonly MethodBinding[]
   readonly #deps: ResolvedTsManagerDeps
   readonly #news: LeaderNews
   readonly #reports: ResolvedTsReports
   readonly #metrics: Readonly<Record<'lowest' | 'lag' | 'unknown' | 'lockBytes', Gauge>>
+  #lockResolver: AbandonedLockResolver | undefined
   #timer: Timer | undefined
   #isClosed = false
 
   constructor(deps: ResolvedTsManagerDeps) {
     const { store, kv, storage, clock, placementDriver, logger, telemetry } = deps
     this.#deps = deps
-    this.#news = new LeaderNews(deps)
+    this.#news = new LeaderNews({ ...deps, advanceIntervalMs: deps.config.current['resolved-ts.advance-ts-interval'] })
     this.timestamps = new ResolvedTimestamps(
       {
         clock,
@@ -73,11 +78,12 @@ export class ResolvedTsManager {
       },
       { lockBytesMax },
     )
+    this.safe = deps.config.current['resolved-ts.enable'] ? this.timestamps.safe : { at: () => 0n, heard() {} }
     this.#reports = new ResolvedTsReports(
-      { ...deps, safe: this.timestamps.safe },
+      { ...deps, safe: this.safe },
       { intervalMs: deps.config.current['raftstore.report-min-resolved-ts-interval'] },
     )
-    this.methods = leaderNewsService({ store, safe: this.timestamps.safe })
+    this.methods = leaderNewsService({ store, safe: this.safe })
     const gauge = (name: string, help: string) => telemetry.gauge({ name: `tikv_resolved_ts_${name}`, help })
     this.#metrics = {
       lowest: gauge('min_resolved_ts', 'Lowest resolved timestamp of the regions that are led here.'),
@@ -99,14 +105,22 @@ export class ResolvedTsManager {
   /** Begins to follow the regions. Does nothing when `resolved-ts.enable` is false. */
   start(): void {
     if (!this.#deps.config.current['resolved-ts.enable']) return
+    this.trackRegions()
+    this.#reports.start()
+  }
+
+  /** Starts tracking locks and advancing timestamps. CDC needs this regardless of `resolved-ts.enable`. Idempotent. */
+  trackRegions(): void {
+    if (this.#lockResolver !== undefined || this.#isClosed) return
+    this.#lockResolver = new AbandonedLockResolver({ ...this.#deps, timestamps: this.timestamps })
     this.#deps.store.observe(this.timestamps)
     void this.#run()
-    this.#reports.start()
   }
 
   close(): void {
     this.#isClosed = true
     this.#timer?.cancel()
+    this.#lockResolver?.close()
     this.#reports.close()
     this.timestamps.close()
   }

@@ -2,7 +2,10 @@ import { duration, flag } from './key-kinds.ts'
 
 /** Keys of `@stratakv/change-feed` about resolved timestamps. */
 export const resolvedTsKeys = {
-  'resolved-ts.enable': flag(true, 'Lets replicas serve stale reads. Without this key such reads are refused.'),
+  'resolved-ts.enable': flag(
+    true,
+    'Lets replicas serve stale reads. When false, such reads are refused, and the store tracks locks and resolves abandoned ones only after its first CDC subscription.',
+  ),
   'resolved-ts.advance-ts-interval': duration(
     '5s',
     '10ms',

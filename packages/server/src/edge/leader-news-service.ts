@@ -6,7 +6,7 @@ import type { RaftStore, ReplicaView } from '@stratakv/raftstore'
 
 export interface LeaderNewsServiceDeps {
   readonly store: Pick<RaftStore, 'replicaView' | 'views'>
-  readonly safe: SafeTimestamps
+  readonly safe: Pick<SafeTimestamps, 'at' | 'heard'>
 }
 
 /** Serves what {@link LeaderNews} of other stores calls, and the lowest safe timestamp of this store for clients. */

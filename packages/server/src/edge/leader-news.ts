@@ -9,10 +9,14 @@ export interface LeaderNewsDeps {
   readonly placementDriver: Pick<PlacementDriver, 'store'>
   /** Absent: no other store can be reached. */
   readonly rpc: Rpc | undefined
+  /** `resolved-ts.advance-ts-interval`. It caps the timeout, because a region without a quorum delays the next round of all regions. */
+  readonly advanceIntervalMs: number
 }
 
 /** How long a store may take to answer, as in TiKV. It hears from the leaders again with their next step. */
 const answerMsMax = 5_000
+/** A very short interval must still leave time for a round trip. */
+const timeoutMsMin = 1_000
 
 /**
  * What the leaders of this store tell the other stores and ask them, with one call of `tikvpb.Tikv/CheckLeader` to each store for all regions.
@@ -81,12 +85,13 @@ export class LeaderNews {
 
   /** Returns the regions of which the store knows the same leader. A store that cannot be reached knows none. */
   async #call(storeId: StoreId, regions: LeaderInfo[]): Promise<readonly RegionId[]> {
-    const { rpc } = this.#deps
+    const { rpc, advanceIntervalMs } = this.#deps
+    const timeoutMs = Math.min(answerMsMax, Math.max(timeoutMsMin, advanceIntervalMs))
     try {
       const address = await this.#addressOf(storeId)
       if (rpc === undefined || address === undefined) return []
       const request = CheckLeaderRequest.create({ regions })
-      return (await rpc.unary(address, tikvMethods.checkLeader, request, { timeoutMs: answerMsMax })).regions
+      return (await rpc.unary(address, tikvMethods.checkLeader, request, { timeoutMs })).regions
     } catch {
       // Whoever sends Raft messages to that store reports the trouble. The store may have come back under another address.
       this.#addresses.delete(storeId)

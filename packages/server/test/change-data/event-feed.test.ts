@@ -15,10 +15,12 @@ import {
   RegionNotFoundError,
   type RpcStatusError,
   type RpcStream,
+  rpcStatus,
   ServerIsBusyError,
   StaleCommandError,
   type StrataError,
 } from '@stratakv/core'
+import { encodeKey } from '@stratakv/mvcc'
 import * as cdcpb from '@stratakv/proto/cdcpb'
 import { settled, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
@@ -108,7 +110,10 @@ function opened({ apiVersion = v1(), isMultiplexed = false, memoryBytes = 1 << 2
     stream,
     isMultiplexed,
   )
-  return { stream, clock, requests, subscriptions, memory, feed, problems }
+  const migrate = () => {
+    apiVersion = v2()
+  }
+  return { migrate, stream, clock, requests, subscriptions, memory, feed, problems }
 }
 
 const row = (key: string, value = 'v'): ChangeRow => ({
@@ -219,6 +224,39 @@ describe('a stream of changes', () => {
       await current.stream.say({ kvApi, requestId: kvApi })
     expect(current.requests.map(({ mode }) => mode)).toEqual(['tidb', 'raw', 'txn'])
     expect(current.stream.heard()).toMatchObject([{ value: { compatibility: {} } }])
+  })
+
+  it('fails when the store migrates to API V2, and then rejects API V1 ranges without TiDB keys', async () => {
+    const { stream, subscriptions, migrate } = opened()
+    await stream.say({})
+    migrate()
+    subscriptions[0]!.scanEnds()
+    subscriptions[0]!.resolve(20n)
+    await settled()
+    expect(stream).toMatchObject({ sent: [], ended: { status: rpcStatus.failedPrecondition } })
+
+    const after = opened({ apiVersion: v2() })
+    for (const [requestId, [start, end]] of ['am', 'nt', 'uz', 'mn', 'sz'].entries()) {
+      await after.stream.say({ requestId, startKey: encodeKey(bytes(start!)), endKey: encodeKey(bytes(end!)) })
+    }
+    expect(after.requests.map(({ requestId }) => requestId)).toEqual([3, 4])
+    expect(after.stream.heard()).toMatchObject(
+      Array(3).fill({ value: { compatibility: { requiredVersion: '6.2.0' } } }),
+    )
+  })
+
+  it('releases its subscriptions after an invalid request, and ignores later registrations', async () => {
+    const { stream, subscriptions } = opened()
+    for (const requestId of [1, Number.MAX_SAFE_INTEGER, 2]) await stream.say({ requestId })
+    expect(stream.ended).toMatchObject({ status: rpcStatus.invalidArgument })
+    expect(subscriptions.map(({ isEnded }) => isEnded)).toEqual([true])
+  })
+
+  it('stays open while its incremental scans are queued', async () => {
+    const { stream, clock } = opened()
+    await stream.say({})
+    await clock.advance(3_600_000)
+    expect(stream.ended).toBe('no')
   })
 
   it('names the features of EventFeedV2 that it does not know', () => {

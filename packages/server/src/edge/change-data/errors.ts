@@ -16,7 +16,7 @@ export class KvApiNotServedError extends StrataError {
   /** The TiKV version that clients are told to use. The store's `storage.api-version` is what matters. */
   readonly requiredVersion = '6.2.0'
   constructor(kvApi: string) {
-    super(`changes of ${kvApi} need storage.api-version = 2`)
+    super(`changes of ${kvApi} are not available with this store's storage.api-version`)
   }
 }
 

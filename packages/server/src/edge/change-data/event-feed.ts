@@ -1,10 +1,17 @@
 import type { KeyMode } from '@stratakv/api-v2'
-import { type ChangeCapture, ChangeQueue, type Subscription, type SubscriptionName } from '@stratakv/change-feed'
+import {
+  type ChangeCapture,
+  ChangeQueue,
+  ChangesUnreadableError,
+  type Subscription,
+  type SubscriptionName,
+} from '@stratakv/change-feed'
 import {
   type ApiVersion,
   type ByteQuota,
   type Clock,
   type ClusterId,
+  compareBytes,
   emptyBytes,
   type RegionId,
   RegionNotFoundError,
@@ -60,6 +67,7 @@ export class EventFeed {
   readonly #deps: EventFeedDeps
   readonly #stream: ChangeDataStream
   readonly #isMultiplexed: boolean
+  readonly #isOpenedBeforeV2: boolean
   readonly #queue: ChangeQueue
   /** By {@link nameOf}. An ended subscription stays until its last event is sent. */
   readonly #subscriptions = new Map<string, Subscription>()
@@ -76,6 +84,7 @@ export class EventFeed {
     this.#deps = deps
     this.#stream = stream
     this.#isMultiplexed = isMultiplexed
+    this.#isOpenedBeforeV2 = deps.apiVersion().name !== 'V2'
     this.#queue = new ChangeQueue({
       total: deps.memory,
       ownBytesMax: deps.memory.limitBytes * partOfMemory,
@@ -147,6 +156,9 @@ export class EventFeed {
     if (kvApi !== KvApi.TiDB && (apiVersion().name !== 'V2' || kvApiNames[kvApi] === undefined)) {
       return new KvApiNotServedError(kvApiNames[kvApi] ?? `API ${kvApi}`)
     }
+    if (kvApi === KvApi.TiDB && apiVersion().name === 'V2' && !overlapsTidbKeys(wantedRange(request))) {
+      return new KvApiNotServedError('API V1 keys outside the ranges of TiDB')
+    }
     const present = this.#subscriptions.get(nameOf(request))
     if (present !== undefined && !present.isEnded) return new DuplicateSubscriptionError(regionId)
     if (this.#subscriptions.size >= subscriptionCountMax) {
@@ -185,9 +197,14 @@ export class EventFeed {
   #flush(): void {
     this.#gathering?.cancel()
     this.#gathering = undefined
+    if (this.#isOpenedBeforeV2 && this.#deps.apiVersion().name === 'V2') {
+      // Applications now write to keyspaces, so the stream would keep advancing without their changes.
+      this.#fail(new RpcStatusError(rpcStatus.failedPrecondition, 'the store has migrated to API V2: subscribe again'))
+    }
     while (!this.#isOver && !this.#isBlocked && this.#queue.eventCount > 0) {
       const events = this.#queue.shift(messageBytesMax)
       for (const event of events) if (event.type === 'ended') this.#ended(event.of, event.error)
+      if (this.#isOver) return
       for (const message of eventMessages(events, this.#features!)) {
         if (!this.#stream.write(message)) this.#isBlocked = true
       }
@@ -197,6 +214,8 @@ export class EventFeed {
 
   #ended(name: SubscriptionName, error: StrataError): void {
     this.#deps.onEnded(name.regionId, error, this.#stream.peer)
+    // The protocol has no event for this, and clients retry every region error forever.
+    if (error instanceof ChangesUnreadableError) this.#fail(new RpcStatusError(rpcStatus.dataLoss, error.message))
     if (this.#subscriptions.get(nameOf(name))?.isEnded) this.#subscriptions.delete(nameOf(name))
   }
 
@@ -216,6 +235,7 @@ export class EventFeed {
   }
 
   #fail(error: RpcStatusError): void {
+    if (this.#isOver) return
     this.close()
     this.#stream.fail(error)
   }
@@ -228,6 +248,13 @@ function nameOf({ regionId, requestId }: SubscriptionName): string {
 function modeOf(kvApi: number): KeyMode {
   if (kvApi === KvApi.RawKV) return 'raw'
   return kvApi === KvApi.TxnKV ? 'txn' : 'tidb'
+}
+
+/** With API V2, only keys that begin with `m` or `t` are outside all keyspaces. */
+function overlapsTidbKeys({ start, end }: RequestRange): boolean {
+  return [0x6d, 0x74].some(
+    (byte) => (start[0] ?? 0) <= byte && (end.length === 0 || compareBytes(Uint8Array.of(byte), end) < 0),
+  )
 }
 
 /** The range of the request, in keys as users write them. As in TiKV, bounds that are not encoded keys count as none. */

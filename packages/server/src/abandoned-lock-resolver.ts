@@ -1,0 +1,100 @@
+import type { ResolvedTimestamps } from '@stratakv/change-feed'
+import {
+  type Clock,
+  maxTimestamp,
+  type PlacementDriver,
+  type Region,
+  type RegionId,
+  type Timer,
+  type Timestamp,
+} from '@stratakv/core'
+import type { Logger } from './log/logger.ts'
+
+export interface AbandonedLockResolverDeps {
+  readonly clock: Clock
+  readonly logger: Pick<Logger, 'warn'>
+  readonly placementDriver: Pick<PlacementDriver, 'timestamps'>
+  readonly timestamps: Pick<ResolvedTimestamps, 'lockedRegions'>
+  /** Resolves the region's locks with a start timestamp up to `maxTs`, unless their transactions are alive. */
+  resolveLocks(region: Region, maxTs: Timestamp, signal: AbortSignal): Promise<unknown>
+}
+
+/** Two polls and the default `resolved-ts.advance-ts-interval` must fit into the 10 s that docs/guides/changes.md promises. */
+const pollIntervalMs = 2000
+/** Regions that are resolved concurrently, so that one unreachable primary does not delay the other regions. */
+const concurrency = 16
+
+/**
+ * Resolves the locks that crashed clients leave in the regions that this store leads. Otherwise such a lock holds back the resolved timestamp
+ * until its key is read. Subscribers cannot do this themselves: the lock may be in another keyspace.
+ *
+ * A transaction is checked once two consecutive polls have seen it, so ordinary commits cost no request.
+ */
+export class AbandonedLockResolver {
+  readonly #deps: AbandonedLockResolverDeps
+  readonly #abort = new AbortController()
+  /** The start timestamps that the previous poll saw. */
+  #seen = new Map<RegionId, ReadonlySet<Timestamp>>()
+  readonly #queue = new Map<RegionId, { readonly region: Region; readonly maxTs: Timestamp }>()
+  readonly #inFlight = new Set<RegionId>()
+  /** Regions whose failure has been logged since they last had no locks. */
+  readonly #failing = new Set<RegionId>()
+  #timer: Timer
+
+  constructor(deps: AbandonedLockResolverDeps) {
+    this.#deps = deps
+    this.#timer = deps.clock.after(pollIntervalMs, () => this.#poll())
+  }
+
+  close(): void {
+    this.#timer.cancel()
+    this.#queue.clear()
+    this.#abort.abort()
+  }
+
+  #poll(): void {
+    const previous = this.#seen
+    this.#seen = new Map()
+    // A region with too many locks to track may hold a lock of any transaction.
+    for (const { region, startTimestamps = new Set([maxTimestamp]) } of this.#deps.timestamps.lockedRegions()) {
+      this.#seen.set(region.id, startTimestamps)
+      let maxTs = -1n
+      for (const startTs of previous.get(region.id) ?? []) {
+        if (startTs > maxTs && startTimestamps.has(startTs)) maxTs = startTs
+      }
+      if (maxTs >= 0n && !this.#inFlight.has(region.id)) this.#queue.set(region.id, { region, maxTs })
+    }
+    for (const id of this.#failing) if (!this.#seen.has(id)) this.#failing.delete(id)
+    this.#timer = this.#deps.clock.after(pollIntervalMs, () => this.#poll())
+    this.#dispatch()
+  }
+
+  #dispatch(): void {
+    for (const [id, { region, maxTs }] of this.#queue) {
+      if (this.#inFlight.size >= concurrency) return
+      this.#queue.delete(id)
+      this.#inFlight.add(id)
+      void this.#resolve(region, maxTs).then(() => {
+        this.#inFlight.delete(id)
+        this.#dispatch()
+      })
+    }
+  }
+
+  async #resolve(region: Region, maxTs: Timestamp): Promise<void> {
+    const { placementDriver, resolveLocks, logger } = this.#deps
+    const { signal } = this.#abort
+    try {
+      // A lock scan raises the store's max_ts, so it must not use a timestamp in the future.
+      const now = await placementDriver.timestamps(1)
+      await resolveLocks(region, maxTs < now ? maxTs : now, signal)
+    } catch (error) {
+      if (signal.aborted || this.#failing.has(region.id)) return
+      this.#failing.add(region.id)
+      logger.warn('cannot resolve the locks that hold back the resolved timestamp; retrying', {
+        regionId: region.id,
+        error: String(error),
+      })
+    }
+  }
+}
