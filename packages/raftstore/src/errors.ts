@@ -133,3 +133,11 @@ export class ForeignRaftLogError extends StrataError {
     this.ownerStoreId = owner.storeId
   }
 }
+
+/** A write is malformed. It was not proposed, and has no effect. */
+export class InvalidWriteError extends StrataError {
+  readonly code = 'RAFTSTORE_INVALID_WRITE'
+  constructor(regionId: RegionId, detail: string) {
+    super(`region ${regionId}: invalid write: ${detail}`)
+  }
+}

@@ -26,6 +26,7 @@ export {
   ForeignRaftLogError,
   ForeignSenderError,
   InconsistentReplicaError,
+  InvalidWriteError,
   RaftLogLostError,
   SnapshotRefusedError,
   StateRecordError,

@@ -26,7 +26,7 @@ import {
 import { changesBytes } from './command/region-command.ts'
 import type { DiskSpaceGate } from './disk-space-gate.ts'
 import { RegionSnapshot } from './region-snapshot.ts'
-import { hasOneVoter } from './region-voters.ts'
+import { isSoleVoter } from './region-voters.ts'
 import type { Replica } from './replica/replica.ts'
 import type { RaftStore } from './store/raft-store.ts'
 import { writeRefusal } from './write-refusal.ts'
@@ -97,8 +97,8 @@ export class RaftKv implements Kv {
     const replica = this.#admitRead(context)
     // After a failure, a region whose only voter is here can still be read: no other store can have taken it over. It is not read when its
     // engine lacks writes that were answered. A restart brings them back from the log.
-    const isSoleVoter = () => replica.isLeader && hasOneVoter(replica.region)
-    if (this.#store.failure !== undefined && isSoleVoter() && !replica.reads.isBehind) return this.#snapshotOf(replica)
+    const leadsAlone = () => replica.isLeader && isSoleVoter(replica.region, replica.meta)
+    if (this.#store.failure !== undefined && leadsAlone() && !replica.reads.isBehind) return this.#snapshotOf(replica)
     const readable = context.replicaRead ? replica.reads.readableAnywhere(read) : replica.reads.readable()
     if (readable === undefined) return this.#snapshotOf(replica)
     // The region may have been split, moved or removed during the wait.

@@ -1,10 +1,5 @@
 import type { Peer, Region } from '@stratakv/core'
 
-/** True when the region has a single voter, which is a majority by itself. */
-export function hasOneVoter({ peers }: Region): boolean {
-  return peers.filter(({ role }) => role !== 'learner').length === 1
-}
-
 /**
  * True when the members that `agrees` names are a majority. While members change, the voters before and after the change each need a majority
  * of their own.
@@ -14,4 +9,10 @@ export function isMajority({ peers }: Region, agrees: (peer: Peer) => boolean): 
   const before = peers.filter(({ role }) => role === 'voter' || role === 'demoting-voter')
   const after = peers.filter(({ role }) => role === 'voter' || role === 'incoming-voter')
   return isEnough(before) && isEnough(after)
+}
+
+/** True when `peer` is the region's only voter. */
+export function isSoleVoter({ peers }: Region, peer: Peer): boolean {
+  const voters = peers.filter(({ role }) => role !== 'learner')
+  return voters.length === 1 && voters[0]!.id === peer.id
 }

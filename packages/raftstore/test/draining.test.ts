@@ -52,6 +52,7 @@ function heldLoop() {
       engine,
       confChanges: eraftConfChanges,
       onFailed,
+      reserveSplit: () => true,
       targetOf: () => undefined,
       onDeleted: () => {},
       answersEarly: () => true,

@@ -19,10 +19,11 @@ import {
   sleep,
   type Timer,
 } from '@stratakv/core'
-import { PeerChangeError } from '../apply/change-peers.ts'
+import { changePeers, PeerChangeError } from '../apply/change-peers.ts'
 import { MergeError } from '../apply/merge-region.ts'
 import { SplitError, splitRegion } from '../apply/split-region.ts'
 import type { PeerConfChange } from '../command/region-command.ts'
+import { isMajority, isSoleVoter } from '../region-voters.ts'
 import type { Replica } from '../replica/replica.ts'
 import { isCloseBehind } from '../store/leader-handover.ts'
 import type { RaftStore } from '../store/raft-store.ts'
@@ -60,6 +61,8 @@ const renewedHeartbeatMs = 1000
 const catchUpMsMax = 1500
 /** How often to look whether it can. */
 const catchUpLookMs = 10
+/** A voter counts for the quorum after a conf change if it has responded within this time. */
+const responsiveMs = 5000
 
 /**
  * Speaks with the placement driver for the regions that are led on this store. It reports each region regularly and after every change,
@@ -210,12 +213,11 @@ export class RegionAgent {
 
   async #carryOut(replica: Replica, order: RegionOrder): Promise<void> {
     const { region } = replica
-    const { epoch } = region
     switch (order.type) {
       case 'change-peer':
-        return replica.propose({ epoch, body: { type: 'change-peers', changes: [changeOf(order.change)] } })
+        return this.#changePeers(replica, [changeOf(order.change)])
       case 'change-peers':
-        return replica.propose({ epoch, body: { type: 'change-peers', changes: order.changes.map(changeOf) } })
+        return this.#changePeers(replica, order.changes.map(changeOf))
       case 'transfer-leader':
         return this.#transferLeader(replica, order.peer.id)
       case 'split': {
@@ -226,6 +228,29 @@ export class RegionAgent {
       case 'merge':
         return this.#deps.store.mergeInto(region.id, order.target)
     }
+  }
+
+  /** Proposes a conf change unless it would make the region unavailable. PD learns of a failed store later than the leader does. */
+  async #changePeers(replica: Replica, changes: readonly PeerConfChange[]): Promise<void> {
+    const { clock } = this.#deps
+    const { region, meta, members } = replica
+    const after = changePeers(region, changes)
+    if (!after.peers.some(({ id, role }) => id === meta.id && role !== 'learner')) {
+      throw new PeerChangeError(region, `peer ${meta.id} is the leader; transfer the leadership first`)
+    }
+    const startedAt = clock.now()
+    // A sole voter may add a second one directly, which cannot respond before it exists.
+    const isExempt = (id: PeerId) => isSoleVoter(region, meta) && !region.peers.some((peer) => peer.id === id)
+    const hasQuorum = () =>
+      isMajority(after, ({ id }) => isExempt(id) || members.isHealthy(id, startedAt - responsiveMs))
+    if (!hasQuorum()) for (const { id } of members.others) replica.sleep.rouseMember(id)
+    while (!hasQuorum()) {
+      if (this.#isClosed || clock.now() >= startedAt + catchUpMsMax) {
+        throw new PeerChangeError(region, 'the responsive voters would not be a quorum after the change')
+      }
+      await sleep(clock, catchUpLookMs)
+    }
+    return replica.propose({ epoch: region.epoch, body: { type: 'change-peers', changes } })
   }
 
   /** Transfers the leadership as soon as the member can take it. Gives up when that takes long: the order then comes again. */

@@ -16,10 +16,9 @@ export interface StalePeersOptions {
 }
 
 /**
- * Finds replicas whose peer was removed while they could not hear of it. The members that could tell them may be gone, too. So the
- * placement driver is asked about a replica that has had no leader for long. The replica is removed if the region has a newer epoch and
- * does not have the peer any more. If the placement driver does not know the region, the other members are asked: they remember it if the
- * region was merged.
+ * Finds replicas whose peer was removed while they could not hear of it. Such a replica holds back the store's resolved
+ * timestamp, so at every check a replica without a leader contacts the other members, which know of a removal or a merge. They may be gone,
+ * too. So after a long time the placement driver is asked, and the replica is removed if the region has a newer epoch without the peer.
  */
 export class StalePeers {
   readonly #deps: StalePeersDeps
@@ -57,6 +56,7 @@ export class StalePeers {
       (replica) => !replica.members.hearsLeader(this.#options.checkMs),
     )
     this.#leaderless = new Map(leaderless.map(({ regionId }) => [regionId, this.#leaderless.get(regionId) ?? now]))
+    for (const replica of leaderless) replica.members.ask()
     for (const [regionId, since] of this.#leaderless) {
       if (now - since < this.#options.leaderMissingMsMax) continue
       try {
@@ -72,7 +72,5 @@ export class StalePeers {
     const route = await placementDriver.regionById(regionId)
     if (this.#isClosed) return
     if (route !== undefined) store.removeIfStale(route.region)
-    // The region may be new or merged, and the placement driver cannot say which.
-    else store.replicas.get(regionId)?.members.ask()
   }
 }

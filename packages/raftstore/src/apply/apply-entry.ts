@@ -44,7 +44,7 @@ export type ApplyEffect =
   /** The region `source` has ended. `caughtUp` are entries of the source that this store had not applied before. */
   | { readonly type: 'commit-merge'; readonly source: Region; readonly caughtUp: readonly AppliedEntry[] }
 
-/** What an entry does. It is the same on every replica. */
+/** What an entry does. Its effect on its own region is the same on every replica. */
 export interface AppliedEntry {
   readonly after: RegionState
   readonly steps: readonly EngineStep[]
@@ -84,6 +84,8 @@ export interface ApplyContext {
   readonly confChanges: ConfChangeCodec
   /** This store's replica of a region that is to be taken over. */
   readonly sourceOf: (regionId: RegionId) => MergeSource | undefined
+  /** See `ReplicaLives.reserveSplit`. */
+  readonly reserveSplit: (created: Region) => boolean
 }
 
 /**
@@ -136,7 +138,9 @@ export function applyEntry(
         const { derived, created } = splitRegion(state.region, body.parts, body.rightDerive)
         const steps = [
           regionStateStep(derived),
-          ...created.flatMap((region) => [regionStateStep(region), freshApplyStep(region)]),
+          ...created
+            .filter(context.reserveSplit)
+            .flatMap((region) => [regionStateStep(region), freshApplyStep(region)]),
         ]
         return { ...nothing({ ...after, region: derived }, undefined), steps, effect: { type: 'split', created } }
       })
@@ -221,7 +225,8 @@ function catchUp(
   })
 }
 
-function commandOf({ type, data }: Entry, confChanges: ConfChangeCodec): RegionCommand | undefined {
+/** The command of an entry; `undefined` for an empty entry. @throws CommandRecordError */
+export function commandOf({ type, data }: Entry, confChanges: ConfChangeCodec): RegionCommand | undefined {
   if (type === 'normal') return data.length === 0 ? undefined : decodeCommand(data)
   const change = confChanges.decode(type, data)
   return change.context.length === 0 ? undefined : decodeCommand(change.context)

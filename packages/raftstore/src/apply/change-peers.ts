@@ -1,6 +1,7 @@
 import { type Peer, type PeerRole, type Region, StrataError } from '@stratakv/core'
 import type { ConfChange, ConfState } from '@stratakv/raft'
 import type { PeerConfChange } from '../command/region-command.ts'
+import { areDistinctIds } from './ids.ts'
 
 /** A change of peers does not fit the region, and has no effect. */
 export class PeerChangeError extends StrataError {
@@ -55,6 +56,18 @@ export function changePeers(region: Region, changes: readonly PeerConfChange[]):
   )
   if (!peers.some(({ role }) => role === 'voter' || role === 'incoming-voter')) {
     throw new PeerChangeError(region, 'no voter would be left')
+  }
+  const named = [
+    ...region.peers,
+    ...peers.filter(({ storeId }) => !region.peers.some((old) => old.storeId === storeId)),
+  ]
+  if (!areDistinctIds(named.map(({ id }) => id)) || !areDistinctIds([...stores])) {
+    const list = named.map(({ id, storeId }) => `${id} on store ${storeId}`).join(', ')
+    throw new PeerChangeError(region, `peers and stores need distinct positive ids: ${list}`)
+  }
+  // Raft would enter a joint configuration that the roles of the peers do not record, so it could never be left.
+  if (becomesJoint && !peers.some(({ role }) => isJointRole(role))) {
+    throw new PeerChangeError(region, 'a joint change must change a voter; change learners one at a time')
   }
   return withPeers(region, peers, changes.length)
 }

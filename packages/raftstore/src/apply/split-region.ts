@@ -1,5 +1,6 @@
 import { compareBytes, emptyBytes, keyInRange, type Peer, type Region, StrataError, toHex } from '@stratakv/core'
 import type { SplitPart } from '../command/region-command.ts'
+import { areDistinctIds } from './ids.ts'
 
 /** A split does not fit the region, and has no effect. */
 export class SplitError extends StrataError {
@@ -24,6 +25,10 @@ export interface SplitRegions {
  */
 export function splitRegion(region: Region, parts: readonly SplitPart[], rightDerive: boolean): SplitRegions {
   if (parts.length === 0) throw new SplitError(region, 'a split needs a key')
+  const regionIds = parts.map(({ regionId }) => regionId)
+  if (!areDistinctIds([region.id, ...regionIds])) {
+    throw new SplitError(region, `new regions need distinct positive ids: ${regionIds.join(', ')}`)
+  }
   const keys = parts.map(({ splitKey }) => splitKey)
   for (const [at, key] of keys.entries()) {
     const after = at === 0 ? region.startKey : keys[at - 1]!
@@ -50,6 +55,9 @@ function peersOf(region: Region, { regionId, peerIds }: SplitPart): Peer[] {
       region,
       `it has ${region.peers.length} peers, and region ${regionId} is given ${peerIds.length} ids`,
     )
+  }
+  if (!areDistinctIds(peerIds)) {
+    throw new SplitError(region, `the peers of region ${regionId} need distinct positive ids: ${peerIds.join(', ')}`)
   }
   return region.peers.map((peer, at): Peer => ({ ...peer, id: peerIds[at]! }))
 }

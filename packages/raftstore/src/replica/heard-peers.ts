@@ -12,6 +12,10 @@ export class HeardPeers {
     this.#at.set(peer.id, now)
   }
 
+  get all(): Peer[] {
+    return [...this.#peers.values()]
+  }
+
   /** The peer as its last message describes it. */
   peer(id: PeerId): Peer | undefined {
     return this.#peers.get(id)

@@ -3,15 +3,18 @@ import {
   isPromise,
   type KvEngine,
   type LogIndex,
+  type Peer,
   type RaftLogEngine,
   type Region,
   type RegionEpoch,
   type RegionId,
+  type StoreId,
 } from '@stratakv/core'
 import type { Entry, HardState } from '@stratakv/raft'
-import { decodeEntry } from '@stratakv/raft/wire'
-import { RaftLogLostError } from '../errors.ts'
-import { applyStateKey, restoredEpochKey } from '../keys.ts'
+import { decodeEntry, eraftConfChanges } from '@stratakv/raft/wire'
+import { commandOf } from '../apply/apply-entry.ts'
+import { RaftLogLostError, StateRecordError } from '../errors.ts'
+import { applyStateKey, regionStateKey, restoredEpochKey } from '../keys.ts'
 import type { ApplyProgress, LogPosition, MergeState } from '../region-state.ts'
 import {
   decodeApplyState,
@@ -54,10 +57,13 @@ export async function loadReplica(
   const { applied, truncated, commit } =
     record === undefined ? fresh : decodeApplyState(applyStateKey(region.id), record)
   const raftRecord = await logEngine.get(region.id, raftStateKey)
-  // A region that bootstrap or a split has made has no record in the log engine before its first entry.
-  const initialHardState = { term: truncated.term, vote: 0, commit: truncated.index }
+  const stored = raftRecord && decodeRaftState(raftRecord)
+  // Before its first entry, a region that bootstrap or a split has made has no record in the log engine, or only the hard state that its
+  // peer persisted while it was uninitialized.
   const { hardState, lastIndex } =
-    raftRecord === undefined ? { hardState: initialHardState, lastIndex: truncated.index } : decodeRaftState(raftRecord)
+    stored !== undefined && stored.lastIndex > 0
+      ? stored
+      : { hardState: hardStateAt(truncated, stored?.hardState), lastIndex: truncated.index }
   const entries = await readLog(logEngine, region.id, truncated, lastIndex)
   const termOf = (index: LogIndex) =>
     index === truncated.index ? truncated.term : (entries[index - truncated.index - 1]?.term ?? noTerm)
@@ -113,14 +119,30 @@ export function unknownReplica(id: RegionId, hardState: HardState): LoadedReplic
  * voted.
  */
 export function freshReplica(region: Region, voted: HardState | undefined): LoadedReplica {
-  const { term, vote } = voted ?? { term: 0, vote: 0 }
-  const { index: commit } = initialPosition
-  const hardState =
-    term > initialPosition.term ? { term, vote, commit } : { term: initialPosition.term, vote: 0, commit }
+  const hardState = hardStateAt(initialPosition, voted)
   return { region, progress: { applied: initialPosition, truncated: initialPosition }, hardState, entries: [] }
 }
 
 /** @throws StateRecordError */
 export function hardStateOf(record: Uint8Array | undefined): HardState {
   return record === undefined ? { term: 0, vote: 0, commit: 0 } : decodeRaftState(record).hardState
+}
+
+/** The hard state of an empty log that begins after this position. It keeps an earlier vote. */
+function hardStateAt({ index: commit, term }: LogPosition, voted: HardState | undefined): HardState {
+  return voted !== undefined && voted.term >= term ? { ...voted, commit } : { term, vote: 0, commit }
+}
+
+/**
+ * The peer of a replica that had applied its own removal when the store stopped, and had not written its tombstone yet.
+ * @throws StateRecordError when the log has no such removal
+ */
+export function removedPeerOf({ region, entries }: LoadedReplica, storeId: StoreId): Peer {
+  for (const entry of entries.toReversed()) {
+    const body = commandOf(entry, eraftConfChanges)?.body
+    if (body?.type !== 'change-peers') continue
+    const removal = body.changes.find(({ type, peer }) => type === 'remove-node' && peer.storeId === storeId)
+    if (removal !== undefined) return removal.peer
+  }
+  throw new StateRecordError(regionStateKey(region.id), `store ${storeId} is not among its peers`)
 }

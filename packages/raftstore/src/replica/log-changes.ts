@@ -10,8 +10,8 @@ export function logChangesOf(
   current: HardState,
   lastIndex: LogIndex,
 ): RaftLogChange[] {
-  // The hard state is written while the snapshot is applied.
-  if (!mustSync || snapshot !== undefined) return []
+  // The hard state is written while a snapshot is applied. Entries that follow the snapshot are not.
+  if (!mustSync || (snapshot !== undefined && entries.length === 0)) return []
   const { term, vote, commit } = news ?? current
   const changes: RaftLogChange[] = []
   const first = entries[0]

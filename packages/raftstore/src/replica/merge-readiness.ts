@@ -23,7 +23,9 @@ export interface MergeFacts {
   readonly lastIndex: LogIndex
   /** The leader's own log is durable up to this index. */
   readonly persisted: LogIndex
-  readonly log: Pick<ReplicaLog, 'entries'>
+  /** No snapshot that may still be in flight has a greater index. */
+  readonly sentSnapshotIndex: LogIndex
+  readonly log: Pick<ReplicaLog, 'entries' | 'firstIndex'>
 }
 
 /**
@@ -42,6 +44,9 @@ export function mergeMinIndex(facts: MergeFacts, limits: MergeLimits): LogIndex 
   const matched = Math.min(persisted, ...members.map(({ match }) => match))
   const allCommitted = Math.min(committed, ...members.map((member) => member.committed))
   if (matched === 0 || members.some(({ state }) => state === 'snapshot')) refuse('a replica waits for a snapshot')
+  // Such a snapshot could replace the source's data and log while the target takes them over.
+  if (matched < facts.sentSnapshotIndex) refuse('a snapshot may be in flight')
+  if (Math.min(allCommitted, matched) + 1 < log.firstIndex()) refuse('a replica is behind the start of the log')
   if (lastIndex - matched > limits.logGapMax) refuse('a replica is too far behind')
   if (lastIndex - allCommitted > 2 * limits.logGapMax) refuse('a replica is too far behind in what it has applied')
   const entries = entriesBehind(log, Math.min(allCommitted, matched), lastIndex) ?? refuse('its log is being read')
@@ -95,7 +100,16 @@ export function mergeCommand(replica: Replica, target: Region, limits: MergeLimi
   replica.proposeWaiting()
   const members = [...node.progress].filter(([id]) => id !== meta.id).map(([, progress]) => progress)
   const { committed, lastIndex, persisted } = node.status
-  const facts = { region, target, members, committed, lastIndex, persisted, log }
+  const facts = {
+    sentSnapshotIndex: replica.sentSnapshotIndex,
+    region,
+    target,
+    members,
+    committed,
+    lastIndex,
+    persisted,
+    log,
+  }
   const minIndex = mergeMinIndex(facts, limits)
   return { epoch: region.epoch, body: { type: 'prepare-merge', target, minIndex } }
 }

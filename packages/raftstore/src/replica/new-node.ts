@@ -24,6 +24,7 @@ export function newNode(
       applyingBytesMax,
       checkQuorum: true,
       preVote: true,
+      stepsDownOnRemoval: true,
       reportsCommit: true,
       tellsCommitLater: true,
       avoidsSplitVotes: true,

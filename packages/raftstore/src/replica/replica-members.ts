@@ -100,7 +100,9 @@ export class ReplicaMembers {
    * was removed answers with that news.
    */
   ask(): void {
-    for (const to of this.others) this.#deps.tell(extraMessage(this.#replica, to, 'wake-up'))
+    // An uninitialized replica knows only the peers that have sent it messages.
+    const known = this.#replica.region.peers.length > 0 ? this.others : this.#heard.all
+    for (const to of known) this.#deps.tell(extraMessage(this.#replica, to, 'wake-up'))
   }
 
   /**
@@ -123,6 +125,11 @@ export class ReplicaMembers {
   /** For a leader: the members that need a snapshot, because the log no longer has their next entry. */
   get pending(): Peer[] {
     return this.others.filter(({ id }) => this.#lacksData(id))
+  }
+
+  /** For a leader: true for itself, and for a member that has responded since `since` and needs no snapshot. */
+  isHealthy(id: PeerId, since: Instant): boolean {
+    return id === this.#replica.meta.id || (this.#heard.lastAt(id) >= since && !this.#lacksData(id))
   }
 
   #lacksData(id: PeerId): boolean {

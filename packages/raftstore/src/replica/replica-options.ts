@@ -2,6 +2,7 @@ import type { Clock, LogIndex, RaftLogChange, Random, ReplicaReadGuard } from '@
 import type { ConfChangeCodec, Entry, Snapshot } from '@stratakv/raft'
 import type { AppliedEntry } from '../apply/apply-entry.ts'
 import type { PeerMessage } from '../peer-message.ts'
+import type { CommandLimits } from './command-checks.ts'
 import type { ProposeWaits } from './propose-waits.ts'
 import type { ReadEntries } from './replica-log.ts'
 
@@ -12,6 +13,7 @@ export interface ReplicaDeps {
   /** Of the whole store. */
   readonly proposeWaits: ProposeWaits
   readonly readEntries: ReadEntries
+  readonly limits: CommandLimits
   /** The log engine has failed, and the store has to stop. */
   readonly onFailed: (error: Error) => void
   /** The replica may have work: the store should call `collect`. Not called within the constructor. */
@@ -44,8 +46,8 @@ export interface ReplicaWork {
   readonly persistedMessages: readonly PeerMessage[]
   readonly committedEntries: readonly Entry[]
   /**
-   * Replaces the replica's data and log. There are no entries then. When the snapshot is applied and durable, the store calls
-   * `Replica.restored`.
+   * Replaces the replica's data and log. When the snapshot is applied and durable, the store calls `Replica.restored`, and only then
+   * writes `changes`.
    */
   readonly snapshot: Snapshot | undefined
   /** Grows by one with each work of the replica. */

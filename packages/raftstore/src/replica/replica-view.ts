@@ -1,5 +1,5 @@
 import type { Instant, LogIndex, Peer, Region, Term } from '@stratakv/core'
-import { hasOneVoter } from '../region-voters.ts'
+import { isSoleVoter } from '../region-voters.ts'
 import type { Replica } from './replica.ts'
 
 /** What a replica knows about its region. This is a copy, which does not change later. */
@@ -23,7 +23,7 @@ export interface ReplicaView {
 export function replicaView(replica: Replica, now: Instant): ReplicaView {
   const { region, term, meta: peer, leader, progress, reads, merging, stopped } = replica
   const isLeader = reads.hasEverything && merging === undefined && stopped === undefined
-  const isSure = isLeader && (hasOneVoter(region) || reads.isLocal(now))
+  const isSure = isLeader && (isSoleVoter(region, peer) || reads.isLocal(now))
   const leads = isSure ? 'sure' : isLeader ? 'unsure' : 'no'
   return { region, term, peer, leader, appliedIndex: progress.applied.index, leads }
 }

@@ -1,6 +1,7 @@
 import {
   type DownPeer,
   type Instant,
+  type LogIndex,
   MergingModeError,
   NotLeaderError,
   type Peer,
@@ -27,6 +28,8 @@ import { confStateOfRegion, PeerChangeError } from '../apply/change-peers.ts'
 import type { RegionCommand } from '../command/region-command.ts'
 import type { PeerMessage } from '../peer-message.ts'
 import type { ApplyProgress, LogPosition, MergeState, RegionState } from '../region-state.ts'
+import { isSoleVoter } from '../region-voters.ts'
+import { checkCommand, isForwardable } from './command-checks.ts'
 import { HandOver } from './hand-over.ts'
 import type { LoadedReplica } from './load-replica.ts'
 import { LogCollector, type LogGcOptions } from './log-gc.ts'
@@ -99,7 +102,7 @@ export class Replica {
     this.members = new ReplicaMembers(this, deps)
     this.sleep = new ReplicaSleep(this, deps, options)
     const confState = confStateOfRegion(region)
-    this.#voteEmbargo = new VoteEmbargo(isRestored && confState.voters.length > 1 ? options.electionTicks : 0)
+    this.#voteEmbargo = new VoteEmbargo(isRestored && !isSoleVoter(region, meta) ? options.electionTicks : 0)
     this.log = new ReplicaLog(
       { hardState, confState, truncated: progress.truncated, entries },
       {
@@ -148,6 +151,16 @@ export class Replica {
   /** True when the engine has the region's data. It does not before the first snapshot, nor while a snapshot replaces the data. */
   get hasData(): boolean {
     return this.isInitialized && !this.#work.isRestoring
+  }
+
+  /** True while a Raft snapshot is being applied. */
+  get isRestoring(): boolean {
+    return this.#work.isRestoring
+  }
+
+  /** See {@link WorkCollector.sentSnapshotIndex}. */
+  get sentSnapshotIndex(): LogIndex {
+    return this.#work.sentSnapshotIndex
   }
 
   /** The merge that is prepared for this region, until it is done or rolled back. */
@@ -217,6 +230,7 @@ export class Replica {
   /** Gives Raft a message from another peer. */
   step({ from, message }: PeerMessage): void {
     if (!this.#voteEmbargo.lets(message)) return
+    if (message.type === 'propose' && !isForwardable(message.entries)) return
     this.members.heard(from)
     // A late heartbeat response must not wake a sleeping region.
     if (message.type !== 'heartbeat-response') this.sleep.stir(from.id)
@@ -256,6 +270,7 @@ export class Replica {
         reject(refusal)
         return
       }
+      checkCommand(this.region, command, this.#deps.limits)
       this.sleep.stir()
       const settle = (error?: Error) => (error === undefined ? resolve() : reject(error))
       this.#proposer.add({ command, onStage, settle })
@@ -354,6 +369,8 @@ export class Replica {
 
   /** What the store has to do for this replica now; `undefined` when there is nothing. */
   collect(): ReplicaWork | undefined {
+    // A late callback must not make a destroyed replica write to its log again.
+    if (this.#stopped !== undefined) return undefined
     this.proposeWaiting()
     this.reads.collect()
     return this.#work.collect(() => this.isIdle)

@@ -31,6 +31,8 @@ export class WorkCollector {
   readonly #underWay = new UnderWay()
   #applyingIndex: LogIndex
   #isRestoring = false
+  /** For a leader: no snapshot that may still be in flight has a greater index. */
+  sentSnapshotIndex: LogIndex = 0
 
   /** `applied`: the last entry that the engine had when the replica was opened. */
   constructor(replica: WorkFacts, applied: LogIndex, deps: WorkCollectorDeps) {
@@ -62,6 +64,8 @@ export class WorkCollector {
     if (this.#isRestoring || (node.pendingSnapshot !== undefined && !isIdle())) return undefined
     const { reads, onRole } = this.#deps
     const ready = node.ready()
+    // Earlier leaders may have sent a snapshot of any entry that this one has inherited.
+    if (ready.softState?.role === 'leader') this.sentSnapshotIndex = log.lastIndex()
     if (ready.softState !== undefined) onRole(ready.softState.role)
     for (const { index, context } of ready.readStates) reads.answered(context, index)
     const { entries, committedEntries, snapshot, number } = ready
@@ -107,6 +111,8 @@ export class WorkCollector {
       const to = this.#replica.members.byId(message.to)
       // The receiver was removed just now, or this replica has not heard of it yet.
       if (to === undefined) continue
+      if (message.snapshot !== undefined)
+        this.sentSnapshotIndex = Math.max(this.sentSnapshotIndex, message.snapshot.index)
       if (message.type === 'timeout-now') this.#deps.reads.forfeit(message.term)
       outgoing.push(stamped(message, this.#replica, to))
     }

@@ -91,7 +91,7 @@ export class SnapshotExchange {
 
   /** To be called when the region's replica leaves the store. */
   forget(regionId: RegionId): void {
-    this.#taken.forget(regionId)
+    for (const name of this.#taken.forget(regionId)) this.#remove(name)
     this.#outgoing.drop(regionId)
   }
 
@@ -134,6 +134,7 @@ export class SnapshotExchange {
     try {
       await this.#deps.spool.receive({ regionId, index: snapshot.index, term: snapshot.term }, region, chunks)
       // Another region may have come to cover keys of this one in the meantime.
+      if (this.#deps.obstaclesTo(region).obstacles.length > 0) this.discard({ regionId, message })
       this.#refuseOverlap(region)
     } finally {
       this.#receiving.delete(regionId)
@@ -155,7 +156,7 @@ export class SnapshotExchange {
   }
 
   /** Removes the file of a received snapshot that Raft has not accepted. The file stays if Raft accepted the same snapshot before. */
-  discard({ regionId, message: { snapshot } }: PeerMessage): void {
+  discard({ regionId, message: { snapshot } }: Pick<PeerMessage, 'regionId' | 'message'>): void {
     if (snapshot === undefined) return
     const name = nameOf(regionId, snapshot)
     if (!this.#taken.has(name)) this.#remove(name)
@@ -184,7 +185,7 @@ export class SnapshotExchange {
    */
   apply(
     replica: Replica,
-    { snapshot, number }: ReplicaWork & { readonly snapshot: Snapshot },
+    { snapshot }: ReplicaWork & { readonly snapshot: Snapshot },
     { replaced, ready, onRestored }: SnapshotApplication,
   ): Promise<void> {
     const { index, term, data } = snapshot
@@ -199,9 +200,13 @@ export class SnapshotExchange {
       this.#taken.end(name)
       replica.restored(region, position)
       onRestored()
-      replica.durable(number)
     })
     this.#applying = this.#applying.catch(this.#deps.onFailed)
+    return this.#applying
+  }
+
+  /** Resolves when the snapshots that `apply` was called for so far are applied, or have failed. */
+  drained(): Promise<void> {
     return this.#applying
   }
 

@@ -25,8 +25,7 @@ export class TakenSnapshots {
   /** Adds a snapshot that Raft has accepted. Returns older ones of the region that were not begun: their files are not needed any more. */
   add(name: SnapshotName, region: Region): readonly SnapshotName[] {
     if (this.has(name)) return []
-    const given = this.#all.filter(({ regionId, isBegun }) => regionId === name.regionId && !isBegun)
-    this.#all = this.#all.filter((taken) => !given.includes(taken))
+    const given = this.forget(name.regionId)
     this.#all.push({ ...name, region, isBegun: false })
     return given
   }
@@ -41,9 +40,11 @@ export class TakenSnapshots {
     this.#all = this.#all.filter((taken) => !isSame(taken, name))
   }
 
-  /** To be called when the region's replica leaves the store. */
-  forget(regionId: RegionId): void {
-    this.#all = this.#all.filter((taken) => taken.regionId !== regionId)
+  /** Drops and returns the region's snapshots that were not begun. One that is being applied keeps its range until it ends. */
+  forget(regionId: RegionId): readonly SnapshotName[] {
+    const dropped = this.#all.filter((taken) => taken.regionId === regionId && !taken.isBegun)
+    this.#all = this.#all.filter((taken) => !dropped.includes(taken))
+    return dropped
   }
 
   /** True when a snapshot of another region covers keys of `region`. */

@@ -55,6 +55,7 @@ export interface ApplyLoopDeps {
   readonly engine: KvEngine
   readonly confChanges: ConfChangeCodec
   readonly onFailed: (error: Error) => void
+  readonly reserveSplit: ApplyContext['reserveSplit']
   readonly targetOf: (regionId: RegionId) => MergeCandidate | undefined
   /** Keys of a region are deleted from the engine. `keyCount` is Infinity for a range. */
   readonly onDeleted: (region: Region, keyCount: number) => void
@@ -110,7 +111,7 @@ export class ApplyLoop {
       const source = targetOf(regionId)
       return source && { state: source.target.state, entries: source.entries }
     }
-    this.#context = { confChanges, sourceOf }
+    this.#context = { confChanges, sourceOf, reserveSplit: deps.reserveSplit }
     this.#onFailed = onFailed
     this.#batchBytesMax = batchBytesMax
   }

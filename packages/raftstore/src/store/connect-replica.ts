@@ -19,6 +19,7 @@ import { initialTerm } from '../state-records.ts'
 import type { ApplyPace } from './apply-pace.ts'
 import type { RaftStoreOptions } from './raft-store-options.ts'
 import type { RegionObservers } from './region-observers.ts'
+import type { ReplicaTable } from './replica-table.ts'
 import type { Turns } from './turns.ts'
 
 /** The parts of a store that its replicas need. */
@@ -26,6 +27,7 @@ export interface ReplicaSurroundings {
   readonly clock: Clock
   readonly random: Random
   readonly logEngine: RaftLogEngine
+  readonly replicas: ReplicaTable
   readonly turns: Turns
   readonly applyPace: ApplyPace
   readonly observers: RegionObservers
@@ -47,6 +49,7 @@ export function connectReplica(
     clock,
     random,
     logEngine,
+    replicas,
     turns,
     applyPace,
     observers,
@@ -68,6 +71,10 @@ export function connectReplica(
       random,
       confChanges: eraftConfChanges,
       proposeWaits,
+      limits: {
+        entryBytesMax: options.merge.entryBytesMax,
+        isKnownRegion: (regionId) => (replicas.occupant(regionId) ?? replicas.tombstone(regionId)) !== undefined,
+      },
       readEntries: (from, to, bytesMax) =>
         chain(logEngine.entries(id, from, to, { bytesMax }), (records) => records.map(decodeEntry)),
       onFailed,

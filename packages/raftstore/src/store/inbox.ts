@@ -46,6 +46,7 @@ export class Inbox {
     const replica = replicas.get(message.regionId)
     const isHere = message.to.storeId === storeId && !replicas.isChanging(message.regionId)
     const route = isHere ? routeOf(message, replica) : 'drop'
+    if (route !== 'step') snapshots.discard(message)
     if (route === 'create') {
       if (this.#mayCreate(message)) lives.create(message)
       else {

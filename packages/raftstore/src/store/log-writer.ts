@@ -18,10 +18,17 @@ export interface LogWriterEvents {
   readonly onFailed: (error: Error) => void
 }
 
+/** Log engines reject writes above 1 GiB, and that much can pile up behind a slow disk. */
+const writeBytesMax = 256 * 1024 * 1024
+
 interface Batch {
   readonly changes: RaftLogChange[]
   readonly durable: (() => void)[]
   isWritten: boolean
+  /** Positions in `changes` at which another write to the engine begins. */
+  readonly cuts: number[]
+  /** Size of the entries after the last cut. */
+  bytes: number
 }
 
 /**
@@ -68,8 +75,17 @@ export class LogWriter {
 
   /** Adds changes to the next write. Their buffers belong to the writer until it calls `durable`. */
   add(changes: readonly RaftLogChange[], durable: () => void): void {
-    for (const change of changes) this.#next.changes.push(change)
-    this.#next.durable.push(durable)
+    const batch = this.#next
+    // Only here can a write be cut: the entries of a region and its Raft state must be written atomically.
+    if (batch.bytes >= writeBytesMax) {
+      batch.cuts.push(batch.changes.length)
+      batch.bytes = 0
+    }
+    for (const change of changes) {
+      batch.changes.push(change)
+      if (change.type === 'append') for (const entry of change.entries) batch.bytes += entry.length
+    }
+    batch.durable.push(durable)
   }
 
   /** Starts a write with the changes that were added, if one more may be under way. */
@@ -85,7 +101,13 @@ export class LogWriter {
   /** Never rejects, because nobody awaits it. */
   async #write(batch: Batch): Promise<void> {
     try {
-      await this.#engine.write(batch.changes, { sync: true })
+      const { changes, cuts } = batch
+      if (cuts.length === 0) await this.#engine.write(changes, { sync: true })
+      // The engine keeps the order of the calls.
+      else
+        await Promise.all(
+          [0, ...cuts].map((from, at) => this.#engine.write(changes.slice(from, cuts[at]), { sync: true })),
+        )
       batch.isWritten = true
       this.#report()
     } catch (error) {
@@ -107,5 +129,5 @@ export class LogWriter {
 }
 
 function emptyBatch(): Batch {
-  return { changes: [], durable: [], isWritten: false }
+  return { changes: [], durable: [], isWritten: false, cuts: [], bytes: 0 }
 }

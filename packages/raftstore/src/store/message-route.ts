@@ -19,7 +19,10 @@ export function routeOf(message: PeerMessage, replica: Replica | undefined): Mes
   const { to, epoch, isTombstone } = message
   if (replica === undefined) return 'create'
   if (replica.meta.id > to.id) return 'drop'
-  if (replica.meta.id === to.id && message.mergedInto !== undefined) return 'heed-merge'
+  if (replica.meta.id === to.id && message.mergedInto !== undefined) {
+    // An uninitialized replica has no data that the target could take over.
+    return replica.isInitialized ? 'heed-merge' : 'destroy'
+  }
   if (replica.meta.id < to.id || (isTombstone && epoch.confVer > replica.region.epoch.confVer)) return 'destroy'
   if (isTombstone) return 'drop'
   return isStale(replica, message) ? 'bury' : 'step'

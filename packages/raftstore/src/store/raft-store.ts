@@ -11,12 +11,11 @@ import {
   StoreStoppedError,
 } from '@stratakv/core'
 import { eraftConfChanges } from '@stratakv/raft/wire'
-import { SnapshotRefusedError, StateRecordError } from '../errors.ts'
-import { regionStateKey } from '../keys.ts'
+import { SnapshotRefusedError } from '../errors.ts'
 import type { PeerMessage } from '../peer-message.ts'
 import { loadRegionRecords } from '../region-records.ts'
-import { hasOneVoter } from '../region-voters.ts'
-import { type LoadedReplica, loadReplica, loadRestoredEpoch } from '../replica/load-replica.ts'
+import { isSoleVoter } from '../region-voters.ts'
+import type { LoadedReplica } from '../replica/load-replica.ts'
 import { ProposeWaits } from '../replica/propose-waits.ts'
 import type { Replica } from '../replica/replica.ts'
 import { type ReplicaView, replicaView } from '../replica/replica-view.ts'
@@ -118,6 +117,7 @@ export class RaftStore {
         engine: deps.engine,
         confChanges: eraftConfChanges,
         onFailed,
+        reserveSplit: (created) => this.#lives.reserveSplit(created),
         targetOf: (id) => this.#lives.mergeCandidate(id),
         onDeleted: (region, keyCount) => this.#space.deleted(region, keyCount),
         answersEarly: () => !this.#applyPace.hasReaders && (deps.mayAnswerEarly?.() ?? true),
@@ -148,7 +148,7 @@ export class RaftStore {
       {
         storeId: options.storeId,
         isStopped: () => this.#isStopped,
-        addReplica: (loaded, meta) => this.#addReplica(loaded, meta, false),
+        addReplica: (loaded, meta, isRestored = false) => this.#addReplica(loaded, meta, isRestored),
         onGone: (replica) => {
           this.#turns.forget(replica)
           this.#consistency.forget(replica.regionId)
@@ -184,6 +184,7 @@ export class RaftStore {
       receive: (message) => this.receive(message),
     })
     this.#surroundings = {
+      replicas: this.replicas,
       clock: deps.clock,
       random: deps.random,
       logEngine: deps.logEngine,
@@ -221,19 +222,7 @@ export class RaftStore {
     const records = await loadRegionRecords(deps.engine)
     await finishInterrupted({ ...deps, spool }, records)
     const store = new RaftStore(deps, options, spool)
-    for (const record of records) {
-      const { state, region, merge } = record
-      const meta = region.peers.find(({ storeId }) => storeId === options.storeId)
-      if (state === 'tombstone') {
-        const restoredEpoch = await loadRestoredEpoch(deps.engine, region.id)
-        store.replicas.bury(meta, { region, restoredEpoch, mergedInto: merge?.target })
-        continue
-      }
-      if (meta === undefined)
-        throw new StateRecordError(regionStateKey(region.id), `store ${options.storeId} is not among its peers`)
-      const replica = store.#addReplica(await loadReplica(deps.engine, deps.logEngine, record), meta, true)
-      if (hasOneVoter(region)) replica.campaign()
-    }
+    await store.#lives.load(records)
     store.#ticks.start()
     store.#purger.start()
     return store
@@ -261,7 +250,8 @@ export class RaftStore {
 
   /** Resolves when every region whose only voter is here is led, and its engine has all writes that were ever answered. */
   async awaitSoleLeaders(): Promise<void> {
-    for (const replica of this.replicas.values()) if (hasOneVoter(replica.region)) await replica.awaitLeading()
+    for (const replica of this.replicas.values())
+      if (isSoleVoter(replica.region, replica.meta)) await replica.awaitLeading()
   }
 
   /** Tells `observer` which regions are led here, and from now on what happens to all regions. Returns a function that ends this. */

@@ -12,11 +12,20 @@ import {
 import type { HardState, Snapshot } from '@stratakv/raft'
 import type { ApplyEffect } from '../apply/apply-entry.ts'
 import type { PeerMessage } from '../peer-message.ts'
-import { freshReplica, hardStateOf, type LoadedReplica, unknownReplica } from '../replica/load-replica.ts'
+import { isSoleVoter } from '../region-voters.ts'
+import {
+  freshReplica,
+  hardStateOf,
+  type LoadedReplica,
+  loadReplica,
+  loadRestoredEpoch,
+  removedPeerOf,
+  unknownReplica,
+} from '../replica/load-replica.ts'
 import type { Replica } from '../replica/replica.ts'
 import type { ReplicaWork } from '../replica/replica-options.ts'
 import type { SnapshotExchange } from '../snapshot/snapshot-exchange.ts'
-import { raftStateKey } from '../state-records.ts'
+import { type RegionRecord, raftStateKey } from '../state-records.ts'
 import type { ApplyLoop, MergeCandidate } from './apply-loop.ts'
 import type { LogWriter } from './log-writer.ts'
 import type { RegionObservers } from './region-observers.ts'
@@ -35,7 +44,7 @@ export interface ReplicaLivesDeps {
 export interface ReplicaLivesHost {
   readonly storeId: StoreId
   readonly isStopped: () => boolean
-  readonly addReplica: (loaded: LoadedReplica, meta: Peer) => Replica
+  readonly addReplica: (loaded: LoadedReplica, meta: Peer, isRestored?: boolean) => Replica
   /** The replica was stopped, and must not be asked for work any more. */
   readonly onGone: (replica: Replica) => void
   readonly observers: RegionObservers
@@ -56,10 +65,57 @@ export interface ReplicaLivesHost {
 export class ReplicaLives {
   readonly #deps: ReplicaLivesDeps
   readonly #host: ReplicaLivesHost
+  /** Regions whose split is being written to the engine. `mustDestroy`: the peer was removed in the meantime. */
+  readonly #splitting = new Map<RegionId, { mustDestroy: boolean }>()
+  /** The hard states that uninitialized replicas persisted before the store was opened. */
+  readonly #earlierHardStates = new Map<RegionId, HardState>()
 
   constructor(deps: ReplicaLivesDeps, host: ReplicaLivesHost) {
     this.#deps = deps
     this.#host = host
+  }
+
+  /** Opens the replicas and tombstones of a store that starts. @throws StateRecordError, RaftLogLostError */
+  async load(records: readonly RegionRecord[]): Promise<void> {
+    const { engine, logEngine, replicas } = this.#deps
+    const { storeId } = this.#host
+    const removed: Replica[] = []
+    for (const record of records) {
+      const { state, region, merge } = record
+      const meta = region.peers.find((peer) => peer.storeId === storeId)
+      if (state === 'tombstone') {
+        const restoredEpoch = await loadRestoredEpoch(engine, region.id)
+        replicas.bury(meta, { region, restoredEpoch, mergedInto: merge?.target })
+        continue
+      }
+      const loaded = await loadReplica(engine, logEngine, record)
+      const replica = this.#host.addReplica(loaded, meta ?? removedPeerOf(loaded, storeId), true)
+      if (meta === undefined) removed.push(replica)
+    }
+    for (const id of logEngine.regions()) {
+      // Region 0 holds the identity of the store.
+      if (id === 0 || replicas.occupant(id) !== undefined) continue
+      this.#earlierHardStates.set(id, hardStateOf(await logEngine.get(id, raftStateKey)))
+    }
+    // No replica may run before all are loaded: applying a merge or a split looks at the others.
+    for (const replica of removed) this.destroy(replica)
+    for (const replica of replicas.values()) if (isSoleVoter(replica.region, replica.meta)) replica.campaign()
+  }
+
+  /**
+   * Decides whether a split that is being applied creates this store's replica of `created`. Messages may have run ahead of the split: the
+   * peer may be destroyed already, replaced by a newer one, or initialized by a snapshot. The split must not overwrite that state. Its
+   * data then belongs to no region, and the next snapshot of the range or the next start deletes it.
+   */
+  reserveSplit({ id, peers }: Region): boolean {
+    const { replicas } = this.#deps
+    const meta = peers.find(({ storeId }) => storeId === this.#host.storeId)
+    if (meta === undefined || replicas.isRemoved(id, meta)) return false
+    const early = replicas.occupant(id)
+    if (early !== undefined && (replicas.isChanging(id) || early.meta.id !== meta.id || early.node.lastIndex > 0))
+      return false
+    this.#splitting.set(id, { mustDestroy: false })
+    return true
   }
 
   /**
@@ -71,6 +127,7 @@ export class ReplicaLives {
     const finish = (hardState: HardState) => {
       // A split may have created the replica while the log engine was asked.
       if (this.#host.isStopped() || this.#deps.replicas.occupant(regionId) !== undefined) return
+      if (this.#splitting.has(regionId)) return
       const replica = this.#host.addReplica(unknownReplica(regionId, hardState), to)
       replica.step(message)
     }
@@ -95,29 +152,40 @@ export class ReplicaLives {
   }
 
   #addCreated(region: Region): Replica | undefined {
-    const meta = region.peers.find(({ storeId }) => storeId === this.#host.storeId)
-    if (meta === undefined) return undefined
+    const reserved = this.#splitting.get(region.id)
+    if (reserved === undefined) return undefined
+    this.#splitting.delete(region.id)
+    const meta = region.peers.find(({ storeId }) => storeId === this.#host.storeId)!
     // A message from a store that was faster may have created the replica before, and it may have voted.
     const early = this.#deps.replicas.occupant(region.id)
-    const hardState = early?.hardState
+    const hardState = early?.hardState ?? this.#earlierHardStates.get(region.id)
     early?.stop(new RegionNotFoundError(region.id), 'replica-gone')
     if (early !== undefined) this.#host.onGone(early)
-    return this.#host.addReplica(freshReplica(region, hardState), meta)
+    const replica = this.#host.addReplica(freshReplica(region, hardState), meta)
+    if (!reserved.mustDestroy) return replica
+    this.destroy(replica)
+    return undefined
   }
 
   /** Removes a replica and its data. */
   destroy(replica: Replica): void {
-    const { regionId, meta, isInitialized } = replica
+    const { regionId, meta } = replica
+    const reserved = this.#splitting.get(regionId)
+    if (reserved !== undefined) {
+      reserved.mustDestroy = true
+      return
+    }
     // The target of a merge has the data already, and `takeOver` is about to end this replica.
     if (replica.applying.isMerged) return
     this.#stop(replica)
     const go = async () => {
       // Writes that have begun must not reach the engines after the tombstone.
+      if (replica.isRestoring) await this.#deps.snapshots.drained()
       await this.#drained(replica)
       const { region } = replica.applying.state
       const isMember = region.peers.some(({ id }) => id === meta.id)
       const remembered = isMember ? region : { ...region, peers: [...region.peers, meta] }
-      await destroyReplica(this.#deps, remembered, isInitialized)
+      await destroyReplica(this.#deps, remembered, replica.isInitialized)
       this.#deps.replicas.bury(meta, {
         region: remembered,
         restoredEpoch: replica.restoredEpoch,
@@ -165,7 +233,7 @@ export class ReplicaLives {
 
   /** Replaces the replica's data by a snapshot. Also ends replicas in the snapshot's range whose regions were merged on other stores. */
   restore(replica: Replica, work: ReplicaWork & { readonly snapshot: Snapshot }): void {
-    const { replicas, snapshots } = this.#deps
+    const { replicas, snapshots, writer } = this.#deps
     const place = snapshots.placeOf(work.snapshot)
     const going = place.obstacles.map(({ regionId }) => replicas.changeOf(regionId))
     const replaced = place.replaced.map((source) => {
@@ -182,8 +250,13 @@ export class ReplicaLives {
       },
       onRestored: () => {
         replicas.moved()
+        if (replica.stopped !== undefined) return
         const { region } = replica
         this.#host.observers.tell((observer) => observer.onRegionChange?.({ type: 'snapshot', region }))
+        const durable = () => replica.durable(work.number)
+        if (work.changes.length === 0) return durable()
+        writer.add(work.changes, durable)
+        writer.flush()
       },
     })
     for (const { region } of replaced) this.#change(region.id, done)

@@ -1,7 +1,6 @@
 import type { KvEngine, RaftLogEngine, Region } from '@stratakv/core'
 import { StateRecordError } from '../errors.ts'
 import { applyStateKey, regionStateKey } from '../keys.ts'
-import type { MergeState } from '../region-state.ts'
 import { type ApplySnapshotDeps, deleteData, deleteDataBetween, finishSnapshot } from '../snapshot/apply-snapshot.ts'
 import {
   decodeApplyState,
@@ -18,18 +17,16 @@ export interface DestroyReplicaDeps {
 
 /**
  * Removes the state, the log and the data of a replica, and leaves a tombstone. The tombstone is written first, so that the next start can
- * finish the removal after a crash. `region` has to include the replica's own peer. `hasData`: false when the replica never knew its range,
- * or when another region has the range now.
+ * finish the removal after a crash. `region` has to include the replica's own peer. `hasData`: false when the replica never knew its range.
  */
 export async function destroyReplica(
   { engine, logEngine }: DestroyReplicaDeps,
   region: Region,
   hasData: boolean,
-  merge?: MergeState | undefined,
 ): Promise<void> {
   await engine.write(
     [
-      { type: 'put', cf: 'raft', key: regionStateKey(region.id), value: encodeRegionState(region, 'tombstone', merge) },
+      { type: 'put', cf: 'raft', key: regionStateKey(region.id), value: encodeRegionState(region, 'tombstone') },
       { type: 'delete', cf: 'raft', key: applyStateKey(region.id) },
     ],
     { sync: true },
@@ -41,11 +38,17 @@ export async function destroyReplica(
 /** Finishes what a crash has interrupted: snapshots that were being applied, and removals of replicas. */
 export async function finishInterrupted(deps: ApplySnapshotDeps, records: readonly RegionRecord[]): Promise<void> {
   const { engine, logEngine } = deps
-  for (const { state, region, merge } of records) {
+  for (const { state, region } of records) {
     const { id } = region
     if (state === 'tombstone') {
-      if (logEngine.lastIndex(id) !== undefined || (await logEngine.get(id, raftStateKey)) !== undefined) {
-        await destroyReplica(deps, region, merge === undefined, merge)
+      // Other regions may own the tombstone's range by now, so its data is left to `deleteDataBetween`. A hard state without a log may
+      // hold the vote of a newer, uninitialized peer.
+      const raftRecord = await logEngine.get(id, raftStateKey)
+      if (
+        logEngine.lastIndex(id) !== undefined ||
+        (raftRecord !== undefined && decodeRaftState(raftRecord).lastIndex > 0)
+      ) {
+        await logEngine.write([{ type: 'clean', regionId: id }], { sync: true })
       }
       continue
     }

@@ -77,6 +77,11 @@ export class SimulatedCluster {
     return this.#running.get(id)
   }
 
+  /** The disk that holds the snapshot files of a store. */
+  diskOf(id: StoreId): MemoryDisk {
+    return this.#disks.get(id)!
+  }
+
   async startStore(id: StoreId, options: Partial<RaftStoreOptions> = {}): Promise<ClusterStore> {
     const random = this.#random.fork(`store ${id}, start ${++this.#startCount}`)
     const engines = await crashableEngines(this.clock, random, this.#stored.get(id)!, this.#options.diskLatencyMs ?? 1)

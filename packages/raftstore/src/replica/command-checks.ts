@@ -1,0 +1,66 @@
+import { columnFamilies, type Modify, type Region, type RegionId } from '@stratakv/core'
+import type { Entry } from '@stratakv/raft'
+import { epochRefusal } from '../apply/apply-entry.ts'
+import { changePeers } from '../apply/change-peers.ts'
+import { SplitError, splitRegion } from '../apply/split-region.ts'
+import type { RegionCommand } from '../command/region-command.ts'
+import { InvalidWriteError } from '../errors.ts'
+import { decodeCommand, encodeCommand } from '../wire/command-record.ts'
+
+export interface CommandLimits {
+  /** `raftstore.raft-entry-max-size`. */
+  readonly entryBytesMax: number
+  /** True when this store has a replica or a tombstone of the region. */
+  readonly isKnownRegion: (id: RegionId) => boolean
+}
+
+/**
+ * Validates a command before it is proposed. A committed entry that cannot be applied would stop every replica, again after each restart.
+ * Only writes, conf changes and splits carry outside input unchanged: `MergeDriver` builds merges from the store's own replicas.
+ * @throws InvalidWriteError, EpochNotMatchError, PeerChangeError, SplitError
+ */
+export function checkCommand(region: Region, command: RegionCommand, limits: CommandLimits): void {
+  const { body } = command
+  if (body.type === 'write') for (const change of body.changes) checkChange(region, change)
+  if (body.type !== 'change-peers' && body.type !== 'split') return
+  const refusal = epochRefusal(region, command)
+  if (refusal !== undefined) throw refusal
+  if (body.type === 'change-peers') {
+    changePeers(region, body.changes)
+    return
+  }
+  for (const { id } of splitRegion(region, body.parts, body.rightDerive).created) {
+    if (limits.isKnownRegion(id)) throw new SplitError(region, `region ${id} exists already; check PD's id allocator`)
+  }
+  const { length } = encodeCommand(command)
+  if (length > limits.entryBytesMax) {
+    throw new SplitError(region, `a split of ${length} bytes exceeds raftstore.raft-entry-max-size; use fewer keys`)
+  }
+}
+
+function checkChange({ id }: Region, change: Modify): void {
+  const { type, cf } = change
+  if (!columnFamilies.includes(cf)) throw new InvalidWriteError(id, `unknown column family ${String(cf)}`)
+  let hasBytes: boolean
+  if (type === 'put') hasBytes = isBytes(change.key) && isBytes(change.value)
+  else if (type === 'delete') hasBytes = isBytes(change.key)
+  else if (type === 'delete-range') hasBytes = isBytes(change.start) && isBytes(change.end)
+  else throw new InvalidWriteError(id, `unknown type of change ${String(type)}`)
+  if (!hasBytes) throw new InvalidWriteError(id, `the keys and values of a ${type} must be Uint8Arrays`)
+}
+
+/** Unlike `instanceof`, this also accepts arrays from another realm, such as a test runner's sandbox. */
+function isBytes(value: Uint8Array): boolean {
+  return ArrayBuffer.isView(value) && value.BYTES_PER_ELEMENT === 1
+}
+
+/** True for the only command that followers forward to their leader. Anything else would bypass {@link checkCommand}. */
+export function isForwardable(entries: readonly Entry[]): boolean {
+  const [entry] = entries
+  if (entries.length !== 1 || entry?.type !== 'normal') return false
+  try {
+    return decodeCommand(entry.data).body.type === 'rollback-merge'
+  } catch {
+    return false
+  }
+}

@@ -1,0 +1,81 @@
+import { GiB, MiB, type RaftLogChange, type RaftLogEngine, seededRandom } from '@stratakv/core'
+import { createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
+import { expect, it } from 'vitest'
+import { RegionFigures } from '../src/agent/region-figures.ts'
+import { prepareRegions } from '../src/index.ts'
+import { PendingReads } from '../src/replica/pending-reads.ts'
+import { LogWriter } from '../src/store/log-writer.ts'
+import { openLoneStore, wholeRegion } from './store-fixture.ts'
+
+const region = wholeRegion([{ id: 3, storeId: 1, role: 'voter' }])
+
+it('a backlog of 3 GiB is written in batches below the limit, each region atomically', async () => {
+  const writes: (readonly RaftLogChange[])[] = []
+  const engine = {
+    write: async (changes: readonly RaftLogChange[]) => writes.push(changes),
+  } as unknown as RaftLogEngine
+  const writer = new LogWriter(engine, { poolSize: 1 }, { onWritten() {}, onFailed() {} })
+  const entries = new Array(32).fill(new Uint8Array(MiB(1)))
+  const ids = Array.from({ length: 96 }, (_, at) => at + 1)
+  const durable: number[] = []
+  const key = Uint8Array.of(1)
+  for (const regionId of ids) {
+    writer.add(
+      [
+        { type: 'append', regionId, firstIndex: 1, entries },
+        { type: 'put', regionId, key, value: key },
+      ],
+      () => durable.push(regionId),
+    )
+  }
+  await writer.drained()
+  expect(durable).toEqual(ids)
+  expect(writes.flat().map(({ regionId }) => regionId)).toEqual(ids.flatMap((id) => [id, id]))
+  for (const { length } of writes) {
+    expect(length % 2).toBe(0)
+    expect((length / 2) * MiB(32)).toBeLessThan(GiB(1))
+  }
+})
+
+it('a replica read waits for its own read index, whatever a later read was given', () => {
+  const pending = new PendingReads(seededRandom(1))
+  const served: string[] = []
+  const [first, second] = ['first', 'second'].map((name) => {
+    pending.add({ askedAt: 0, settle: () => served.push(name) })
+    return pending.takeQuestion()
+  })
+  pending.answer(second!, 10, () => new Error())
+  pending.applied(10)
+  pending.answer(first!, 12, () => new Error())
+  pending.applied(11)
+  expect(served).toEqual(['second'])
+  pending.applied(12)
+  expect(served).toEqual(['second', 'first'])
+})
+
+it('a peer that leads again counts the writes that it applied as a follower in the region size', () => {
+  const stats = new RegionFigures()
+  const replica = { region, bytesWritten: 0, keysWritten: 0, bytesRead: 0, keysRead: 0, restoredEpoch: undefined }
+  stats.measured(replica, { sizeBytes: 100, keyCount: 1 }, 0)
+  replica.bytesWritten = 5000
+  stats.beginLeading(replica)
+  expect([stats.take(replica, 1).approximateSizeBytes, stats.grownBytes(replica)]).toEqual([5100, 5000])
+})
+
+it('no replica campaigns before all are loaded, because it could apply a merge whose source is missing', async () => {
+  const [engine, log] = [createMemoryEngine(), createMemoryRaftLog()]
+  const key = Uint8Array.of(9)
+  await prepareRegions(engine, [
+    { ...region, endKey: key },
+    { ...region, id: 2, startKey: key },
+  ])
+  const get = log.get.bind(log)
+  const writtenMeanwhile: unknown[] = []
+  log.get = async (regionId, name) => {
+    await new Promise(setImmediate)
+    if (regionId === 2) writtenMeanwhile.push(log.regions())
+    return get(regionId, name)
+  }
+  await (await openLoneStore(engine, log)).close()
+  expect(writtenMeanwhile).toEqual([[]])
+})
