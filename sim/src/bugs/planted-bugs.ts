@@ -23,8 +23,8 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'skip-fsync',
     summary: 'the Raft log is written and not synced before it is answered for',
     file: 'raftstore/src/store/log-writer.ts',
-    find: '.write(batch.changes, { sync: true })',
-    replacement: '.write(batch.changes, { sync: false })',
+    find: '.write(changes, { sync: true })',
+    replacement: '.write(changes, { sync: false })',
   },
   {
     name: 'apply-before-commit',
