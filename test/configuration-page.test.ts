@@ -27,7 +27,7 @@ This page lists all keys of the configuration file. The file has TiKV's TOML for
 \`--data-dir\`, set single keys and win over the file.
 
 Write sizes as \`"8MiB"\` and durations as \`"10s"\`. With a wrong value the node does not start, and the error names the key, the value and
-the allowed values. For an unknown key the node logs a warning with the most similar known key. \`/config\` of the status port shows the
+the allowed values. An unknown key in the security section stops the start. For any other unknown key the node logs a warning with the most similar known key. \`/config\` of the status port shows the
 values in use.
 
 These keys can change while the node runs: ${onlineKeys.map((key) => `\`${key}\``).join(', ')}. The change is also written to the

@@ -39,7 +39,7 @@ export function defaultConfig(): Config {
 /**
  * Checks the values of a file, by dotted key as in `storage.data-dir`, and fills in the defaults.
  *
- * @throws ConfigValueError for one value that its key does not allow, ConfigValuesError for several
+ * @throws ConfigValueError for one value that its key does not allow or a `security.*` key that is not implemented, ConfigValuesError for several
  */
 export function checkConfig(values: ReadonlyMap<string, unknown>): CheckedConfig {
   const config: Record<string, unknown> = { ...defaultConfig() }
@@ -47,7 +47,8 @@ export function checkConfig(values: ReadonlyMap<string, unknown>): CheckedConfig
   const errors: ConfigValueError[] = []
   for (const [key, value] of values) {
     if (!isKnown(key)) {
-      if (!legacyKeys.has(key)) unknownKeys.push({ key, nearest: nearestKey(key) })
+      if (/^security(\.|$)/i.test(key) && !isSwitchedOff(key, value)) errors.push(unsupportedSecurity(key))
+      else if (!legacyKeys.has(key)) unknownKeys.push({ key, nearest: nearestKey(key) })
       continue
     }
     try {
@@ -70,6 +71,7 @@ export function checkConfig(values: ReadonlyMap<string, unknown>): CheckedConfig
 export function completeConfig(given: Partial<Config>): Config {
   const config: Record<string, unknown> = { ...defaultConfig() }
   for (const [name, value] of Object.entries(given)) {
+    if (!isKnown(name) && name.startsWith('security')) throw unsupportedSecurity(name)
     if (!isKnown(name)) throw new ConfigValueError(name, value, `nothing: it is no key${suggestion(nearestKey(name))}`)
     if (value === undefined) continue
     const key = keyOf(name)
@@ -79,6 +81,24 @@ export function completeConfig(given: Partial<Config>): Config {
     config[name] = value
   }
   return related(config as unknown as Config, (key) => given[key] !== undefined)
+}
+
+/** Security settings of TiKV and PD that are not implemented, with the values that request no protection. */
+const securityOffValues: ReadonlyMap<string, readonly unknown[]> = new Map([
+  ['security.cacert-path', ['']],
+  ['security.redact-info-log', [false, 'off']],
+  ['security.encryption.data-encryption-method', ['plaintext']],
+])
+
+function isSwitchedOff(key: string, value: unknown): boolean {
+  return securityOffValues.get(key)?.includes(value) ?? false
+}
+
+/** The value is left out of the message because it may be a credential. */
+function unsupportedSecurity(key: string): ConfigValueError {
+  const nearest = key === 'security.cacert-path' ? 'security.ca-path' : nearestKey(key)
+  const advice = nearest === undefined ? 'remove it to run without that protection' : `did you mean ${nearest}?`
+  return new ConfigValueError(key, '******', `no value (this security setting is not implemented: ${advice})`)
 }
 
 /** Sets and checks the keys that depend on others. @throws ConfigValueError */
