@@ -117,6 +117,7 @@ export type {
   StoreMeta,
   StoreStats,
 } from './placement-driver.ts'
+export { builtInGcCaller, externalGcRecord } from './placement-driver.ts'
 export {
   RaftLogBatchTooLargeError,
   type RaftLogChange,

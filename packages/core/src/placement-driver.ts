@@ -116,6 +116,11 @@ export interface RegionWithLeader {
   readonly leader: Peer | undefined
 }
 
+/** How the stores' own GC coordinator identifies itself to PD, in `RequestHeader.caller_component`. */
+export const builtInGcCaller = 'stratakv-gc'
+/** Name of the cluster record that exists while an application manages the GC safe point. */
+export const externalGcRecord = '/stratakv/gc/external'
+
 /** A service, e.g. a backup, has asked to keep all versions that reads at `safePoint` or later need. */
 export interface ServiceSafePoint {
   readonly serviceId: string
@@ -198,8 +203,13 @@ export interface PlacementDriver {
   advanceTxnSafePoint(target: Timestamp): Promise<Timestamp>
   /** The GC safe point: stores may drop the versions that no read at or after this timestamp needs. */
   gcSafePoint(): Promise<Timestamp>
-  /** Moves the GC safe point forward. It never goes back. Resolves to the safe point in force, which may be greater than `safePoint`. */
-  updateGcSafePoint(safePoint: Timestamp): Promise<Timestamp>
+  /**
+   * Moves the GC safe point forward. It never goes back. Resolves to the safe point in force, which may be greater than `safePoint`.
+   *
+   * Any `caller` but {@link builtInGcCaller} is an application. StrataKV's PD records that in {@link externalGcRecord}, unless `safePoint` is 0,
+   * and ignores built-in GC from then on.
+   */
+  updateGcSafePoint(safePoint: Timestamp, caller?: string): Promise<Timestamp>
   /**
    * Asks to keep, for the next `ttlSeconds`, all versions that reads at `safePoint` or later need. 0 seconds or less withdraws the
    * request. A safe point below the lowest one in force is ignored. Resolves to the lowest safe point of all services after the call:

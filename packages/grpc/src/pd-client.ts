@@ -334,8 +334,8 @@ export class PdClient implements PlacementDriver {
     return (await this.#call(pdMethods.getGCSafePoint, {}, options)).safePoint
   }
 
-  async updateGcSafePoint(safePoint: Timestamp): Promise<Timestamp> {
-    return (await this.#call(pdMethods.updateGCSafePoint, { safePoint })).newSafePoint
+  async updateGcSafePoint(safePoint: Timestamp, caller = ''): Promise<Timestamp> {
+    return (await this.#call(pdMethods.updateGCSafePoint, { safePoint }, { caller })).newSafePoint
   }
 
   async updateServiceSafePoint(serviceId: string, safePoint: Timestamp, ttlSeconds: number): Promise<ServiceSafePoint> {
@@ -370,7 +370,7 @@ export class PdClient implements PlacementDriver {
   #call<Req extends { header: RequestHeader | undefined }, Res extends WithResponseHeader>(
     method: MethodDefinition<Req, Res>,
     request: Omit<Req, 'header'>,
-    options?: PdCallOptions,
+    options?: PdCallOptions & { readonly caller?: string },
   ): Promise<Res> {
     const callOptions = {
       timeoutMs: this.#timeoutMs,
@@ -380,7 +380,7 @@ export class PdClient implements PlacementDriver {
     return this.#retried(options, async () => {
       const leader = await this.#members.leader()
       try {
-        const header = RequestHeader.create({ clusterId: leader.clusterId })
+        const header = RequestHeader.create({ clusterId: leader.clusterId, callerComponent: options?.caller ?? '' })
         const reply = await this.#deps.rpc.unary(leader.address, method, { ...request, header } as Req, callOptions)
         checkHeader(leader, reply.header)
         return reply

@@ -23,6 +23,7 @@ export {
   type CommitKind,
   type CommitTimestamps,
   type KeyMutation,
+  later,
   type MutationKind,
   type PrewriteMode,
   type PrewriteProperties,

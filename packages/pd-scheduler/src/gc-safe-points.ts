@@ -1,4 +1,4 @@
-import type { Timestamp } from '@stratakv/core'
+import { builtInGcCaller, emptyBytes, externalGcRecord, type Timestamp } from '@stratakv/core'
 import { InvalidSafePointError, InvalidServiceError, PdLimitError } from './errors.ts'
 import type { EtcdKv } from './etcd-kv.ts'
 import type { Metadata, MetadataChange } from './metadata.ts'
@@ -48,6 +48,7 @@ export const neverExpires = 2n ** 63n - 1n
 export const gcWorkerServiceId = 'gc_worker'
 /** Key in etcd under which TiDB and TiKV clients look up the transaction safe point, as decimal text. */
 export const savedSafePointKey: Uint8Array = encodeText('/tidb/store/gcworker/saved_safe_point')
+const externalKey = encodeText(externalGcRecord)
 /** Most services and barriers together. */
 export const servicesMax = 4096
 /** Longest name of a service or barrier, in UTF-16 units. */
@@ -95,9 +96,22 @@ export class GcSafePoints {
     return /^\d{1,20}$/.test(text) ? BigInt(text) : 0n
   }
 
-  /** Resolves to the safe point in force: `asked`, or the present one if that is greater. */
-  updateGcSafePoint(asked: Timestamp): Promise<Timestamp> {
+  /** True once an application has set a safe point. Built-in GC cannot move the GC safe point then. */
+  get isExternal(): boolean {
+    return this.#deps.etcd.get(externalKey) !== undefined
+  }
+
+  /** Hands the safe point to the application, or back to built-in GC. Resolves when that is durable. */
+  setExternal(isExternal: boolean): Promise<void> {
+    return this.#deps.queue.run(() => this.#saveExternal(isExternal))
+  }
+
+  /** Resolves to the safe point in force. See `PlacementDriver.updateGcSafePoint` for `caller`. */
+  updateGcSafePoint(asked: Timestamp, caller?: string): Promise<Timestamp> {
     return this.#deps.queue.run(async () => {
+      if (caller === builtInGcCaller && this.isExternal) return this.#gcSafePoint
+      // A request below the safe point counts too: that application wants more history than built-in GC keeps.
+      if (caller !== builtInGcCaller && asked > 0n) await this.#saveExternal(true)
       if (asked > this.#gcSafePoint) await this.#saveGcSafePoint(asked)
       return this.#gcSafePoint
     })
@@ -183,6 +197,7 @@ export class GcSafePoints {
    */
   advanceGcSafePoint(target: Timestamp): Promise<{ oldGcSafePoint: Timestamp; newGcSafePoint: Timestamp }> {
     return this.#deps.queue.run(async () => {
+      if (target > 0n) await this.#saveExternal(true)
       const oldGcSafePoint = this.#gcSafePoint
       if (target < oldGcSafePoint)
         throw new InvalidSafePointError(target, oldGcSafePoint, 'the GC safe point cannot go back')
@@ -240,6 +255,14 @@ export class GcSafePoints {
         timestamp: safePoint,
         ttlSeconds: remaining(expiresAt, now),
       }))
+  }
+
+  async #saveExternal(isExternal: boolean): Promise<void> {
+    if (isExternal === this.isExternal) return
+    const change = isExternal
+      ? ({ kind: 'put', key: externalKey, value: encodeText('true') } as const)
+      : ({ kind: 'delete', range: { key: externalKey, rangeEnd: emptyBytes } } as const)
+    await this.#deps.etcd.commitInQueue({ comparisons: [], success: [change], failure: [] })
   }
 
   async #saveGcSafePoint(safePoint: Timestamp): Promise<void> {

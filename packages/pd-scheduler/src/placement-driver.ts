@@ -567,9 +567,9 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     return this.gc.gcSafePoint
   }
 
-  async updateGcSafePoint(safePoint: Timestamp): Promise<Timestamp> {
+  async updateGcSafePoint(safePoint: Timestamp, caller?: string): Promise<Timestamp> {
     this.#checkOpen()
-    return this.gc.updateGcSafePoint(safePoint)
+    return this.gc.updateGcSafePoint(safePoint, caller)
   }
 
   /** @throws InvalidServiceError, PdLimitError */

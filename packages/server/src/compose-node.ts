@@ -30,7 +30,7 @@ import {
   type StoreDescription,
   StoreMessages,
 } from '@stratakv/raftstore'
-import { defaultStorageOptions, GcWorker, Storage } from '@stratakv/storage'
+import { defaultStorageOptions, GcWorker, SafePointGuard, Storage } from '@stratakv/storage'
 import { createChecksum, createKernels, findNativeChecksum } from '@stratakv/wasm'
 import { type OpenApiMove, openApiMove } from './api-move/open-api-move.ts'
 import { collectedVersion, presentVersion, switchedVersion } from './api-move/present-version.ts'
@@ -190,8 +190,11 @@ async function compose(
   undo.push(async () => flowControl?.close())
   const kv = parts.faults?.wrapKv(raftKv, storeId) ?? raftKv
   const slowCommands = new SlowCommands(clock, live)
+  const safePointGuard = new SafePointGuard({ clock, placementDriver }, config['gc.life-time'])
+  undo.push(async () => safePointGuard.close())
   const storage = new Storage(
     {
+      checkSafePoint: (timestamp) => safePointGuard.check(timestamp),
       slowWrites: slowCommands,
       kv,
       clock,
@@ -286,7 +289,7 @@ async function compose(
     kv,
     clock,
     telemetry,
-    placementDriver,
+    placementDriver: safePointGuard,
     get apiVersion() {
       return collectedVersion(apiVersion, apiMove)
     },
@@ -353,6 +356,7 @@ async function compose(
       placementDriver,
       logger,
       telemetry,
+      records,
       // Every cluster has a first region, and it has one leader.
       isInCharge: () => raftStore.views().some(({ isLeader, region }) => isLeader && region.startKey.length === 0),
       resolveLocksBefore: (safePoint, options) => client.resolveLocksBefore(safePoint, options),
@@ -369,7 +373,7 @@ async function compose(
   await raftStore.awaitSoleLeaders()
   // All regions that are led by now take one request to the placement driver.
   raftStore.observe(storage.observer)
-  await storage.awaitMaxTs()
+  await Promise.all([storage.awaitMaxTs(), safePointGuard.start()])
   if (recordCache !== undefined && apiVersion.rawVersions !== undefined) learnRawWrites(recordCache, placementDriver)
   resolvedTs.start()
   const agent = new RegionAgent(
@@ -420,6 +424,7 @@ async function compose(
       async () => apiMove?.close(),
       () => client.close(),
       () => gcWorker.close(),
+      async () => safePointGuard.close(),
       async () => ttlSweeper?.close(),
       // Storage waits for nobody who waits for a lock, so their waits end first.
       async () => lockManager.close(),

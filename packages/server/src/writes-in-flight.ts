@@ -14,7 +14,7 @@ export function writesInFlight({
 }: Pick<Storage, 'concurrency' | 'rawWritesInFlight'>): WritesInFlight {
   return {
     raise(timestamp) {
-      concurrency.updateMaxTs(timestamp)
+      concurrency.bound.updateIssued(timestamp)
       rawWrites?.startAbove(timestamp)
     },
     lowest({ id, startKey, endKey }) {

@@ -1,8 +1,9 @@
 import type { Clock, Instant, Kv, LockWaits, Telemetry, WriteAdmission } from '@stratakv/core'
+import type { CommandEnv } from './command.ts'
 import type { ConcurrencyManager } from './concurrency-manager.ts'
 import type { SlowWrites } from './slow-writes.ts'
 
-export interface CommandSchedulerDeps {
+export interface CommandSchedulerDeps extends Pick<CommandEnv, 'checkSafePoint'> {
   readonly kv: Kv
   readonly admission: WriteAdmission
   readonly clock: Clock

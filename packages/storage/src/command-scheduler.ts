@@ -51,6 +51,8 @@ interface Wait {
 
 /** One command in flight. `#finish` ends it, exactly once. */
 interface Task<R> {
+  /** Counts up in the order of submission. */
+  readonly sequence: number
   readonly work: Work<R>
   readonly options: ExecuteOptions
   readonly startedAt: Instant
@@ -107,6 +109,9 @@ export class CommandScheduler {
   /** Number of commands in flight whose callers already have their answer: see `Task.isAnswered`. */
   #answeredCount = 0
   #writtenBytes = 0
+  #submittedCount = 0
+  /** Callers of `awaitInFlight`. Each is called with the sequence number of every task that ends. */
+  readonly #barriers = new Set<(sequence: number) => void>()
   #closed = false
   readonly #onIdle: (() => void)[] = []
 
@@ -114,8 +119,8 @@ export class CommandScheduler {
     this.#deps = deps
     this.#options = options
     this.#lockWaits = deps.lockWaits ?? noLockWaits()
-    const { clock, concurrency } = deps
-    this.#env = { clock, concurrency, lockWaits: this.#lockWaits, maxKeyBytes: options.maxKeyBytes }
+    const { clock, concurrency, checkSafePoint } = deps
+    this.#env = { clock, concurrency, checkSafePoint, lockWaits: this.#lockWaits, maxKeyBytes: options.maxKeyBytes }
     this.#latches = createLatches(options.latchSlotCount)
     this.#metrics = schedulerMetrics(deps.telemetry)
     this.#timeWrite = writeTimers(deps)
@@ -140,6 +145,21 @@ export class CommandScheduler {
     const writeBytes = changesBytes(changes)
     const decided: WriteResult<void> = { changes, response: undefined, ...(writer && { writer }) }
     return this.#submit({ name, kv, latchKeys, writeBytes, purpose: 'normal', isHighPriority: false, decided }, options)
+  }
+
+  /** Resolves when all commands that are in flight now have ended, including writes whose callers have timed out. */
+  async awaitInFlight(): Promise<void> {
+    const end = this.#submittedCount
+    let remainingCount = this.#admission.pendingCount
+    if (remainingCount === 0) return
+    await new Promise<void>((resolve) => {
+      const barrier = (sequence: number) => {
+        if (sequence >= end || --remainingCount > 0) return
+        this.#barriers.delete(barrier)
+        resolve()
+      }
+      this.#barriers.add(barrier)
+    })
   }
 
   /** Sum of `writeBytes` of the commands in flight. */
@@ -188,6 +208,7 @@ export class CommandScheduler {
     return new Promise<R>((resolve, reject) => {
       const startedAt = this.#deps.clock.now()
       const task: Task<R> = {
+        sequence: this.#submittedCount++,
         work,
         options,
         startedAt,
@@ -446,6 +467,7 @@ export class CommandScheduler {
   #finish<R>(task: Task<R>): void {
     assert(!task.done, 'a command finishes twice')
     task.done = true
+    if (this.#barriers.size > 0) for (const barrier of this.#barriers) barrier(task.sequence)
     this.#admission.leave(task.work)
     if (task.isAnswered) this.#answeredCount--
     try {

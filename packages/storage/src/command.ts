@@ -20,6 +20,8 @@ export interface CommandEnv {
   readonly lockWaits: LockWaits
   /** `storage.max-key-size`, which limits the encoded key. */
   readonly maxKeyBytes: number
+  /** Throws if GC may have removed versions that a transaction with this start timestamp needs. Absent: there is no GC. */
+  readonly checkSafePoint?: ((startTs: Timestamp) => void) | undefined
 }
 
 /** Changes that remove locks of one transaction. */
@@ -91,4 +93,6 @@ export interface WriteCommand<R> {
    * rejects, the command fails with that error and this round writes nothing.
    */
   process(snapshot: KvSnapshot, env: CommandEnv): MaybePromise<WriteResult<R>>
+  /** The timestamp that PD must have reached before `Storage.execute` returns this response (commit wait); 0: none. */
+  commitWaitTs?(response: R): Timestamp
 }

@@ -1,5 +1,6 @@
-import { assert, compareBytes, maxTimestamp, type RegionId, type Timestamp } from '@stratakv/core'
+import { assert, compareBytes, type RegionId, type Timestamp } from '@stratakv/core'
 import type { Lock } from '@stratakv/mvcc'
+import { MaxTs, type MaxTsDeps } from './max-ts.ts'
 
 /** The exclusive right to one key of the memory lock table. */
 export interface KeyGuard {
@@ -23,8 +24,10 @@ export type LockCheck = (lock: Lock, key: Uint8Array) => void
  * lock. That step must not contain an await: each method here is synchronous, and between two of them on one event loop nobody else runs.
  */
 export interface ConcurrencyManager {
+  /** Keeps reads in the future from moving commits there. */
+  readonly bound: Omit<MaxTs, 'value' | 'update'>
   maxTs(): Timestamp
-  /** Raises `max_ts` to `timestamp`, but never lowers it. `maxTimestamp` means "read the newest" and is ignored. */
+  /** Raises `max_ts` to `timestamp`. `maxTimestamp` means "read the newest" and is ignored. */
   updateMaxTs(timestamp: Timestamp): void
   /**
    * False when the region may have been read at timestamps that `max_ts` does not cover, before this store
@@ -56,9 +59,9 @@ interface Entry {
   lock: Lock | undefined
 }
 
-/** Creates an empty table with max_ts 0. Make one per store: readers and writers of a store must share it. */
-export function createConcurrencyManager(): ConcurrencyManager {
-  let maxTs: Timestamp = 0n
+/** Creates an empty table with max_ts 0. Make one per store: readers and writers of a store must share it. Without `deps`, timestamps are not checked against PD. */
+export function createConcurrencyManager(deps?: MaxTsDeps): ConcurrencyManager {
+  const maxTs = new MaxTs(deps)
   const syncedRegions = new Set<RegionId>()
   let hasUnknownWrites = false
   // Sorted by key. It holds the keys of the writes in flight only, which the scheduler bounds by their bytes: moving
@@ -78,11 +81,9 @@ export function createConcurrencyManager(): ConcurrencyManager {
   }
 
   return {
-    maxTs: () => maxTs,
-
-    updateMaxTs(timestamp) {
-      if (timestamp !== maxTimestamp && timestamp > maxTs) maxTs = timestamp
-    },
+    bound: maxTs,
+    maxTs: () => maxTs.value,
+    updateMaxTs: (timestamp) => maxTs.update(timestamp),
 
     isMaxTsSynced: (regionId) => syncedRegions.has(regionId) && !hasUnknownWrites,
 

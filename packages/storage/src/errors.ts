@@ -1,4 +1,4 @@
-import { StrataError, toHex } from '@stratakv/core'
+import { StrataError, type Timestamp, toHex } from '@stratakv/core'
 
 /** A raw key is longer than `storage.max-key-size`, as the client sent it. */
 export class RawKeyTooLargeError extends StrataError {
@@ -78,5 +78,17 @@ export class CommandCancelledError extends StrataError {
   constructor(command: string) {
     super(`${command} was cancelled by its client`)
     this.command = command
+  }
+}
+
+/** GC may have removed versions that a read or prewrite at this timestamp needs. `@stratakv/client` matches on the message. */
+export class BelowSafePointError extends StrataError {
+  readonly code = 'KV:Storage:BelowSafePoint'
+  readonly timestamp: Timestamp
+  readonly safePoint: Timestamp
+  constructor(timestamp: Timestamp, safePoint: Timestamp) {
+    super(`timestamp ${timestamp} is below the GC safe point ${safePoint}: use a newer one, or raise gc.life-time`)
+    this.timestamp = timestamp
+    this.safePoint = safePoint
   }
 }

@@ -53,6 +53,7 @@ export {
   type LockCheck,
 } from './concurrency-manager.ts'
 export {
+  BelowSafePointError,
   CommandCancelledError,
   InvalidKeyRangesError,
   InvalidRequestRangeError,
@@ -70,6 +71,7 @@ export {
   type GcWorkerOptions,
   safePointAgeMsMax,
 } from './gc/gc-worker.ts'
+export { SafePointGuard, type SafePointGuardDeps } from './gc/safe-point-guard.ts'
 export { type TtlSweepEvent, TtlSweeper, type TtlSweeperDeps } from './gc/ttl-sweeper.ts'
 export { RawStore, type RawStoreDeps, type RawStoreOptions } from './raw.ts'
 export type {

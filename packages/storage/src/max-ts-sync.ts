@@ -107,7 +107,7 @@ export class MaxTsSync implements RegionObserver {
     const { placementDriver, concurrency, clock, onTimestamp } = this.#deps
     try {
       const timestamp = await placementDriver.timestamps(1)
-      concurrency.updateMaxTs(timestamp)
+      concurrency.bound.updateIssued(timestamp)
       onTimestamp?.(timestamp)
     } catch {
       // This error is not reported here: other parts of the node need the placement driver more often and report its failures.

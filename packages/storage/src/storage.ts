@@ -14,7 +14,9 @@ import {
   type RegionObserver,
   type ReplicaReadGuard,
   type Telemetry,
+  type Timestamp,
   type WriteAdmission,
+  WriteOutcomeUnknownError,
 } from '@stratakv/core'
 import type { KeyHistory, LockInfo } from '@stratakv/mvcc'
 import type { WriteCommand } from './command.ts'
@@ -71,6 +73,8 @@ export interface StorageDeps {
   readonly answers?: ByteQuota
   /** Transactions that wait for locks. Absent: nobody can wait, and a client learns at once that a key is locked. */
   readonly lockWaits?: LockWaits
+  /** Is called with the timestamp of each transactional read and prewrite, and throws to reject it: see `SafePointGuard`. Absent: no GC runs. */
+  readonly checkSafePoint?: ((timestamp: Timestamp) => void) | undefined
   /** Hears of write commands that took long. Absent: nobody does. */
   readonly slowWrites?: SlowWrites | undefined
 }
@@ -158,7 +162,7 @@ export class Storage {
     this.apiVersion = deps.apiVersion
     this.#pessimisticLocks = options.pessimisticLocks
     const count = commandCounter(deps.telemetry)
-    const concurrency = createConcurrencyManager()
+    const concurrency = createConcurrencyManager(deps)
     const scheduler = new CommandScheduler({ ...deps, concurrency }, options)
     this.#count = count
     this.#scheduler = scheduler
@@ -258,7 +262,20 @@ export class Storage {
         return Promise.reject(error)
       }
     }
-    return this.#scheduler.execute(command, executeOptions(context, this.#deps.clock))
+    const executed = this.#scheduler.execute(command, executeOptions(context, this.#deps.clock))
+    if (command.commitWaitTs === undefined) return executed
+    return executed.then(async (response) => {
+      const { bound } = this.concurrency
+      const timestamp = command.commitWaitTs!(response)
+      if (bound.isIssued(timestamp) || (await bound.awaitIssued(timestamp))) return response
+      // The write is durable, but a transaction that starts now might not see it, so it must not be acknowledged.
+      throw new WriteOutcomeUnknownError(command.kv.regionId, 'deadline')
+    })
+  }
+
+  /** Resolves when all write commands that are in flight now have ended, including those whose callers have timed out. */
+  awaitWritesInFlight(): Promise<void> {
+    return this.#scheduler.awaitInFlight()
   }
 
   /**
@@ -301,8 +318,9 @@ export class Storage {
    * Refuses further writes, and resolves when every caller has its answer. Then close the `Kv`, which may
    * still have writes whose deadline has passed. Idempotent.
    */
-  close(): Promise<void> {
+  async close(): Promise<void> {
     this.#maxTsSync.close()
-    return this.#scheduler.close()
+    await this.#scheduler.close()
+    this.concurrency.bound.close()
   }
 }

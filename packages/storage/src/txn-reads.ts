@@ -58,6 +58,7 @@ export interface TxnReadsDeps {
   readonly turns: ReadTurns
   readonly concurrency: ConcurrencyManager
   readonly commandCounter: CommandCounter
+  readonly checkSafePoint?: ((readTs: Timestamp) => void) | undefined
 }
 
 export interface TxnReadsOptions extends ReplyLimits {
@@ -89,6 +90,7 @@ export class TxnReads {
     const replicaRead = needsGuard(context) ? { readTs: version, ranges: [rangeOf(stored)] } : undefined
     const read = (snapshot: KvSnapshot) => {
       checkKeyInRegion(stored, snapshot.region)
+      this.#deps.checkSafePoint?.(version)
       return pointGet(snapshot, stored, view)
     }
     return readSnapshot(this.#deps.kv, context.kv, read, replicaRead)
@@ -112,6 +114,7 @@ export class TxnReads {
         pairs.push(pair)
       }
       for (const key of stored) checkKeyInRegion(key, snapshot.region)
+      this.#deps.checkSafePoint?.(version)
       let readCount = 0
       const done = repeat(slice, () =>
         chain(batchGet(snapshot, stored.slice(readCount, readCount + pageEntryCount), view), (outcomes) => {
@@ -137,6 +140,7 @@ export class TxnReads {
     const replicaRead = needsGuard(context) ? { readTs: version, ranges: [range] } : undefined
     const read = (snapshot: KvSnapshot, budget: ReplyBudget) => {
       checkRangeInRegion(range, snapshot)
+      this.#deps.checkSafePoint?.(version)
       if (request.limitCount <= 0 || isEmptyRange(range)) return []
       return this.#scanPages(snapshot, range, view, request, budget)
     }

@@ -26,7 +26,7 @@ export function storageOn(
 ): StorageFixture {
   const kv = memoryKv(regions)
   const clock = simulatedClock()
-  const storage = new Storage(
+  const storage: Storage = new Storage(
     {
       kv,
       apiVersion: v1(),
@@ -34,7 +34,8 @@ export function storageOn(
       clock,
       checksum: plainChecksum(),
       telemetry: noTelemetry(),
-      placementDriver: { timestamps: () => Promise.resolve(0n) },
+      // Tests make up their timestamps, and all of them count as issued.
+      placementDriver: { timestamps: async () => storage.concurrency.maxTs() },
       destroyRange: (cf, start, end) => kv.engine.deleteRange(cf, start, end, { sync: false }),
       ...deps,
     },

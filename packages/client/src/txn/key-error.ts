@@ -5,6 +5,7 @@ import {
   DeadlockError,
   KeyExistsError,
   KeyRefusedError,
+  SnapshotTooOldError,
   TransactionRolledBackError,
   WriteConflictError,
 } from './errors.ts'
@@ -29,6 +30,8 @@ export function failureOf(error: KeyError, startTs: Timestamp): StrataError {
   }
   if (retryable !== '') return new TransactionRolledBackError(startTs, retryable)
   if (lostLockText.test(abort)) return new TransactionRolledBackError(startTs, abort)
+  const safePoint = /is below the GC safe point (\d+)/.exec(abort)?.[1]
+  if (safePoint !== undefined) return new SnapshotTooOldError(startTs, BigInt(safePoint))
   if (abort !== '') return apiVersionMismatch(abort) ?? new KeyRefusedError(abort)
   const field = Object.entries(error).find(([, value]) => value !== undefined && value !== '')?.[0]
   return new KeyRefusedError(`a key error of kind ${field ?? 'unknown'}`)

@@ -6,7 +6,13 @@ import { AnswerWatch } from './answer-watch.ts'
 import { txnCommands } from './commands.ts'
 import { type CommitPlan, cutBatches, lockTtlMs } from './commit-plan.ts'
 import type { CommittingTxn } from './committing-txn.ts'
-import { KeyLockedError, UndeterminedCommitError, WriteConflictError } from './errors.ts'
+import {
+  KeyLockedError,
+  KeyRefusedError,
+  SnapshotTooOldError,
+  UndeterminedCommitError,
+  WriteConflictError,
+} from './errors.ts'
 import { failureOf } from './key-error.ts'
 import type { Mutation } from './mem-buffer.ts'
 import { inParallel } from './parallel.ts'
@@ -132,6 +138,9 @@ export class Prewriter {
           if (watch.mayHaveRun && isOnePhase) this.#wasOnePhase = true
           return 'moved'
         }
+        const failure = response.errors[0]?.abort ? failureOf(response.errors[0], this.#txn.startTs) : undefined
+        // The store rejected the request without reading its keys, which says nothing about an earlier attempt.
+        if (failure instanceof KeyRefusedError || failure instanceof SnapshotTooOldError) throw failure
         watch.answered()
         for (const index of batch.indexes) this.#uncertain.delete(index)
         if (response.errors.length === 0) {

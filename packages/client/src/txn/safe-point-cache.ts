@@ -11,7 +11,7 @@ export interface SafePointCacheDeps {
 }
 
 /**
- * Checks the timestamps of reads against the safe point, which stores do not do. One request to the placement driver serves all reads for
+ * Checks the timestamps of reads against the safe point, which TiKV stores do not do. One request to the placement driver serves all reads for
  * ten seconds. Garbage collectors wait at least that long between moving the safe point and dropping versions.
  */
 export class SafePointCache {

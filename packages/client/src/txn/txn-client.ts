@@ -52,7 +52,7 @@ export const defaultTxnClientOptions: TxnClientOptions = {
 }
 
 export interface SnapshotAtOptions extends SnapshotOptions, TxnCallOptions {
-  /** Default: now, so that everything committed before this call is seen. */
+  /** Default: now, so that everything committed before this call is seen. Reads at a future timestamp are not repeatable. */
   readonly at?: Timestamp
   /**
    * Shows the keys as they were this many milliseconds ago. Unless `readFrom` is `leader`, followers serve the reads alone, without asking their

@@ -25,6 +25,14 @@ export function clusterStatusRoutes(pd: EmbeddedPlacementDriver): Route[] {
     },
     {
       method: 'DELETE',
+      path: '/gc/external',
+      answer: async () => {
+        await withStatus(pd.gc.setExternal(false))
+        return 'Built-in GC manages the safe point again.'
+      },
+    },
+    {
+      method: 'DELETE',
       path: '/gc/safepoint/{service}',
       answer: async (call) => {
         const service = new TextDecoder().decode(percentDecoded(call.parameter('service')))

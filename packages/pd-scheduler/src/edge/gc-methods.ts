@@ -28,8 +28,8 @@ export function gcBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
     bindCall(pd, pdMethods.getGCSafePoint, GetGCSafePointResponse, 'bootstrapped', () => ({
       safePoint: gc.gcSafePoint,
     })),
-    bindCall(pd, pdMethods.updateGCSafePoint, UpdateGCSafePointResponse, 'bootstrapped', async ({ safePoint }) => ({
-      newSafePoint: await gc.updateGcSafePoint(safePoint),
+    bindCall(pd, pdMethods.updateGCSafePoint, UpdateGCSafePointResponse, 'bootstrapped', async (request) => ({
+      newSafePoint: await gc.updateGcSafePoint(request.safePoint, request.header?.callerComponent),
     })),
     bindCall(
       pd,
@@ -55,6 +55,7 @@ export function gcBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
     })),
     bindCall(pd, pdMethods.advanceTxnSafePoint, AdvanceTxnSafePointResponse, 'bootstrapped', async (request) => {
       demandNullKeyspace(request.keyspaceScope)
+      if (request.target > 0n) await gc.setExternal(true)
       const advance = await inHeader(gc.advanceTxnSafePoint(request.target))
       return { ...advance, blockerDescription: advance.blocker }
     }),

@@ -1,7 +1,10 @@
 import {
+  builtInGcCaller,
   type Clock,
+  type ClusterRecords,
   type Counter,
   composeTimestamp,
+  externalGcRecord,
   type Histogram,
   type PlacementDriver,
   physicalMs,
@@ -21,6 +24,8 @@ export interface ResolvedLocks {
 export interface GcCoordinatorDeps {
   readonly clock: Clock
   readonly placementDriver: PlacementDriver
+  /** Where PD records that an application manages the safe point. Absent: only an application that raises it is noticed. */
+  readonly records?: ClusterRecords | undefined
   readonly logger: Logger
   readonly telemetry: Telemetry
   /**
@@ -47,7 +52,7 @@ export type GcRun =
   | { readonly type: 'moved'; readonly safePoint: Timestamp; readonly resolvedLockCount: number }
   /** The safe point cannot move yet. `heldBy` names the setting, transaction or service that keeps it back. */
   | { readonly type: 'held'; readonly safePoint: Timestamp; readonly heldBy: string }
-  /** Another process, such as TiDB, has moved the safe point since the last run. This run left it alone. */
+  /** Another process, such as TiDB, manages the safe point. This run left it alone. */
   | { readonly type: 'elsewhere'; readonly safePoint: Timestamp }
 
 /**
@@ -60,7 +65,7 @@ const soonMs = 60_000
 
 /**
  * Moves the safe point, so that stores can drop old versions. One store of a cluster does it for all. In a TiDB cluster, TiDB does it. Two
- * processes that do it cause no harm, but this one leaves the safe point alone while another moves it.
+ * processes that do it cause no harm, but this one leaves the safe point alone once an application has set it.
  *
  * The order of the steps keeps data safe. First all old locks are resolved, because the fate of a lock may be recorded in a version that is
  * about to be dropped. Then clients learn the new safe point, and refuse to read before it. Stores learn it last, when all clients know it.
@@ -108,23 +113,31 @@ export class GcCoordinator {
   async run(): Promise<GcRun> {
     const { placementDriver } = this.#deps
     const present = await placementDriver.gcSafePoint()
+    // The real PD keeps no record of applications, so a safe point that has grown is the only sign there.
     const isElsewhere = this.#known !== undefined && present > this.#known
     this.#known = present
-    if (isElsewhere) return { type: 'elsewhere', safePoint: present }
+    if (isElsewhere || (await this.#isExternal())) return { type: 'elsewhere', safePoint: present }
     const target = safePointAt(await placementDriver.timestamps(1), this.#options.lifeTimeMs)
     if (target <= present) return { type: 'held', safePoint: present, heldBy: 'gc.life-time' }
     const { removedCount, oldestAliveStartTs } = await this.#resolve(target)
     const isKept = oldestAliveStartTs !== undefined && oldestAliveStartTs <= target
     const wanted = isKept ? oldestAliveStartTs - 1n : target
     if (wanted <= present) return { type: 'held', safePoint: present, heldBy: `transaction ${oldestAliveStartTs}` }
+    // Resolving locks can take long, and the next steps cannot be undone.
+    if (await this.#isExternal()) return { type: 'elsewhere', safePoint: present }
     // `gc_worker` is the name that TiDB uses. From now on the placement driver ignores services that ask to keep older versions.
     const lowest = await placementDriver.updateServiceSafePoint('gc_worker', wanted, Number.POSITIVE_INFINITY)
     const safePoint = lowest.safePoint < wanted ? lowest.safePoint : wanted
     if (safePoint <= present) return { type: 'held', safePoint: present, heldBy: `service ${lowest.serviceId}` }
     await placementDriver.advanceTxnSafePoint(safePoint)
     await this.#pause(clientCacheMs)
-    this.#known = await placementDriver.updateGcSafePoint(safePoint)
+    this.#known = await placementDriver.updateGcSafePoint(safePoint, builtInGcCaller)
+    if (this.#known < safePoint) return { type: 'elsewhere', safePoint: this.#known }
     return { type: 'moved', safePoint, resolvedLockCount: removedCount }
+  }
+
+  async #isExternal(): Promise<boolean> {
+    return ((await this.#deps.records?.read(externalGcRecord)) ?? []).length > 0
   }
 
   #runIn(delayMs: number): void {
@@ -167,7 +180,10 @@ export class GcCoordinator {
         resolvedLocks: outcome.resolvedLockCount,
       })
     } else if (outcome.type === 'elsewhere') {
-      logger.info('another process moves the safe point: this node leaves it alone', safePoint)
+      logger.info(
+        'an application manages the GC safe point: DELETE /pd/api/v1/gc/external resumes built-in GC',
+        safePoint,
+      )
     } else if (outcome.heldBy !== 'gc.life-time') {
       logger.warn('garbage collection is held back', { ...safePoint, by: outcome.heldBy })
     }

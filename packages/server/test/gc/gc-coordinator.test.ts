@@ -1,6 +1,6 @@
-import { composeTimestamp, noTelemetry, type Timestamp } from '@stratakv/core'
+import { builtInGcCaller, composeTimestamp, noTelemetry, type Timestamp } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
-import { type EmbeddedPlacementDriver, neverExpires, openPlacementDriver } from '@stratakv/pd-scheduler'
+import { type EmbeddedPlacementDriver, etcdRecords, neverExpires, openPlacementDriver } from '@stratakv/pd-scheduler'
 import { type SimulatedClock, seededRandom, settled, simulatedClock } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { clientCacheMs, GcCoordinator, type ResolvedLocks } from '../../src/gc/gc-coordinator.ts'
@@ -33,6 +33,7 @@ beforeEach(async () => {
     {
       clock,
       placementDriver: pd,
+      records: etcdRecords(pd.etcd),
       isInCharge: () => isInCharge,
       telemetry: noTelemetry(),
       logger: { debug: note, info: note, warn: note, error: note },
@@ -103,9 +104,26 @@ describe('a run', () => {
     await clock.advance(10 * minute)
     expect(await run()).toEqual({ type: 'elsewhere', safePoint: theirs })
     expect(resolved).toHaveLength(1)
-    // They are gone: nobody has moved it since.
+    await clock.advance(10 * minute)
+    expect(await run()).toEqual({ type: 'elsewhere', safePoint: theirs })
+    await pd.gc.setExternal(false)
     await clock.advance(10 * minute)
     expect(await run()).toMatchObject({ type: 'moved' })
+  })
+
+  it('yields to an application whose safe point is below the current one', async () => {
+    await run()
+    await pd.updateGcSafePoint(aimAt(-180 * minute))
+    await clock.advance(10 * minute)
+    expect(await run()).toEqual({ type: 'elsewhere', safePoint: aimAt(0) })
+    expect(pd.gc.txnSafePoint).toBe(aimAt(0))
+  })
+
+  it('yields to an application that appears in the middle of a run', async () => {
+    const running = coordinator.run()
+    await clock.advance(1000)
+    const theirs = await pd.updateGcSafePoint(aimAt(-180 * minute))
+    expect(await clock.settle(running, clientCacheMs)).toEqual({ type: 'elsewhere', safePoint: theirs })
   })
 
   it('never goes past the locks it resolved, however far the clients were told', async () => {
@@ -132,7 +150,7 @@ describe('the schedule', () => {
     await clock.advance(30 * minute)
     expect(resolved).toEqual([])
     // What the other store has moved is no sign of a stranger.
-    await pd.updateGcSafePoint(aimAt(25 * minute))
+    await pd.updateGcSafePoint(aimAt(25 * minute), builtInGcCaller)
     isInCharge = true
     await clock.advance(minute + clientCacheMs)
     expect(resolved).toHaveLength(1)

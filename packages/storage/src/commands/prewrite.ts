@@ -10,6 +10,7 @@ import {
   KeyIsLockedError,
   type KeyMutation,
   KeyTooLargeError,
+  later,
   type MutationAssertion,
   type MutationKind,
   type MvccReader,
@@ -103,7 +104,7 @@ export function prewriteCommand(request: PrewriteRequest): WriteCommand<Prewrite
       isPessimisticLock: isPessimisticLock && isPessimistic(request),
     }),
   )
-  return txnCommand({
+  const command = txnCommand({
     name: 'prewrite',
     purpose: 'normal',
     context: request.context,
@@ -111,6 +112,20 @@ export function prewriteCommand(request: PrewriteRequest): WriteCommand<Prewrite
     extraWriteBytes: mutations.reduce((sum, { value }) => sum + value.length + request.primary.length, 0),
     decide: (reader, env) => new Prewriter(request, mutations, env).decide(reader),
   })
+  if (request.tryOnePhase || request.asyncCommitSecondaries !== undefined) {
+    command.commitWaitTs = ({ minCommitTs, onePhaseCommitTs }) => commitWaitTs(request, onePhaseCommitTs || minCommitTs)
+  }
+  return command
+}
+
+/** The commit timestamp that follows from the request alone, without other transactions' reads. */
+function ownCommitTs({ startTs, forUpdateTs = 0n, minCommitTs = 0n }: PrewriteRequest): Timestamp {
+  return later(later(startTs, forUpdateTs) + 1n, minCommitTs)
+}
+
+/** The timestamp of the read that has pushed the commit to `commitTs`; 0 if none has. */
+function commitWaitTs(request: PrewriteRequest, commitTs: Timestamp): Timestamp {
+  return commitTs > ownCommitTs(request) ? commitTs - 1n : 0n
 }
 
 const noValue = new Uint8Array(0)
@@ -144,7 +159,12 @@ class Prewriter implements CommitTimestamps {
     for (const { key } of this.mutations) {
       if (key.length > this.env.maxKeyBytes) throw new KeyTooLargeError(key.length, this.env.maxKeyBytes)
     }
+    // After an idle period the limit is out of date. Updating it is cheaper than falling back to two phases.
+    const isOffered = this.triesOnePhase || this.secondaries !== undefined
+    if (isOffered && this.maxTs() >= this.maxCommitTs()) yield* wait(this.env.concurrency.bound.refresh())
     this.checkMaxTsSynced()
+    // Below the safe point, the record of a conflicting write or of this transaction's rollback may be gone.
+    this.env.checkSafePoint?.(this.request.startTs)
     try {
       return yield* this.prewriteAll(reader)
     } catch (error) {
@@ -225,7 +245,17 @@ class Prewriter implements CommitTimestamps {
     this.txn.putDeferred()
   }
 
+  /** Above this timestamp the transaction falls back to two phases: the client's limit, or the store's if that is lower. */
+  private maxCommitTs(): Timestamp {
+    const { maxCommitTs = 0n } = this.request
+    const ofStore = later(ownCommitTs(this.request), this.env.concurrency.bound.limit)
+    return maxCommitTs !== 0n && maxCommitTs < ofStore ? maxCommitTs : ofStore
+  }
+
   private prewritten(): WriteResult<PrewriteResponse> {
+    const { bound } = this.env.concurrency
+    // The request to PD overlaps with replication, so the commit wait is normally over when the write is.
+    if (!bound.isIssued(commitWaitTs(this.request, this.minCommitTs))) void bound.refresh()
     if (this.triesOnePhase) this.txn.commitDeferred(this.minCommitTs)
     return {
       changes: this.txn.changes,
@@ -279,7 +309,7 @@ class Prewriter implements CommitTimestamps {
   }
 
   private commitKind(): CommitKind {
-    const { maxCommitTs = 0n } = this.request
+    const maxCommitTs = this.maxCommitTs()
     if (this.triesOnePhase) return { type: 'one-phase', maxCommitTs }
     return this.secondaries === undefined ? { type: 'two-phase' } : { type: 'async', maxCommitTs }
   }

@@ -1,4 +1,4 @@
-import type { Timestamp } from '@stratakv/core'
+import { maxTimestamp, type Timestamp } from '@stratakv/core'
 import {
   checkSecondaryLock,
   checkTxnStatus,
@@ -7,6 +7,7 @@ import {
   type LockInfo,
   MvccTxn,
   type TxnStatus,
+  wait,
 } from '@stratakv/mvcc'
 import type { WriteCommand } from '../command.ts'
 import type { RequestContext } from '../request.ts'
@@ -42,8 +43,14 @@ export function checkTxnStatusCommand(request: CheckTxnStatusRequest): WriteComm
     *decide(reader, env) {
       // The answer counts as a read at each of these timestamps, so no commit timestamp that is calculated later may be below them.
       for (const timestamp of [lockTs, callerStartTs, currentTs]) env.concurrency.updateMaxTs(timestamp)
+      const { bound } = env.concurrency
+      const isAhead = () => [callerStartTs, currentTs].some((ts) => ts !== maxTimestamp && ts > bound.limit)
+      const mayPush = callerStartTs !== 0n && callerStartTs !== maxTimestamp
+      if (mayPush && isAhead()) yield* wait(bound.refresh())
+      // A reader in the future waits for the lock. If it pushed `minCommitTs` there, the transaction could not commit.
+      const question = mayPush && isAhead() ? { ...request, callerStartTs: 0n } : request
       const txn = new MvccTxn(lockTs)
-      const status = yield* checkTxnStatus(reader, txn, key, request)
+      const status = yield* checkTxnStatus(reader, txn, key, question)
       // As in TiKV, nobody is told of a pessimistic lock that expires without a rollback.
       return status.type === 'expired' ? releasing(txn, 0n, status) : done(txn.changes, status)
     },

@@ -1,0 +1,115 @@
+import { composeTimestamp, emptyBytes, type Timestamp, WriteOutcomeUnknownError } from '@stratakv/core'
+import { checkTxnStatusCommand, commitCommand, type PrewriteRequest, prewriteCommand } from '@stratakv/storage'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { simulatedNode } from './support/simulated-node.ts'
+
+const key = Uint8Array.of(1)
+const hourMs = 3_600_000
+
+let world: Awaited<ReturnType<typeof simulatedNode>>
+beforeEach(async () => {
+  world = await simulatedNode()
+})
+afterEach(() => world[Symbol.asyncDispose]())
+
+const now = () => world.settle(world.pd.timestamps(1))
+const ahead = async (ms: number) => (await now()) + composeTimestamp(ms, 0)
+const get = (version: Timestamp) => world.node.storage.get({ context: world.context, key, version })
+
+function prewrite(startTs: Timestamp, fields: Partial<PrewriteRequest> = { tryOnePhase: true }) {
+  const { node, context, settle } = world
+  const mutations = [{ kind: 'put' as const, key, value: key }]
+  const request = { context, mutations, primary: key, startTs, lockTtlMs: 3000, ...fields }
+  return settle(node.storage.execute(prewriteCommand(request)))
+}
+
+function commit(startTs: Timestamp, commitTs: Timestamp) {
+  const { node, context, settle } = world
+  return settle(node.storage.execute(commitCommand({ context, keys: [key], startTs, commitTs })))
+}
+
+const readers: Record<string, (version: Timestamp) => unknown> = {
+  get,
+  'lock scan': (maxVersion) =>
+    world.node.storage.scanLock({
+      context: world.context,
+      maxVersion,
+      startKey: key,
+      endKey: emptyBytes,
+      limitCount: 1,
+    }),
+  'replica read': (readTs) => world.node.storage.replicaReadGuard.check({ readTs, ranges: [] }),
+}
+
+describe.each(Object.entries(readers))('a %s in the future', (_, read) => {
+  describe.each([{ tryOnePhase: true }, { asyncCommitSecondaries: [] }])('and a prewrite with %j', (offer) => {
+    it.each([1, 400, hourMs])('does not hide a later commit: %i ms ahead', async (aheadMs) => {
+      world.link.responseDelayMs = 5
+      const startTs = await now()
+      await read(await ahead(aheadMs))
+      const { onePhaseCommitTs, minCommitTs } = await prewrite(startTs, offer)
+      if (onePhaseCommitTs === 0n) await commit(startTs, minCommitTs || (await now()))
+      expect(await get(await now())).toEqual(key)
+    })
+  })
+})
+
+it('commits in one phase again when PD has responded, above the reads that arrived meanwhile', async () => {
+  world.link.responseDelayMs = 5
+  const startTs = await now()
+  await get(await ahead(hourMs))
+  const readTs = await world.pd.timestamps(10)
+  await get(readTs)
+  await world.clock.advance(5)
+  expect((await prewrite(startTs)).onePhaseCommitTs).toBeGreaterThan(readTs)
+  expect(await get(await now())).toEqual(key)
+})
+
+it.each([hourMs, -hourMs])('keeps valid reads repeatable after the clock of PD jumps by %i ms', async (offsetMs) => {
+  const startTs = await now()
+  world.link.pdClockOffsetMs = offsetMs
+  await world.clock.advance(100)
+  const readTs = await now()
+  expect(await get(readTs)).toBeUndefined()
+  await world.clock.advance(1)
+  expect((await prewrite(startTs)).onePhaseCommitTs).toBeGreaterThan(readTs)
+  expect(await get(await now())).toEqual(key)
+})
+
+it('serves reads and falls back to two phases while the store cannot reach PD', async () => {
+  world.link.isDown = true
+  await world.clock.advance(30_000)
+  const startTs = await now()
+  expect(await get(await now())).toBeUndefined()
+  expect(await prewrite(startTs)).toEqual({ locked: [], minCommitTs: 0n, onePhaseCommitTs: 0n })
+})
+
+it('does not acknowledge a commit timestamp that PD cannot confirm', async () => {
+  world.link.isDown = true
+  await get(await ahead(100))
+  await expect(prewrite(await now())).rejects.toThrow(WriteOutcomeUnknownError)
+})
+
+it('does not push the commit of a locked transaction into the future', async () => {
+  const { node, context, settle } = world
+  const lockTs = await now()
+  await prewrite(lockTs, { minCommitTs: lockTs + 1n })
+  const flags = { rollbackIfNotExist: false, forceSyncCommit: false, resolvingPessimisticLock: false }
+  const check = async (callerStartTs: Timestamp) => {
+    const request = { context, primary: key, lockTs, callerStartTs, currentTs: await now(), ...flags }
+    return settle(node.storage.execute(checkTxnStatusCommand(request)))
+  }
+  await world.clock.advance(900)
+  expect(await check(await now())).toMatchObject({ minCommitTs: 'pushed' })
+  expect(await check(await ahead(hourMs))).toMatchObject({ minCommitTs: 'unchanged' })
+  await commit(lockTs, await now())
+})
+
+it('sends PD a few requests a second, however many reads there are', async () => {
+  world.link.requestCount = 0
+  for (let count = 0; count < 200; count++) {
+    await get(await now())
+    await world.clock.advance(5)
+  }
+  expect(world.link.requestCount).toBeLessThanOrEqual(5)
+})

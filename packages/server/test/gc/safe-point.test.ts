@@ -1,0 +1,105 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { SnapshotTooOldError } from '@stratakv/client'
+import { builtInGcCaller, emptyBytes, ServerIsBusyError, systemClock, systemRandom } from '@stratakv/core'
+import { grpcRpc } from '@stratakv/grpc/channel'
+import { PdClient } from '@stratakv/grpc/pd-client'
+import { AdvanceGCSafePointRequest, AdvanceTxnSafePointRequest, RequestHeader } from '@stratakv/proto/pdpb'
+import { BelowSafePointError } from '@stratakv/storage'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { pdMethods } from '../support/rpc-client.ts'
+import { simulatedNode } from '../support/simulated-node.ts'
+import { bytes, serveTestNode } from '../support/test-node.ts'
+
+const key = bytes('key')
+
+describe('a store', () => {
+  it('rejects reads below the safe point, and serves those at it', async () => {
+    await using world = await simulatedNode()
+    const { node, pd, clock, context } = world
+    await node.txn((txn) => txn.put(key, 'old'))
+    const old = await pd.timestamps(1)
+    await node.txn((txn) => txn.put(key, 'new'))
+    const safePoint = await pd.updateGcSafePoint(await pd.timestamps(1))
+    await clock.advance(30_000)
+    const { storage } = node
+    for (const read of [
+      async (version: bigint) => storage.get({ context, key, version }),
+      async (version: bigint) => (await storage.batchGet({ context, keys: [key], version }))[0]?.value,
+      async (version: bigint) =>
+        (await storage.scan({ context, startKey: key, endKey: emptyBytes, limitCount: 1, version }))[0]?.value,
+    ]) {
+      await expect(read(old)).rejects.toThrow(BelowSafePointError)
+      expect(await read(safePoint)).toEqual(bytes('new'))
+    }
+  })
+
+  it('rejects a prewrite whose write conflict was collected', async () => {
+    await using world = await simulatedNode()
+    const { node, pd, clock, settle } = world
+    await node.txn((txn) => txn.put(key, '1'))
+    const slow = await node.begin()
+    await slow.get(key)
+    await node.txn((txn) => txn.delete(key))
+    await pd.updateGcSafePoint(await pd.timestamps(1))
+    await clock.advance(30_000)
+    slow.put(key, '2')
+    await expect(settle(slow.commit())).rejects.toThrow(SnapshotTooOldError)
+  })
+
+  it('serves only recent timestamps while it cannot read the safe point', async () => {
+    await using world = await simulatedNode({ 'gc.enable': false, 'gc.life-time': 5000 })
+    const { node, pd, clock, context, link } = world
+    const read = async (version: bigint) => node.storage.get({ context, key, version })
+    const old = await pd.timestamps(1)
+    link.isDown = true
+    await clock.advance(10_000)
+    await expect(read(old)).rejects.toThrow(ServerIsBusyError)
+    expect(await read(await pd.timestamps(1))).toBeUndefined()
+    link.isDown = false
+    await clock.advance(5000)
+    expect(await read(old)).toBeUndefined()
+  })
+})
+
+describe('an application that manages the safe point', () => {
+  it('keeps more history than gc.life-time', async () => {
+    await using world = await simulatedNode({ 'gc.life-time': 1000, 'gc.run-interval': 5000 })
+    const { node, pd, clock } = world
+    await pd.updateGcSafePoint(1n)
+    await node.txn((txn) => txn.put(key, 'old'))
+    const snapshot = await node.snapshot()
+    await node.txn((txn) => txn.put(key, 'new'))
+    await clock.advance(150_000)
+    expect(await snapshot.get(key)).toEqual(bytes('old'))
+  })
+
+  it('is remembered across a restart, until the operator resumes built-in GC', async () => {
+    const dataDir = await mkdtemp(join(tmpdir(), 'stratakv-gc-'))
+    onTestFinished(() => rm(dataDir, { recursive: true }))
+    {
+      await using first = await serveTestNode({}, { dataDir })
+      await first.node.placementDriver.updateGcSafePoint(5n)
+    }
+    await using served = await serveTestNode({}, { dataDir })
+    const deps = { clock: systemClock(), random: systemRandom() }
+    const rpc = grpcRpc(deps)
+    const client = new PdClient({ ...deps, rpc }, { endpoints: [served.endpoints.pd] })
+    const header = RequestHeader.create({ clusterId: served.route.clusterId })
+    let safePoint = 5n
+    for (const takeOver of [
+      async () => {},
+      () => client.updateGcSafePoint(1n),
+      () => served.pd.call(pdMethods.advanceTxnSafePoint, AdvanceTxnSafePointRequest.create({ header, target: 1n })),
+      () => served.pd.call(pdMethods.advanceGCSafePoint, AdvanceGCSafePointRequest.create({ header, target: 1n })),
+    ]) {
+      await takeOver()
+      expect(await client.updateGcSafePoint(safePoint + 1n, builtInGcCaller)).toBe(safePoint)
+      await (await fetch(`http://${served.endpoints.pd}/pd/api/v1/gc/external`, { method: 'DELETE' })).text()
+      expect(await client.updateGcSafePoint(++safePoint, builtInGcCaller)).toBe(safePoint)
+    }
+    client.close()
+    await rpc.close()
+  })
+})

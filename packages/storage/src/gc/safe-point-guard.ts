@@ -1,0 +1,69 @@
+import {
+  type Clock,
+  type Instant,
+  type PlacementDriver,
+  physicalMs,
+  ServerIsBusyError,
+  type Timer,
+  type Timestamp,
+} from '@stratakv/core'
+import { BelowSafePointError } from '../errors.ts'
+import { safePointAgeMsMax } from './gc-worker.ts'
+
+export interface SafePointGuardDeps {
+  readonly clock: Clock
+  readonly placementDriver: Pick<PlacementDriver, 'gcSafePoint'>
+}
+
+const pollIntervalMs = safePointAgeMsMax / 2
+
+/**
+ * Rejects timestamps below the GC safe point. Every GC worker waits {@link safePointAgeMsMax} before it acts on a safe point, so a value that
+ * was requested less than that ago also covers what other stores have collected.
+ */
+export class SafePointGuard {
+  readonly #deps: SafePointGuardDeps
+  readonly #lifeTimeMs: number
+  #safePoint: Timestamp = 0n
+  #validUntil: Instant = Number.NEGATIVE_INFINITY
+  #timer: Timer | undefined
+  #isClosed = false
+
+  /** @param lifeTimeMs `gc.life-time`. While PD is unreachable, timestamps younger than this are assumed to be above the safe point */
+  constructor(deps: SafePointGuardDeps, lifeTimeMs: number) {
+    this.#deps = deps
+    this.#lifeTimeMs = lifeTimeMs
+  }
+
+  /** Polls PD until `close`. Resolves when the first request has ended. Never rejects: the GC worker reports the same failures. */
+  async start(): Promise<void> {
+    await this.gcSafePoint().catch(() => {})
+    if (!this.#isClosed) this.#timer = this.#deps.clock.after(pollIntervalMs, () => void this.start())
+  }
+
+  /** Reads the safe point from PD and enforces it from now on. @throws the errors of the placement driver */
+  async gcSafePoint(): Promise<Timestamp> {
+    const requestedAt = this.#deps.clock.now()
+    const safePoint = await this.#deps.placementDriver.gcSafePoint()
+    if (safePoint > this.#safePoint) this.#safePoint = safePoint
+    this.#validUntil = Math.max(this.#validUntil, requestedAt + safePointAgeMsMax)
+    return safePoint
+  }
+
+  /**
+   * Call this after the snapshot is taken.
+   * @throws BelowSafePointError; ServerIsBusyError for an old timestamp while the safe point is out of date
+   */
+  check(timestamp: Timestamp): void {
+    if (timestamp < this.#safePoint) throw new BelowSafePointError(timestamp, this.#safePoint)
+    const { clock } = this.#deps
+    if (clock.now() >= this.#validUntil && physicalMs(timestamp) < clock.unixMs() - this.#lifeTimeMs) {
+      throw new ServerIsBusyError('cannot read the GC safe point from PD')
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#timer?.cancel()
+  }
+}

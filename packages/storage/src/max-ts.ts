@@ -1,0 +1,130 @@
+import {
+  type Clock,
+  composeTimestamp,
+  type Instant,
+  maxTimestamp,
+  type PlacementDriver,
+  sleep,
+  type Timestamp,
+} from '@stratakv/core'
+import { later } from '@stratakv/mvcc'
+
+export interface MaxTsDeps {
+  readonly clock: Clock
+  readonly placementDriver: Pick<PlacementDriver, 'timestamps'>
+}
+
+/** How far a commit timestamp may be ahead of the last timestamp seen from PD. This also bounds the commit wait. */
+const driftMax = composeTimestamp(500, 0)
+const requestTimeoutMs = 1000
+const retryMs = 200
+const commitWaitPollMs = 20
+const commitWaitMsMax = 2000
+
+/**
+ * `max_ts`, the highest timestamp that a store has served a read at, checked against PD in the background.
+ *
+ * Async commits and one-phase commits are placed above `max_ts`, so a read in the future would move them to where no reader sees them.
+ * Reads are neither rejected nor delayed, and no wall clock is consulted. Three rules make a future read harmless instead:
+ * - A timestamp from PD is above all valid reads that arrived before it was requested, so it replaces them in `max_ts`.
+ * - Until then, a transaction that would commit above {@link limit} falls back to two-phase commit.
+ * - A commit below the limit is acknowledged only when PD has reached its timestamp: see {@link awaitIssued}.
+ */
+export class MaxTs {
+  readonly #deps: MaxTsDeps | undefined
+  #value: Timestamp = 0n
+  /** The highest read since the last request to PD was sent. */
+  #sinceRequest: Timestamp = 0n
+  #issued: Timestamp = 0n
+  #limit: Timestamp
+  /** Half-way to the limit, so that the limit stays ahead of valid reads at four requests to PD a second. */
+  #refreshAbove: Timestamp = driftMax / 2n
+  #request: Promise<void> | undefined
+  #abandonRequest: (() => void) | undefined
+  /** Set while the last request has failed. */
+  #retryAt: Instant | undefined
+  #isClosed = false
+
+  /** Without `deps`, every timestamp is trusted. */
+  constructor(deps?: MaxTsDeps) {
+    this.#deps = deps
+    this.#limit = deps === undefined ? maxTimestamp : driftMax
+  }
+
+  get value(): Timestamp {
+    return this.#value
+  }
+
+  /** The highest timestamp to which a reader may push the commit of another transaction. */
+  get limit(): Timestamp {
+    return this.#limit
+  }
+
+  /** Records a read. `maxTimestamp` means "read the newest" and is ignored. */
+  update(timestamp: Timestamp): void {
+    if (timestamp === maxTimestamp) return
+    if (timestamp > this.#sinceRequest) this.#sinceRequest = timestamp
+    if (timestamp > this.#value) this.#value = timestamp
+    if (this.#value > this.#refreshAbove) void this.refresh()
+  }
+
+  /** Records a timestamp that this store has received from PD itself. */
+  updateIssued(timestamp: Timestamp): void {
+    if (timestamp > this.#value) this.#value = timestamp
+    if (timestamp <= this.#issued || this.#deps === undefined) return
+    this.#issued = timestamp
+    this.#limit = timestamp + driftMax
+    this.#refreshAbove = timestamp + driftMax / 2n
+  }
+
+  /** True when PD is known to have reached `timestamp`. */
+  isIssued(timestamp: Timestamp): boolean {
+    return this.#deps === undefined || timestamp <= this.#issued
+  }
+
+  /** Resolves to true when PD has reached `timestamp`, and to false if that cannot be confirmed within about two seconds. */
+  async awaitIssued(timestamp: Timestamp): Promise<boolean> {
+    if (this.#deps === undefined) return true
+    const { clock } = this.#deps
+    const deadline = clock.now() + commitWaitMsMax
+    for (let attempt = 0; !this.isIssued(timestamp); attempt++) {
+      if (this.#isClosed || clock.now() >= deadline) return false
+      // The first attempt may join a request that is older than the timestamp. The second confirms any valid one.
+      if (attempt >= 2) await sleep(clock, commitWaitPollMs)
+      await this.refresh()
+    }
+    return true
+  }
+
+  /** Requests a timestamp from PD, or joins the request in flight. While PD is failing, returns nothing to wait for. Never rejects. */
+  refresh(): Promise<void> | undefined {
+    const deps = this.#deps
+    if (deps === undefined || this.#isClosed) return undefined
+    if (this.#retryAt === undefined || deps.clock.now() >= this.#retryAt) this.#request ??= this.#send(deps)
+    return this.#retryAt === undefined ? this.#request : undefined
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#abandonRequest?.()
+  }
+
+  async #send({ clock, placementDriver }: MaxTsDeps): Promise<void> {
+    this.#sinceRequest = 0n
+    const timeout = clock.after(requestTimeoutMs, () => this.#abandonRequest?.())
+    const timestamp = await new Promise<Timestamp | undefined>((resolve, reject) => {
+      this.#abandonRequest = () => resolve(undefined)
+      placementDriver.timestamps(1).then(resolve, reject)
+      // Heartbeats report the failures of PD.
+    }).catch(() => undefined)
+    timeout.cancel()
+    this.#request = undefined
+    if (timestamp === undefined) {
+      this.#retryAt = clock.now() + retryMs
+      return
+    }
+    this.#retryAt = undefined
+    this.updateIssued(timestamp)
+    this.#value = later(this.#sinceRequest, this.#issued)
+  }
+}
