@@ -45,6 +45,8 @@ export {
 } from './move/move-steps.ts'
 export {
   isReservedKey,
+  isTidbKey,
+  isVersionKey,
   movedKey,
   movedPart,
   movedRange,

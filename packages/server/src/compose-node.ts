@@ -33,7 +33,7 @@ import {
 import { defaultStorageOptions, GcWorker, SafePointGuard, Storage } from '@stratakv/storage'
 import { createChecksum, createKernels, findNativeChecksum } from '@stratakv/wasm'
 import { type OpenApiMove, openApiMove } from './api-move/open-api-move.ts'
-import { collectedVersion, presentVersion, switchedVersion } from './api-move/present-version.ts'
+import { checkRangeDeletion, collectedVersion, presentVersion, switchedVersion } from './api-move/present-version.ts'
 import { apiVersionOf, learnRawWrites, rawTimestampOptions, rawVersionKeys } from './api-version.ts'
 import { openChangeData } from './change-data.ts'
 import { claimClusterApiVersion, tellClusterApiVersion } from './cluster-api-version.ts'
@@ -200,12 +200,13 @@ async function compose(
       clock,
       telemetry,
       placementDriver,
-      apiVersion: switchedVersion(apiVersion, () => apiMove?.isCommitted ?? false),
+      apiVersion: switchedVersion(apiVersion, () => apiMove),
       admission: parts.admission ?? flowControl?.controller ?? unlimitedAdmission(),
       checksum,
       answers,
       lockWaits: parts.lockWaits ?? lockManager.waits,
       destroyRange: async (cf, start, end) => {
+        if (apiMove?.isMigrating) checkRangeDeletion({ start, end })
         await raftStore.awaitApplied()
         // One region's keys at a time: an engine may take no other writes during the call, and the range can be of any size.
         const boundaries = raftStore

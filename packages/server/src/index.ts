@@ -24,6 +24,7 @@ export {
   type WaitReport,
 } from '@stratakv/dashboard'
 export { readToken, replaceToken } from './access/cluster-token.ts'
+export { txnRecordKindOf } from './api-move/obstacles.ts'
 export type { ChangeData } from './change-data.ts'
 export { ClusterApiVersionError } from './cluster-api-version.ts'
 export { composeNode, LogEngineMissingError, tikvVersion } from './compose-node.ts'

@@ -3,7 +3,7 @@ import { StrataError } from '@stratakv/core'
 /**
  * How far the move of a cluster from API V1 to API V2 has come. Until `committed`, the data of API V1 is the truth and that of API V2 a copy.
  * - `none`: no move has begun, or the last one was taken back.
- * - `preparing`: the stores hide the place of the copies from V1 clients, and regions are split around it.
+ * - `preparing`: the stores reject writes that could not be migrated, check the existing keys, and split regions around the place of the copies.
  * - `copying`: V1 and V2 clients work on the same keys. The stores keep the copies up to date.
  * - `stopping`: raw requests wait while the last changes are copied.
  * - `committed`: the data of API V2 is the truth. V1 clients are refused, and what is left of the old data is removed.
@@ -29,7 +29,7 @@ export interface MoveState {
   readonly step: number
   /** Number of the move. Requests that a store made for an earlier move are refused. */
   readonly move: number
-  /** Why the last commit was given up. */
+  /** Why the last commit, or the migration itself, was given up. */
   readonly note?: string
 }
 

@@ -39,6 +39,13 @@ const successors: Partial<Record<MovePhase, MovePhase>> = {
  * The next state, if the present step is over. Any store may write it: the placement driver takes only one change of the state that was read.
  */
 export function nextState(view: MoveView): MoveState | undefined {
+  if (view.state.phase === 'preparing') {
+    const keys = [...view.reports.values()].flatMap(({ step, obstacles }) =>
+      step === view.state.step ? obstacles : [],
+    )
+    // Not through `returning`: there are no copies yet, and what lies in their place belongs to a client.
+    if (keys.length > 0) return enter(view.state, 'none', `API V2 has no place for key ${keys.join(', ')}`)
+  }
   const phase = successors[view.state.phase]
   if (phase === undefined || lateStores(view).length > 0 || openRanges(view).length > 0) return undefined
   return enter(view.state, phase)

@@ -1,24 +1,42 @@
 import { compareBytes, concatBytes, emptyBytes, type RequestRange } from '@stratakv/core'
-import { encodeBytes } from '@stratakv/wasm'
+import { decodeBytes, encodeBytes } from '@stratakv/wasm'
 import { keyspacePrefix, keyspacePrefixBytes, keyspaceRange } from '../keyspace.ts'
 import { v2 } from '../v2.ts'
 
 /**
  * What a key in column family `default` of API V1 is, as far as its bytes tell:
  * - `raw`: a key of a raw client, which moves to API V2;
- * - `tidb`: a version of a key of TiDB (`m`, `t`), which stays as it is;
- * - `transactional`: a version of another transactional key. API V2 has no place for it;
- * - `reserved`: it begins with `r` or `x` and a zero byte, where API V2 keeps its own keys.
+ * - `tidb`: it has the form of a version of a TiDB key, and stays as it is;
+ * - `reserved`: API V2 keeps its own keys there.
+ *
+ * Values of other transactions count as `raw`. A migration does not start while there are any: their records in `write` give them away.
  */
-export type V1KeyKind = 'raw' | 'tidb' | 'transactional' | 'reserved'
+export type V1KeyKind = 'raw' | 'tidb' | 'reserved'
 
 const groupBytes = 9
 const timestampBytes = 8
 
 export function v1KeyKindOf(key: Uint8Array): V1KeyKind {
   if (isReservedKey(key)) return 'reserved'
-  if (!isVersion(key)) return 'raw'
-  return key[0] === 0x6d || key[0] === 0x74 ? 'tidb' : 'transactional'
+  if (!isVersionKey(key)) return 'raw'
+  // Keyspaces with ids from 65536 on.
+  if (key[0] === 0x72 || key[0] === 0x78) return 'reserved'
+  return isTidbKey(decodeBytes(key).key) ? 'tidb' : 'raw'
+}
+
+/**
+ * True when a transactional key, not encoded, has TiDB's layout: `t` and a table id, or `m`, a memcomparable name and a type of 8 bytes. The
+ * first byte alone would also match an application's `task/1`.
+ */
+export function isTidbKey(key: Uint8Array): boolean {
+  if (key[0] === 0x74) return key.length >= 9 && (key[1] === 0x80 || key[1] === 0xff || key[1] === 0x7f)
+  if (key[0] !== 0x6d) return false
+  let marker = groupBytes
+  while (key[marker] === 0xff) marker += groupBytes
+  const type = key.subarray(marker + 1, marker + 9)
+  return (
+    isVersionKey(key.subarray(1, marker + 9)) && type.length === 8 && type.subarray(0, 7).every((byte) => byte === 0)
+  )
 }
 
 /** True for `r` or `x`, followed by a zero byte. Keyspaces have such keys if their id is below 65536. */
@@ -27,7 +45,7 @@ export function isReservedKey(key: Uint8Array): boolean {
 }
 
 /** True when the key looks like a memcomparable-encoded key with a timestamp behind it. */
-function isVersion(key: Uint8Array): boolean {
+export function isVersionKey(key: Uint8Array): boolean {
   const encodedBytes = key.length - timestampBytes
   if (encodedBytes < groupBytes || encodedBytes % groupBytes !== 0) return false
   for (let marker = groupBytes - 1; marker < encodedBytes - 1; marker += groupBytes) {

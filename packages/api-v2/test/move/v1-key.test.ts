@@ -7,12 +7,15 @@ const encode = v2().encodeRawKey
 const version = (key: string) => v2().rawVersions!.versionKey(encode(bytes(key)), 5n)
 
 describe('a key of API V1', () => {
-  it('is raw unless it looks like a version of a transactional key', () => {
+  it('is raw unless it looks like a version of a TiDB key', () => {
     for (const key of ['', 'a', 'm', 'table', 't_000001', 'region:1', 'x', 'x-ray', 'seventeen letters']) {
       expect([key, v1KeyKindOf(bytes(key))]).toEqual([key, 'raw'])
     }
-    for (const key of ['t', 'm-and-more', 't12345678901234567']) expect(v1KeyKindOf(version(key))).toBe('tidb')
-    for (const key of ['a', '', 'an account of ours']) expect(v1KeyKindOf(version(key))).toBe('transactional')
+    const row = concatBytes(bytes('t'), Uint8Array.of(0x80), bytes('\0\0\0\0\0\0\x05_r12345678'))
+    const meta = concatBytes(bytes('m'), encode(bytes('NextGlobalID')), bytes('\0\0\0\0\0\0\0s'))
+    for (const key of [row, meta]) expect(v1KeyKindOf(v2().rawVersions!.versionKey(encode(key), 5n))).toBe('tidb')
+    for (const key of ['a', '', 't', 'm-and-more', 'task/1234567890123']) expect(v1KeyKindOf(version(key))).toBe('raw')
+    expect(v1KeyKindOf(version('r\x01\0\0key'))).toBe('reserved')
     expect(v1KeyKindOf(concatBytes(version('t'), bytes('x')))).toBe('raw')
   })
 

@@ -19,9 +19,11 @@ import {
   type RegionId,
   type RegionObserver,
   type RequestRange,
+  toHex,
 } from '@stratakv/core'
 import type { RawRequests } from '@stratakv/storage'
 import { CopyBook } from './copy-book.ts'
+import { type CopyFenceDeps, fencedCopies } from './copy-fence.ts'
 import { KeyCopier } from './key-copier.ts'
 import type { MovingStore } from './move-follower.ts'
 import { type OwnRequest, ownRequestSource } from './own-request.ts'
@@ -31,7 +33,7 @@ import { V1Callers } from './v1-callers.ts'
 import { v1WithoutCopies } from './v1-without-copies.ts'
 import { v2OnV1 } from './v2-on-v1.ts'
 
-export interface ApiMoveDeps {
+export interface ApiMoveDeps extends CopyFenceDeps {
   readonly kv: Kv
   readonly clock: Clock
   readonly checksum: Checksum
@@ -39,8 +41,6 @@ export interface ApiMoveDeps {
   /** The version that the store is set to: V1, or V1 with times to live. */
   readonly v1: ApiVersion
   readonly rawV1: RawRequests
-  /** Stores keys and values as they come. */
-  readonly rawStored: RawRequests
   readonly rawV2: RawRequests
   /** Raw writes of API V2 get greater timestamps than this from now on. */
   readonly startAbove: (timestamp: bigint) => void
@@ -55,6 +55,7 @@ export interface ApiMoveDeps {
 
 /** Callers of API V1 that a report names. */
 const reportedCallerCountMax = 10
+const reportedObstacleCountMax = 5
 
 /** What exists during one move only. */
 interface Copying {
@@ -76,9 +77,12 @@ export class ApiMove implements MovingStore {
   #copying: Copying | undefined
   /** Ranges in which the present phase has nothing left to do. */
   #finished = new KeyRangeSet()
+  /** Hex of some keys that the phase `preparing` has found to be in the way. */
+  #obstacles: readonly string[] = []
+  #step = 0
 
   constructor(deps: ApiMoveDeps) {
-    const { kv, checksum, rawV1, rawStored, rawV2, clock, regionById } = deps
+    const { kv, checksum, rawV1, rawV2, clock, regionById } = deps
     this.#deps = deps
     this.#chores = new RegionChores(deps)
     this.callers = new V1Callers(clock)
@@ -86,7 +90,7 @@ export class ApiMove implements MovingStore {
       clock,
       servers: {
         v1: rawV1,
-        stored: rawStored,
+        stored: fencedCopies(deps),
         v1WithoutCopies: v1WithoutCopies({ v1: rawV1, kv, regionById }),
         v2OnV1: v2OnV1({ kv, checksum, client: () => this.#passingClient() }),
         v2: rawV2,
@@ -99,15 +103,22 @@ export class ApiMove implements MovingStore {
     const { placementDriver, startAbove } = this.#deps
     const { phase, move } = state
     this.#finished = new KeyRangeSet()
+    this.#obstacles = []
+    this.#step = state.step
     const hasCopies = phase === 'preparing' || phase === 'copying' || phase === 'stopping'
     if (hasCopies && this.#copying?.move !== move) {
-      await this.#endCopying()
+      const ended = this.#endCopying()
       this.#copying = this.#beginCopying(move)
+      await ended
     }
     // A write of API V2 must be newer than all copies, which have timestamps of the placement driver, too.
     if (phase === 'committed' || phase === 'finished') startAbove(await placementDriver.timestamps(1))
+    // A newer state may have been entered during each wait.
+    if (this.#step !== state.step) return
     await this.#gate.enter(state)
-    if (!hasCopies) await this.#endCopying()
+    // The gate counts neither transactions nor requests from before the migration. The search for obstacles must see their writes.
+    if (phase === 'preparing') await this.#deps.awaitWritesInFlight()
+    if (!hasCopies && this.#step === state.step) await this.#endCopying()
   }
 
   async work(phase: MovePhase): Promise<'worked' | 'idle'> {
@@ -122,6 +133,7 @@ export class ApiMove implements MovingStore {
       for (const range of this.#comparedRanges()) this.#finished.add(range)
       return 'idle'
     }
+    if (this.#obstacles.length > 0) return 'idle'
     for (const region of ledRegions()) {
       const [gap] = this.#finished.gaps({ start: region.startKey, end: region.endKey })
       if (gap === undefined) continue
@@ -144,7 +156,7 @@ export class ApiMove implements MovingStore {
       comparedCount: copier?.comparedCount ?? 0,
       copiedCount: copier?.copiedCount ?? 0,
       waitingCount: book?.changedCount ?? 0,
-      obstacles: copier?.obstacles ?? [],
+      obstacles: this.#obstacles,
     }
   }
 
@@ -155,7 +167,7 @@ export class ApiMove implements MovingStore {
   #chore(phase: MovePhase, region: Region, gap: RequestRange): Promise<RequestRange | undefined> {
     switch (phase) {
       case 'preparing':
-        return this.#chores.splitAroundCopies(region)
+        return this.#prepare(region, gap)
       case 'returning':
         return this.#chores.removeCopies(region)
       case 'committed':
@@ -163,6 +175,13 @@ export class ApiMove implements MovingStore {
       default:
         return Promise.resolve(gap)
     }
+  }
+
+  async #prepare(region: Region, gap: RequestRange): Promise<RequestRange | undefined> {
+    if (await this.#chores.splitAroundCopies(region)) return undefined
+    const { keys, end } = await this.#chores.findObstacles(region, gap)
+    this.#obstacles = keys.slice(0, reportedObstacleCountMax).map((key) => toHex(key))
+    return keys.length === 0 ? { start: gap.start, end } : undefined
   }
 
   /** Ranges whose copies are right, and the place of the copies, which has nothing to be copied. */

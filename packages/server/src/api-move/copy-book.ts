@@ -3,6 +3,7 @@ import {
   type AppliedWrite,
   keyInRange,
   type Region,
+  type RegionChange,
   type RegionId,
   type RegionObserver,
   type RequestRange,
@@ -29,23 +30,29 @@ export class CopyBook implements RegionObserver {
 
   onBeginLeading(region: Region, _term: Term, isFirst: boolean): void {
     this.#led.add(region.id)
-    // Others have led the region until now. But a region that was just split off belongs to what this store has led before.
-    if (!isFirst) this.#forget(rangeOf(region))
+    // Others have led the region until now. A region that was just split off was forgotten at the split.
+    if (!isFirst) this.forget(rangeOf(region))
   }
 
   onEndLeading(region: Region): void {
     this.#led.delete(region.id)
-    this.#forget(rangeOf(region))
+    this.forget(rangeOf(region))
+  }
+
+  onRegionChange(change: RegionChange): void {
+    // Another store may win the first election of a new region, and no `onEndLeading` would tell this one.
+    if (change.type === 'split') for (const created of change.created) this.forget(rangeOf(created))
+    if (change.type === 'merge') this.forget(rangeOf(change.source))
   }
 
   onWrite(region: Region, { changes }: AppliedWrite): void {
     if (!this.#led.has(region.id)) return
     for (const change of changes) {
       if (change.cf !== 'default') continue
-      if (change.type === 'delete-range') this.#forget(change)
+      if (change.type === 'delete-range') this.forget(change)
       else if (this.#isCompared(change.key)) this.#changed.add(Buffer.from(change.key).toString('latin1'))
     }
-    if (this.#changed.size > changedCountMax) this.#forget(rangeOf(region))
+    if (this.#changed.size > changedCountMax) this.forget(rangeOf(region))
   }
 
   /** Number of keys that have changed and wait to be copied. */
@@ -103,7 +110,8 @@ export class CopyBook implements RegionObserver {
     return this.#compared.has(key) || keyInRange(key, start, end)
   }
 
-  #forget(range: RequestRange): void {
+  /** The range has to be compared from the start. */
+  forget(range: RequestRange): void {
     this.#compared.remove(range)
     this.#begun.remove(range)
     if (this.#comparing !== undefined && !isEmpty(intersection(this.#comparing, range))) this.#comparing = undefined

@@ -5,7 +5,9 @@ export class ReservedKeyError extends StrataError {
   readonly code = 'API_MOVE_RESERVED_KEY'
   readonly key: Uint8Array
   constructor(key: Uint8Array) {
-    super(`the cluster moves to API V2, which keeps its own keys at ${toHex(key)}: this key cannot be written`)
+    super(
+      `the cluster moves to API V2, which keeps its own keys or TiDB's at ${toHex(key)}: this key cannot be written`,
+    )
     this.key = key
   }
 }
@@ -37,5 +39,25 @@ export class MoveOverError extends StrataError {
   constructor(move: number) {
     super(`move ${move} to API V2 is over, or has gone on`)
     this.move = move
+  }
+}
+
+/** A transactional write outside TiDB's keys arrived during the migration. No client could read it afterwards. */
+export class TxnDuringMigrationError extends StrataError {
+  readonly code = 'API_MOVE_TXN'
+  readonly key: Uint8Array
+  constructor(command: string, key: Uint8Array) {
+    super(
+      `${command} at key ${toHex(key)} is rejected during the migration to API V2: commit or roll back the migration first`,
+    )
+    this.key = key
+  }
+}
+
+/** A copy was read before a leader change. Its sender reads the key again and retries. */
+export class StaleCopyError extends StrataError {
+  readonly code = 'API_MOVE_STALE_COPY'
+  constructor(regionId: number) {
+    super(`a copy for region ${regionId} predates a leader change, split or merge, and will be made again`)
   }
 }

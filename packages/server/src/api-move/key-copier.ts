@@ -13,7 +13,6 @@ import {
   type Region,
   type RequestRange,
   type Timestamp,
-  toHex,
 } from '@stratakv/core'
 import type { CopyBook } from './copy-book.ts'
 import { readPage, type StoredPair } from './region-scan.ts'
@@ -34,8 +33,6 @@ export interface KeyCopierDeps {
 
 /** Changed keys that are copied at once. */
 const changedCountMax = 1000
-/** Keys to be shown to people. */
-const obstacleCountMax = 5
 /** Copies that a scan fetches at once. More than keys in a page, because keys that were written lately have several. */
 const copiesPageCount = 2048
 
@@ -51,17 +48,11 @@ const versions = target.rawVersions!
  */
 export class KeyCopier {
   readonly #deps: KeyCopierDeps
-  readonly #obstacles = new Set<string>()
   comparedCount = 0
   copiedCount = 0
 
   constructor(deps: KeyCopierDeps) {
     this.#deps = deps
-  }
-
-  /** Hex of some keys that API V2 has no place for. */
-  get obstacles(): readonly string[] {
-    return [...this.#obstacles]
   }
 
   /** Copies some keys. Resolves to false if there was nothing to do. Calls must not overlap. */
@@ -93,7 +84,7 @@ export class KeyCopier {
           const found = inside.filter((key) => keyInRange(key, region.startKey, region.endKey))
           const values = await snapshot.getMany('default', found)
           for (const [index, key] of found.entries()) {
-            if (this.#isMoving(key)) copies.push(this.#copyOf(key, values[index], timestamp))
+            if (v1KeyKindOf(key) === 'raw') copies.push(this.#copyOf(key, values[index], timestamp))
           }
           rest = rest.filter((key) => !found.includes(key))
         } finally {
@@ -113,7 +104,12 @@ export class KeyCopier {
   /** Compares the first keys of a range with their copies, and writes the copies that differ. */
   async #compare(region: Region, range: RequestRange): Promise<void> {
     const { kv, book, placementDriver, client } = this.#deps
-    if (book.beginComparing(range) === 'first') await this.#passLateCopies(range)
+    if (book.beginComparing(range) === 'first') {
+      await this.#passLateCopies(range).catch((error) => {
+        book.forget(range)
+        throw error
+      })
+    }
     const timestamp = await placementDriver.timestamps(1)
     const snapshot = await kv.snapshot({ regionId: region.id })
     const { startKey: start, endKey: end } = snapshot.region
@@ -125,7 +121,7 @@ export class KeyCopier {
     const part = { start: inside.start, end: page.end }
     const wanted = new Map<string, StoredPair>()
     for (const { key, value } of page.pairs) {
-      if (!this.#isMoving(key)) continue
+      if (v1KeyKindOf(key) !== 'raw') continue
       const copy = this.#copyOf(key, value, timestamp)
       if (copy.value !== versions.tombstone) wanted.set(keyText(versions.splitVersionKey(copy.key).key), copy)
     }
@@ -162,8 +158,7 @@ export class KeyCopier {
 
   /**
    * The store that led the region before may have died while its last copies were under way. If one of them appeared after the comparison, it
-   * could hide a copy that was found to be right. So this writes something to each region with copies: what was under way there has then
-   * either taken place or never will.
+   * could hide a copy that was found to be right. So this raises the fence of each region with copies: see `fencedCopies`.
    */
   async #passLateCopies(range: RequestRange): Promise<void> {
     const { placementDriver, client } = this.#deps
@@ -193,15 +188,6 @@ export class KeyCopier {
     const found = stored && v1.decodeRawValue(stored, Math.floor(clock.unixMs() / 1000))
     const value = found ? target.encodeRawValue(found.value, found.expiresAtUnixSeconds) : versions.tombstone
     return { key: versions.versionKey(target.encodeRawKey(movedKey(key)), timestamp), value }
-  }
-
-  /** True for a raw key that moves. Remembers keys that are in the way. */
-  #isMoving(key: Uint8Array): boolean {
-    const kind = v1KeyKindOf(key)
-    if ((kind === 'transactional' || kind === 'reserved') && this.#obstacles.size < obstacleCountMax) {
-      this.#obstacles.add(toHex(key))
-    }
-    return kind === 'raw'
   }
 
   async #write(copies: readonly StoredPair[]): Promise<void> {

@@ -31,6 +31,8 @@ export interface OpenApiMove extends RawAccess {
   readonly isFinished: boolean
   /** True while copies in the form of API V2 lie among the data of API V1. Nobody may take them for such data. */
   readonly hasCopies: boolean
+  /** True from the start of a migration until its commit or rollback. */
+  readonly isMigrating: boolean
   /** The API version that clients in this process should use now. They change over by themselves, as soon as API V2 is served. */
   readonly clientVersion: ApiVersionName
   /** Asks the placement driver how far the move is. Raw requests must not be served before this has resolved. */
@@ -60,6 +62,7 @@ export function openApiMove(deps: OpenApiMoveDeps): OpenApiMove {
     rawStored: storage.rawIn(plainV1(), Number.POSITIVE_INFINITY),
     rawV2: isMoved ? storage.raw : storage.rawIn(v2()),
     startAbove: (timestamp) => storage.rawWritesInFlight.startAbove(timestamp),
+    awaitWritesInFlight: () => storage.awaitWritesInFlight(),
     regionById: (id) => raftStore.view(id)?.region,
     ledRegions: () =>
       raftStore
@@ -99,6 +102,10 @@ export function openApiMove(deps: OpenApiMoveDeps): OpenApiMove {
     },
     get hasCopies() {
       return follower.state.phase !== 'none'
+    },
+    get isMigrating() {
+      const { phase } = follower.state
+      return phase === 'preparing' || phase === 'copying' || phase === 'stopping'
     },
     get clientVersion() {
       const { phase } = follower.state

@@ -1,7 +1,8 @@
-import { moveStateName, readMoveState, v1, v2 } from '@stratakv/api-v2'
-import type { ApiVersion, ClusterRecords, KvEngine } from '@stratakv/core'
+import { isTidbKey, moveStateName, rangeModeOf, readMoveState, v1, v2 } from '@stratakv/api-v2'
+import type { ApiVersion, ClusterRecords, KvEngine, RequestRange } from '@stratakv/core'
 import { adoptApiVersion } from '@stratakv/raftstore'
 import type { Logger } from '../log/logger.ts'
+import { TxnDuringMigrationError } from './errors.ts'
 
 export interface PresentVersionDeps {
   readonly engine: KvEngine
@@ -42,17 +43,33 @@ export async function presentVersion(
 
 /**
  * Judges requests by the version that the cluster has now. Only raw commands have their own way, because they also need the data: see
- * `RawGate`.
+ * `RawGate`. During the migration, transactional writes that API V2 has no place for are rejected.
  */
-export function switchedVersion(configured: ApiVersion, isMoved: () => boolean): ApiVersion {
+export function switchedVersion(
+  configured: ApiVersion,
+  move: () => { readonly isCommitted: boolean; readonly isMigrating: boolean } | undefined,
+): ApiVersion {
   if (configured.name === 'V2') return configured
   const moved = v2()
+  const current = () => (move()?.isCommitted ? moved : configured)
   return {
     ...configured,
-    checkKeys: (...check) => (isMoved() ? moved : configured).checkKeys(...check),
-    checkRanges: (...check) => (isMoved() ? moved : configured).checkRanges(...check),
-    encodeRawKey: (key) => (isMoved() ? moved : configured).encodeRawKey(key),
+    checkKeys(requestVersion, kind, command, keys) {
+      current().checkKeys(requestVersion, kind, command, keys)
+      if (kind !== 'txn' || !move()?.isMigrating || command === 'get' || command === 'batch_get') return
+      for (const key of keys) if (!isTidbKey(key)) throw new TxnDuringMigrationError(command, key)
+    },
+    checkRanges(requestVersion, kind, command, ranges) {
+      current().checkRanges(requestVersion, kind, command, ranges)
+      if (command === 'delete_range' && move()?.isMigrating) for (const range of ranges) checkRangeDeletion(range)
+    },
+    encodeRawKey: (key) => current().encodeRawKey(key),
   }
+}
+
+/** During the migration, a range deletion outside TiDB's keys could remove copies. @throws TxnDuringMigrationError */
+export function checkRangeDeletion(range: RequestRange): void {
+  if (rangeModeOf(range) !== 'tidb') throw new TxnDuringMigrationError('a range deletion', range.start)
 }
 
 /** The version from which a store moves. One that has API V2 already only removes the old data. */

@@ -40,6 +40,8 @@ export class RawGate implements RawRequests {
   #phase: MovePhase = 'none'
   #move = 0
   #running: Running = { count: 0, onEnd: undefined }
+  /** Resolves when the requests of all earlier states have ended. States can follow each other faster than that. */
+  #drained: Promise<void> = Promise.resolve()
   readonly #waiting = new Set<() => void>()
 
   constructor(deps: RawGateDeps) {
@@ -60,10 +62,12 @@ export class RawGate implements RawRequests {
       this.#waiting.clear()
       for (const goOn of waiting) goOn()
     }
-    return new Promise((resolve) => {
+    const ended = new Promise<void>((resolve) => {
       if (earlier.count === 0) resolve()
       else earlier.onEnd = resolve
     })
+    this.#drained = this.#drained.then(() => ended)
+    return this.#drained
   }
 
   get: RawRequests['get'] = (request) => this.#serve(request.context, (raw) => raw.get(request))

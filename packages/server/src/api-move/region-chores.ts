@@ -1,5 +1,6 @@
 import { intersection, isEmpty, movedRange, subtract, v1KeyKindOf } from '@stratakv/api-v2'
 import { compareBytes, type KeyChange, type Kv, type Region, type RequestRange } from '@stratakv/core'
+import { findObstacles, isTxnValue } from './obstacles.ts'
 import { readPage } from './region-scan.ts'
 
 export interface RegionChoresDeps {
@@ -8,7 +9,7 @@ export interface RegionChoresDeps {
   readonly split: (region: Region, keys: readonly Uint8Array[]) => Promise<unknown>
 }
 
-/** What a move has to do to a region once. Each resolves to the range that is done. All can be repeated. */
+/** What a move has to do to a region once. All can be repeated. */
 export class RegionChores {
   readonly #deps: RegionChoresDeps
 
@@ -16,16 +17,22 @@ export class RegionChores {
     this.#deps = deps
   }
 
-  /** Splits the region where the place of the copies begins and ends: V2 clients do not understand other borders there. */
-  async splitAroundCopies(region: Region): Promise<RequestRange | undefined> {
+  /** Splits the region where the place of the copies begins and ends: V2 clients do not understand other borders there. False: nothing was to be split. */
+  async splitAroundCopies(region: Region): Promise<boolean> {
     const { startKey, endKey } = region
     const borders = [movedRange.start, movedRange.end].filter(
       (key) => compareBytes(startKey, key) < 0 && (endKey.length === 0 || compareBytes(key, endKey) < 0),
     )
-    if (borders.length === 0) return { start: startKey, end: endKey }
+    if (borders.length === 0) return false
     // The parts come again as regions of their own.
     await this.#deps.split(region, borders)
-    return undefined
+    return true
+  }
+
+  /** See {@link findObstacles}. `range` lies in the region. */
+  async findObstacles({ id, epoch }: Region, range: RequestRange): ReturnType<typeof findObstacles> {
+    const snapshot = await this.#deps.kv.snapshot({ regionId: id, epoch })
+    return findObstacles(snapshot, range).finally(() => snapshot.release())
   }
 
   async removeCopies({ id, epoch, startKey, endKey }: Region): Promise<RequestRange> {
@@ -44,12 +51,18 @@ export class RegionChores {
     if (first === undefined) return range
     if (compareBytes(first.start, range.start) > 0) return { start: range.start, end: first.start }
     const snapshot = await kv.snapshot({ regionId: id, epoch })
-    const page = await readPage(snapshot, first, true).finally(() => snapshot.release())
-    // Key by key, because data of TiDB may lie between the raw keys.
-    const changes = page.pairs
-      .filter(({ key }) => v1KeyKindOf(key) === 'raw')
-      .map(({ key }): KeyChange => ({ type: 'delete', cf: 'default', key }))
-    if (changes.length > 0) await kv.write({ regionId: id, epoch }, changes)
-    return { start: first.start, end: page.end }
+    try {
+      const page = await readPage(snapshot, first, true)
+      const changes: KeyChange[] = []
+      // Key by key, because values of transactions may lie between the raw keys.
+      for (const { key } of page.pairs) {
+        if (v1KeyKindOf(key) !== 'raw' || (await isTxnValue(snapshot, key))) continue
+        changes.push({ type: 'delete', cf: 'default', key })
+      }
+      if (changes.length > 0) await kv.write({ regionId: id, epoch }, changes)
+      return { start: first.start, end: page.end }
+    } finally {
+      snapshot.release()
+    }
   }
 }

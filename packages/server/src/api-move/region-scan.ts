@@ -1,4 +1,4 @@
-import { type EngineReader, emptyBytes, isPromise, KiB, type RequestRange } from '@stratakv/core'
+import { type ColumnFamily, type EngineReader, emptyBytes, isPromise, KiB, type RequestRange } from '@stratakv/core'
 
 /** A stored pair of API V1. */
 export interface StoredPair {
@@ -16,13 +16,14 @@ export interface StoredPage {
 const pageCountMax = 1000
 const pageBytesMax = KiB(256)
 
-/** Reads the first pairs of a range from column family `default`. */
+/** Reads the first pairs of a range from one column family. */
 export async function readPage(
   snapshot: EngineReader,
   { start, end }: RequestRange,
   keysOnly = false,
+  cf: ColumnFamily = 'default',
 ): Promise<StoredPage> {
-  const cursor = snapshot.iterate('default', {
+  const cursor = snapshot.iterate(cf, {
     lowerBound: start,
     upperBound: end,
     expectedCount: pageCountMax,

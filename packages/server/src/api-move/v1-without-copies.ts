@@ -1,4 +1,4 @@
-import { intersection, isEmpty, isReservedKey, movedRange, subtract } from '@stratakv/api-v2'
+import { intersection, isEmpty, movedRange, subtract, v1KeyKindOf } from '@stratakv/api-v2'
 import { chain, type Kv, type MaybePromise, type Region, type RegionId, type RequestRange } from '@stratakv/core'
 import type { RawPair, RawRequests, RawScanRequest, RequestContext } from '@stratakv/storage'
 import { OtherColumnFamilyError, ReservedKeyError } from './errors.ts'
@@ -12,7 +12,7 @@ export interface V1WithoutCopiesDeps {
 
 /**
  * The raw commands of API V1 while copies of the keys lie among them, in the form of API V2. Clients neither see the copies nor change them.
- * They also cannot write what could not be moved: keys where API V2 has its own, and other column families than `default`.
+ * They also cannot write what could not be moved: keys where API V2 has its own or TiDB's, and other column families than `default`.
  */
 export function v1WithoutCopies({ v1, kv, regionById }: V1WithoutCopiesDeps): RawRequests {
   /**
@@ -126,6 +126,6 @@ function hasCopies({ startKey: start, endKey: end }: Region): boolean {
 /** @throws ReservedKeyError, OtherColumnFamilyError */
 function checkWritten(keys: readonly Uint8Array[], columnFamily = ''): void {
   if (columnFamily !== '' && columnFamily !== 'default') throw new OtherColumnFamilyError(columnFamily)
-  const reserved = keys.find(isReservedKey)
+  const reserved = keys.find((key) => v1KeyKindOf(key) !== 'raw')
   if (reserved !== undefined) throw new ReservedKeyError(reserved)
 }

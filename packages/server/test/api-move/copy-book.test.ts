@@ -38,6 +38,13 @@ describe('the book of copies', () => {
     expect(changed()).toEqual([])
   })
 
+  it('does not report a range as copied after it was split off, because another store may lead it', () => {
+    compare('a', 'z')
+    write(whole, 'b')
+    book.onRegionChange({ type: 'split', region: region(1, 'm', ''), created: [region(2, '', 'm')] })
+    expect([book.compared, changed()]).toEqual([[range('m', 'z')], []])
+  })
+
   it('forgets what it knew of a region when another store may have led it', () => {
     compare('a', 'm')
     write(whole, 'b')

@@ -1,4 +1,5 @@
 import { enter, type MovePhase, noMove } from '@stratakv/api-v2'
+import { sleep } from '@stratakv/core'
 import type { RawRequests, RequestContext } from '@stratakv/storage'
 import { simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
@@ -30,4 +31,18 @@ it.each<[MovePhase, string, string]>([
     return new TextDecoder().decode(await gate.get({ context, key: Uint8Array.of(1) }))
   }
   expect([await serverOf(0), await serverOf(2)]).toEqual([ofV1, ofV2])
+})
+
+it('waits for a request that began two states ago', async () => {
+  const clock = simulatedClock()
+  const slow = { get: () => sleep(clock, 1000) } as unknown as RawRequests
+  const gate = new RawGate({ clock, servers: { ...servers, v1WithoutCopies: slow } })
+  await gate.enter(enter(noMove, 'copying'))
+  const events: string[] = []
+  clock.after(999, () => events.push('request in flight'))
+  void gate.get({ context: { kv: { regionId: 1 } }, key: Uint8Array.of(1) })
+  for (const phase of ['stopping', 'copying'] as const) void gate.enter(enter(noMove, phase))
+  void gate.enter(enter(noMove, 'stopping')).then(() => events.push('drained'))
+  await clock.advance(1000)
+  expect(events).toEqual(['request in flight', 'drained'])
 })

@@ -71,7 +71,11 @@ export class ApiMigration {
       await this.#deps.keepBorders(true)
       await this.#change('none', 'preparing')
     }
-    await this.#awaitPhase(['copying', 'stopping', 'committed', 'finished'], signal)
+    const reached = await this.#awaitPhase(['copying', 'stopping', 'committed', 'finished', 'none'], signal)
+    if (reached.phase === 'none') {
+      await this.#deps.keepBorders(false)
+      throw new MigrationRefusedError('the migration did not start', [reached.note ?? 'it was rolled back'])
+    }
     // A store that has not heard of it yet would refuse clients of API V2.
     while (lateStores(await this.view()).length > 0) await this.#wait(signal)
   }
@@ -123,7 +127,9 @@ export class ApiMigration {
     if (isOver(state)) {
       throw new MigrationRefusedError('the move cannot be taken back', ['it is committed'])
     }
-    if (state.phase !== 'none' && state.phase !== 'returning') await this.#change(state.phase, 'returning')
+    // Until the keys are checked there are no copies, and what lies in their place belongs to a client.
+    if (state.phase === 'preparing') await this.#change('preparing', 'none')
+    else if (state.phase !== 'none' && state.phase !== 'returning') await this.#change(state.phase, 'returning')
     await this.#awaitPhase(['none'], signal)
     await this.#deps.keepBorders(false)
   }

@@ -1,6 +1,7 @@
 import { v1KeyKindOf } from '@stratakv/api-v2'
 import type { RawClient } from '@stratakv/client'
 import { type ColumnFamily, toHex } from '@stratakv/core'
+import { txnRecordKindOf } from '@stratakv/server'
 
 /** A stored key that keeps the cluster from moving to API V2. */
 export interface KeyInTheWay {
@@ -41,19 +42,15 @@ export async function checkKeys(
     if (inTheWay.length < listedCountMax) inTheWay.push({ key: toHex(key), columnFamily, reason })
   }
   for (const columnFamily of ['default', 'write', 'lock'] as const) {
-    for await (const { key } of raw.scan({}, { keyOnly: true, columnFamily, pageCount, signal })) {
-      const kind = columnFamily === 'default' ? v1KeyKindOf(key) : isTidb(key) ? 'tidb' : 'transactional'
+    const keyOnly = columnFamily === 'default'
+    for await (const { key, value } of raw.scan({}, { keyOnly, columnFamily, pageCount, signal })) {
+      const kind = keyOnly ? v1KeyKindOf(key) : txnRecordKindOf(columnFamily, { key, value })
       if (kind === 'raw') rawKeyCount++
       else if (kind === 'tidb') tidbKeyCount++
       else if (kind === 'reserved') refuse(key, columnFamily, 'API V2 keeps its own keys there')
-      else refuse(key, columnFamily, notTidb)
+      else if (kind === 'obstacle') refuse(key, columnFamily, notTidb)
       onProgress(rawKeyCount + tidbKeyCount + inTheWayCount)
     }
   }
   return { rawKeyCount, tidbKeyCount, inTheWay, inTheWayCount }
-}
-
-/** TiDB's keys begin with `m` or `t`, also in their encoded form. */
-function isTidb(key: Uint8Array): boolean {
-  return key[0] === 0x6d || key[0] === 0x74
 }

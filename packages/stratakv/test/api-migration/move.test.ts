@@ -1,7 +1,7 @@
 import type { KeyValue } from '@stratakv/client'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { checkKeys } from '../../src/api-migration/key-check.ts'
-import { type MovingNode, movingNode } from './moving-node.ts'
+import { type MovingNode, movingNode, tidbKey } from './moving-node.ts'
 
 const text = (value: Uint8Array | undefined) => value && new TextDecoder().decode(value)
 
@@ -165,7 +165,7 @@ describe('a check', () => {
     const { v1, node, settle } = moving
     await settle(v1.put('a', '1'))
     await settle(v1.put('r\0\0\0a', '1'))
-    await settle(node.txn((txn) => txn.put('t_tidb', '1')))
+    await settle(node.txn((txn) => txn.put(tidbKey, '1')))
     await settle(node.txn((txn) => txn.put('an account', '1')))
     const { rawKeyCount, tidbKeyCount, inTheWay } = await settle(checkKeys(v1, () => {}))
     expect([rawKeyCount, tidbKeyCount]).toEqual([1, 1])

@@ -12,6 +12,7 @@ export interface MovingNode {
   readonly clock: SimulatedClock
   readonly node: ComposedNode
   readonly v1: TikvClient['raw']
+  readonly v1Client: TikvClient
   readonly v2: TikvClient['raw']
   readonly migration: ApiMigration
   /** Number of stored keys in column family `default`: raw keys of API V1, and versions of those of API V2. */
@@ -20,6 +21,9 @@ export interface MovingNode {
   settle<T>(promise: Promise<T>): Promise<T>
   close(): Promise<void>
 }
+
+/** Row 1 of TiDB's table 5. */
+export const tidbKey = Uint8Array.from(Buffer.from('7480000000000000055f728000000000000001', 'hex'))
 
 /** A move has to get along with this much time. */
 const withinMs = 120_000
@@ -51,6 +55,7 @@ export async function movingNode(seed: number, config: Partial<Config> = {}): Pr
     clock,
     node,
     v1: v1.raw,
+    v1Client: v1,
     v2: v2.raw,
     migration: new ApiMigration({
       clock,

@@ -1,0 +1,65 @@
+import { v2 } from '@stratakv/api-v2'
+import type { Kv, KvContext, PlacementDriver, RegionId, Term, Timestamp } from '@stratakv/core'
+import type { RawRequests } from '@stratakv/storage'
+import { StaleCopyError } from './errors.ts'
+
+export interface CopyFenceDeps {
+  readonly kv: Kv
+  readonly placementDriver: Pick<PlacementDriver, 'timestamps'>
+  /** Stores keys and values as they come. */
+  readonly rawStored: RawRequests
+  /** Resolves when the writes that are in flight on this store now have ended. */
+  readonly awaitWritesInFlight: () => Promise<void>
+}
+
+/** A fence is valid for one term and one extent of its region: under any other, a different store may have raised it. */
+interface Leadership {
+  readonly term: Term
+  readonly version: number
+}
+
+const versions = v2().rawVersions!
+
+/**
+ * The commands with which stores write copies. A former leader's copy may still be on the network when the new leader compares the key, and
+ * would then revive an old value. So the new leader first sends a `batchDelete`, which raises the fence: older copies are rejected from then on.
+ */
+export function fencedCopies({ kv, placementDriver, rawStored, awaitWritesInFlight }: CopyFenceDeps): RawRequests {
+  const fences = new Map<RegionId, Leadership & { readonly timestamp: Timestamp }>()
+  const leadershipOf = async (context: KvContext): Promise<Leadership> => {
+    const snapshot = await kv.snapshot(context)
+    snapshot.release()
+    return { term: snapshot.term, version: snapshot.region.epoch.version }
+  }
+  const raise = async (regionId: RegionId, leadership: Leadership) => {
+    const timestamp = await placementDriver.timestamps(1)
+    if (timestamp > (fences.get(regionId)?.timestamp ?? 0n)) fences.set(regionId, { ...leadership, timestamp })
+  }
+  return {
+    async batchDelete(request) {
+      await raise(request.context.kv.regionId, await leadershipOf(request.context.kv))
+      await awaitWritesInFlight()
+      return rawStored.batchDelete(request)
+    },
+    async batchPut(request) {
+      const { context, pairs } = request
+      const { regionId } = context.kv
+      const { term, version } = await leadershipOf(context.kv)
+      const known = fences.get(regionId)
+      if (known?.term !== term || known.version !== version) await raise(regionId, { term, version })
+      const fence = fences.get(regionId)!.timestamp
+      if (pairs.some(({ key }) => versions.splitVersionKey(key).timestamp < fence)) throw new StaleCopyError(regionId)
+      return rawStored.batchPut({ ...request, context: { ...context, kv: { ...context.kv, term } } })
+    },
+    get: (request) => rawStored.get(request),
+    batchGet: (request) => rawStored.batchGet(request),
+    getKeyTtl: (request) => rawStored.getKeyTtl(request),
+    scan: (request) => rawStored.scan(request),
+    batchScan: (request) => rawStored.batchScan(request),
+    checksum: (request) => rawStored.checksum(request),
+    put: (request) => rawStored.put(request),
+    delete: (request) => rawStored.delete(request),
+    deleteRange: (request) => rawStored.deleteRange(request),
+    compareAndSwap: (request) => rawStored.compareAndSwap(request),
+  }
+}

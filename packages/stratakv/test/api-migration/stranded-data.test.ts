@@ -1,0 +1,126 @@
+import { movedKey, movedRange, v2 as v2Format } from '@stratakv/api-v2'
+import { equalBytes, sleep } from '@stratakv/core'
+import { prewriteCommand } from '@stratakv/storage'
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { checkKeys } from '../../src/api-migration/key-check.ts'
+import { type MovingNode, movingNode, tidbKey } from './moving-node.ts'
+
+const bytes = (text: string) => new TextEncoder().encode(text)
+const versionOf = (key: Uint8Array, ts = 5n) => v2Format().rawVersions!.versionKey(v2Format().encodeRawKey(key), ts)
+const longValue = new Uint8Array(1000)
+
+let moving: MovingNode
+beforeEach(async () => {
+  moving = await movingNode(1)
+})
+afterEach(() => moving.close())
+
+async function finish() {
+  const { clock, migration, settle } = moving
+  await clock.advance(11_000)
+  await settle(migration.commit())
+  await settle(migration.awaitFinished())
+}
+
+async function prewriteOf(key: string, tryOnePhase: boolean) {
+  const { timestamp: startTs } = await moving.settle(moving.node.snapshot())
+  const context = { kv: { regionId: moving.node.regions[0]!.id } }
+  const mutations = [{ kind: 'put' as const, key: bytes(key), value: longValue }]
+  return prewriteCommand({ context, mutations, primary: bytes(key), startTs, lockTtlMs: 3000, tryOnePhase })
+}
+
+const copiesRegion = () => ({
+  regionId: moving.node.regions.find((one) => equalBytes(one.startKey, movedRange.start))!.id,
+})
+
+it('migrates raw keys that look like versions of transactional keys', async () => {
+  const { v1, v2, migration, settle, storedCount, clock } = moving
+  const keys = ['m', 'task', 'account'].map((key) => versionOf(bytes(key)))
+  await settle(v1.batchPut(keys.map((key) => ({ key, value: key }))))
+  await settle(migration.begin())
+  await finish()
+  expect(await settle(v2.batchGet(keys))).toEqual(keys)
+  await clock.advance(1000)
+  expect(await storedCount()).toBe(keys.length)
+})
+
+it("rejects transactions during the migration, except TiDB's, whose data stays readable", async () => {
+  const { v1, v1Client, migration, settle } = moving
+  await settle(v1Client.txn((txn) => txn.put(tidbKey, longValue)))
+  await settle(migration.begin())
+  for (const key of ['order/1', 'task/1']) {
+    await expect(settle(v1Client.txn((txn) => txn.put(key, 'paid')))).rejects.toThrow('during the migration')
+  }
+  await expect(settle(v1.put(versionOf(tidbKey), 'raw'))).rejects.toThrow('cannot be written')
+  // The rollback records of the rejected transactions are no obstacle.
+  await settle(migration.rollBack())
+  expect((await settle(checkKeys(v1, () => {}))).inTheWay).toEqual([])
+  await settle(migration.begin())
+  await settle(v1Client.txn((txn) => txn.put(tidbKey, longValue.subarray(1))))
+  await finish()
+  expect(await settle(v1Client.txn((txn) => txn.get(tidbKey)))).toEqual(longValue.subarray(1))
+})
+
+it.each<[string, () => Promise<unknown>]>([
+  ['a committed transaction', () => moving.node.txn((txn) => txn.put('order/1', 'paid'))],
+  ['a transaction whose key only begins like those of TiDB', () => moving.node.txn((txn) => txn.put('task/1', 'x'))],
+  ['a prewritten transaction', async () => moving.node.storage.execute(await prewriteOf('order/1', false))],
+  ['a raw key in another column family', () => moving.v1.put('meta', 'x', { columnFamily: 'write' })],
+  ['a raw key that looks like a value of TiDB', () => moving.v1.put(versionOf(tidbKey), 'x')],
+])('does not start after %s', async (_, write) => {
+  const { migration, settle } = moving
+  await settle(write())
+  await expect(settle(migration.begin())).rejects.toThrow('API V2 has no place for key')
+  expect((await migration.view()).state.phase).toBe('none')
+})
+
+it('waits for a transaction that was admitted before the migration', async () => {
+  const { node, v1, migration, settle, clock } = moving
+  // The first migration splits the regions, which would reject the delayed write.
+  await settle(migration.begin())
+  await settle(migration.rollBack())
+  await settle(v1.put('a', 'raw'))
+  const command = await prewriteOf('order/1', true)
+  const kv = { regionId: node.regions.find(({ startKey }) => startKey.length === 0)!.id }
+  const written = node.storage.execute({
+    ...command,
+    kv,
+    process: (...input) => sleep(clock, 8000).then(() => command.process(...input)),
+  })
+  await expect(settle(migration.begin())).rejects.toThrow('API V2 has no place for key')
+  expect((await written).onePhaseCommitTs).toBeGreaterThan(0n)
+})
+
+it("keeps a client's key in the place of the copies when the migration is refused or rolled back early", async () => {
+  const { v1, migration, settle, clock } = moving
+  await settle(v1.put('r\0\0\0key', 'mine'))
+  await expect(settle(migration.begin())).rejects.toThrow('API V2 has no place for key')
+  const begun = migration.begin().catch(String)
+  await clock.advance(1)
+  await settle(migration.rollBack())
+  expect(await settle(begun)).toContain('rolled back')
+  expect(await settle(v1.get('r\0\0\0key'))).toEqual(bytes('mine'))
+})
+
+it('rejects range deletions that would remove copies', async () => {
+  const { node, migration, settle } = moving
+  await settle(migration.begin())
+  const range = { startKey: bytes('r\0\0\0'), endKey: bytes('r\0\0\0z') }
+  const context = { kv: copiesRegion() }
+  await expect(settle(node.storage.deleteRange({ context, ...range }))).rejects.toThrow('during the migration')
+  await expect(settle(node.storage.unsafeDestroyRange(range))).rejects.toThrow('during the migration')
+})
+
+it("rejects a former leader's copy that arrives after the comparison", async () => {
+  const { node, v2, migration, settle } = moving
+  const { timestamp } = await settle(node.snapshot())
+  await settle(migration.begin())
+  await settle(migration.awaitCopied())
+  const pairs = [
+    { key: versionOf(movedKey(bytes('deleted')), timestamp), value: v2Format().encodeRawValue(longValue, 0) },
+  ]
+  const context = { kv: copiesRegion(), requestSource: 'api-move-copy-1' }
+  await expect(settle(node.apiMove!.requests.batchPut({ context, pairs }))).rejects.toThrow('predates a leader change')
+  await finish()
+  expect(await settle(v2.get('deleted'))).toBeUndefined()
+})
