@@ -30,6 +30,20 @@ export class KeyIsLockedError extends MvccError {
   }
 }
 
+/** A status check was sent to a key whose lock names another key as the primary. Protocol: `primary_mismatch`. */
+export class PrimaryMismatchError extends MvccError {
+  readonly code = 'MVCC_PRIMARY_MISMATCH'
+  readonly variant = 'PrimaryMismatch'
+  readonly lockInfo: LockInfo
+
+  constructor(lockInfo: LockInfo) {
+    super(
+      `PrimaryMismatch { key: ${list(lockInfo.key)}, lock_version: ${lockInfo.startTs}, primary_lock: ${list(lockInfo.primary)} }`,
+    )
+    this.lockInfo = lockInfo
+  }
+}
+
 /** The key has a newer version, or this same transaction was already rolled back on it. Protocol: `conflict` and `retryable`. */
 export class WriteConflictError extends MvccError {
   readonly code = 'MVCC_WRITE_CONFLICT'

@@ -64,12 +64,13 @@ export {
   MvccError,
   PessimisticLockNotFoundError,
   PessimisticLockRolledBackError,
+  PrimaryMismatchError,
   TxnLockNotFoundError,
   TxnNotFoundError,
   WriteConflictError,
 } from './errors.ts'
 export { type GarbagePage, type GarbageScan, scanGarbage, type VersionsToScan } from './garbage-scan.ts'
-export { type IsolationLevel, judgeLock, type LockVerdict, type ReadView } from './isolation.ts'
+export { type IsolationLevel, judgeLock, judgeMemoryLock, type LockVerdict, type ReadView } from './isolation.ts'
 export {
   appendTs,
   decodeKey,

@@ -40,6 +40,15 @@ export function judgeLock(key: Uint8Array, lock: Lock, view: ReadView): LockVerd
   return new WriteConflictError(view.readTs, lock.startTs, 0n, decodeKey(key), lock.primary)
 }
 
+/**
+ * Same as {@link judgeLock}, for the lock of a prewrite that is not applied yet. A read at `maxTimestamp` must not skip such a lock on the
+ * primary: a one-phase commit may already be visible on another replica (tikv#14716, tikv#18095).
+ */
+export function judgeMemoryLock(key: Uint8Array, lock: Lock, view: ReadView): LockVerdict {
+  const skipsPrimary = view.isolation === 'si' && view.readTs === maxTimestamp
+  return judgeLock(key, lock, skipsPrimary ? { ...view, readTs: maxTimestamp - 1n } : view)
+}
+
 function blocksSnapshot(key: Uint8Array, lock: Lock, readTs: Timestamp): boolean {
   if (lock.startTs > readTs || lock.minCommitTs > readTs) return false
   // A read of the newest version, on the primary key: while the primary is locked, its transaction is not committed, so the version

@@ -49,7 +49,7 @@ export function withOverlappedRollback(write: Write, gcFence: Timestamp | undefi
   return { ...write, hasOverlappedRollback: true, gcFence }
 }
 
-/** Kind of the write record that replaces a committed lock. A pessimistic lock that was never prewritten becomes a `lock`. */
+/** Kind of the write record that replaces a committed lock. */
 export function writeKindOf(kind: LockKind): WriteKind {
   return kind === 'pessimistic' ? 'lock' : kind
 }

@@ -56,11 +56,11 @@ describe('a commit', () => {
     await expect(store.commit(5n, 9n, 'ab')).rejects.toThrow(/TxnLockNotFound .*\[97, 98\]/)
   })
 
-  it('of a pessimistic lock that was left behind writes a lock record', async () => {
+  it('of a pessimistic lock that was left behind writes no record', async () => {
     const store = new PercolatorStore()
     await store.placeLock('a', { startTs: 5n, kind: 'pessimistic', forUpdateTs: 6n })
     await store.commit(5n, 9n, 'a')
-    expect(await store.history('a')).toEqual(['L@9<5'])
+    expect(await store.history('a')).toEqual([])
   })
 
   it('carries over a rollback that happened at its very timestamp', async () => {
@@ -163,7 +163,7 @@ describe('a rollback at the commit timestamp of another transaction', () => {
     await store.placeLock('a', { startTs: 9n })
     await store.rollback(9n, 'a')
     expect(store.lock('a')).toBeUndefined()
-    expect(await store.history('a')).toEqual(['P@9<5'])
+    expect(await store.history('a')).toEqual(['P@9<5 overlapped fence 0'])
   })
 
   it('that is still to be calculated is noted in the lock', async () => {

@@ -208,8 +208,10 @@ describe('a pessimistic prewrite', () => {
   it('of an unlocked key is checked only when the request is a retry', async () => {
     const store = new PercolatorStore()
     await store.putCommitted(6n, 7n, 'a')
-    await expect(store.prewrite(5n, { name: 'a' }, pessimistic(9n, true))).rejects.toBeInstanceOf(WriteConflictError)
-    expect(await store.prewrite(5n, { name: 'a' }, pessimistic(9n))).toBe(0n)
+    await expect(store.prewrite(5n, { name: 'a' }, pessimistic(6n, true))).rejects.toBeInstanceOf(
+      PessimisticLockNotFoundError,
+    )
+    expect(await store.prewrite(5n, { name: 'a' }, pessimistic(6n))).toBe(0n)
   })
 })
 

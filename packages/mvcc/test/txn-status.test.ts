@@ -79,7 +79,7 @@ describe('the status of a transaction whose time is over', () => {
     const store = await lockedStore()
     expect(await ask(store, { currentTs: at(200) })).toEqual({ type: 'expired' })
     expect(store.lock('p')).toBeUndefined()
-    expect(await store.history('p')).toEqual([`R@${startTs}<${startTs}`])
+    expect(await store.history('p')).toEqual([`R@${startTs}<${startTs} protected`])
   })
 
   it('is protected for a pessimistic one', async () => {

@@ -253,6 +253,21 @@ export class CommandScheduler {
           )
     task.wait = { since, timer, onAbort, fail }
     this.#waits.add(task.wait)
+    // A region whose max_ts is synced is led by this store, so waiting commands of a leader pay nothing for the check.
+    if (!this.#deps.concurrency.isMaxTsSynced(task.work.kv.regionId)) void this.#checkLeader(task.work.kv, task.wait)
+  }
+
+  /**
+   * Fails a command that waits for latches if this store cannot serve its region. On a partitioned store, the write that holds the latches
+   * stays in flight until the partition heals, and clients must be sent to the new leader meanwhile (tikv#13254).
+   */
+  async #checkLeader(context: KvContext, wait: Wait): Promise<void> {
+    try {
+      const snapshot = await this.#deps.kv.snapshot(context)
+      snapshot.release()
+    } catch (error) {
+      if (this.#waits.has(wait)) wait.fail(error)
+    }
   }
 
   #wake<R>(task: Task<R>): void {

@@ -1,22 +1,12 @@
-import {
-  type ColumnFamily,
-  chain,
-  type EngineReader,
-  equalBytes,
-  type KeyChange,
-  type Kv,
-  type KvContext,
-} from '@stratakv/core'
+import { chain, type EngineReader, equalBytes, type KeyChange, type Kv, type KvContext } from '@stratakv/core'
 import type { WriteCommand } from './command.ts'
 import { changesBytes } from './command-admission.ts'
 import type { RawCompareAndSwapResponse } from './raw-request.ts'
 
-/** Input of a compare-and-swap. `key` and `value` are in their stored form, `previousValue` is the client's. */
+/** Input of a compare-and-swap. `change` is in its stored form, `previousValue` is the client's. */
 export interface CompareAndSwapInput {
   readonly kv: KvContext
-  readonly cf: ColumnFamily
-  readonly key: Uint8Array
-  readonly value: Uint8Array
+  readonly change: KeyChange
   readonly previousValue: Uint8Array | undefined
   /** See `WriteResult.writer`. */
   readonly writer: Pick<Kv, 'write'>
@@ -26,14 +16,15 @@ export interface CompareAndSwapInput {
   decode(stored: Uint8Array): Uint8Array | undefined
 }
 
-/** Writes `value` if the present value equals `previousValue`. The latch keeps other atomic writes away in between. */
+/** Applies `change` if the present value equals `previousValue`. The latch keeps other atomic writes away in between. */
 export function compareAndSwapCommand(input: CompareAndSwapInput): WriteCommand<RawCompareAndSwapResponse> {
-  const { kv, cf, key, value, writer } = input
+  const { kv, change, writer } = input
+  const { cf, key } = change
   return {
     name: 'raw_compare_and_swap',
     kv,
     latchKeys: [key],
-    writeBytes: key.length + value.length,
+    writeBytes: changesBytes([change]),
     purpose: 'normal',
     isHighPriority: false,
     process: (snapshot) =>
@@ -44,7 +35,7 @@ export function compareAndSwapCommand(input: CompareAndSwapInput): WriteCommand<
             ? previousValue === input.previousValue
             : equalBytes(previousValue, input.previousValue)
         const response = { succeeded, previousValue }
-        return { changes: succeeded ? [{ type: 'put', cf, key, value }] : [], response, writer }
+        return { changes: succeeded ? [change] : [], response, writer }
       }),
   }
 }

@@ -74,6 +74,8 @@ export interface RawCompareAndSwapRequest extends RawRequest {
   readonly key: Uint8Array
   /** Written if the present value equals `previousValue`. */
   readonly value: Uint8Array
+  /** Delete the key instead of writing `value`. Absent: false. */
+  readonly deletes?: boolean
   /** `undefined`: the key must not exist. */
   readonly previousValue: Uint8Array | undefined
   readonly ttlSeconds?: number

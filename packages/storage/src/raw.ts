@@ -92,7 +92,7 @@ export class RawStore {
     const { context, key } = request
     const cf = this.#checkKeys('raw_get', request, [key])
     const stored = this.#deps.apiVersion.encodeRawKey(key)
-    return readSnapshot(this.#deps.kv, context.kv, (snapshot) => {
+    return readSnapshot(this.#deps, context, (snapshot) => {
       checkKeyInRegion(stored, snapshot.region)
       return chain(this.#records(snapshot).get(cf, stored), (found) => this.#decode(found))
     })
@@ -207,13 +207,13 @@ export class RawStore {
   /** @throws InvalidRequestRangeError when the range ends before it starts */
   async deleteRange(request: RawDeleteRangeRequest): Promise<void> {
     const { context, startKey: start, endKey: end } = request
-    const { apiVersion, kv, scheduler, clock } = this.#deps
+    const { apiVersion, scheduler, clock } = this.#deps
     this.#count('raw_delete_range')
     apiVersion.checkRanges(context.apiVersion ?? 0, 'raw', 'raw_delete_range', [{ start, end }])
     const cf = apiVersion.rawColumnFamily(request.cf ?? '')
     const limits = executeOptions(context, clock)
     const first = apiVersion.encodeRawKey(start)
-    const region = await readSnapshot(kv, context.kv, (snapshot) => snapshot.region)
+    const region = await readSnapshot(this.#deps, context, (snapshot) => snapshot.region)
     // An open end becomes the region's end as it is now. The write carries the region's epoch, so it is
     // refused if the region has changed since.
     const last = end.length === 0 ? region.endKey : apiVersion.encodeRawKey(end)
@@ -236,12 +236,17 @@ export class RawStore {
     const { context, key, previousValue } = request
     const { apiVersion, scheduler, clock, writer } = this.#deps
     const cf = this.#checkWrite('raw_compare_and_swap', request, [key])
-    const value = apiVersion.encodeRawValue(request.value, this.#expiresAt(request.ttlSeconds))
+    const change: KeyChange = request.deletes
+      ? this.#deleteChange(cf, key)
+      : {
+          type: 'put',
+          cf,
+          key: apiVersion.encodeRawKey(key),
+          value: apiVersion.encodeRawValue(request.value, this.#expiresAt(request.ttlSeconds)),
+        }
     const command = compareAndSwapCommand({
       kv: context.kv,
-      cf,
-      key: apiVersion.encodeRawKey(key),
-      value,
+      change,
       previousValue,
       writer,
       records: (source) => this.#records(source),
@@ -256,11 +261,11 @@ export class RawStore {
    */
   getKeyTtl(request: RawGetRequest): MaybePromise<number | undefined> {
     const { context, key } = request
-    const { apiVersion, kv } = this.#deps
+    const { apiVersion } = this.#deps
     const cf = this.#checkKeys('raw_get_key_ttl', request, [key])
     if (!apiVersion.hasTtl) throw new TtlNotEnabledError()
     const stored = apiVersion.encodeRawKey(key)
-    return readSnapshot(kv, context.kv, (snapshot) => {
+    return readSnapshot(this.#deps, context, (snapshot) => {
       checkKeyInRegion(stored, snapshot.region)
       return chain(this.#records(snapshot).get(cf, stored), (found) => {
         const now = this.#unixSeconds()
@@ -274,7 +279,7 @@ export class RawStore {
   /** Returns a checksum of the live data. Expired values do not count. */
   checksum(request: RawChecksumRequest): MaybePromise<RawChecksumResponse> {
     const { context, ranges } = request
-    const { apiVersion, kv, checksum } = this.#deps
+    const { apiVersion, checksum } = this.#deps
     this.#count('raw_checksum')
     apiVersion.checkRanges(context.apiVersion ?? 0, 'raw', 'raw_checksum', ranges)
     const slice = this.#slice('raw_checksum', context)
@@ -291,7 +296,7 @@ export class RawStore {
       totalBytes += key.length + value.length
       return true
     }
-    return readSnapshot(kv, context.kv, (snapshot) => {
+    return readSnapshot(this.#deps, context, (snapshot) => {
       const summed = inOrder(ranges, ({ start, end }) => {
         const lowerBound = apiVersion.encodeRawKey(start)
         const upperBound = end.length === 0 ? emptyBytes : apiVersion.encodeRawKey(end)
@@ -336,7 +341,7 @@ export class RawStore {
       })
     }
     try {
-      const done = readSnapshot(this.#deps.kv, kv, read)
+      const done = readSnapshot(this.#deps, { kv }, read)
       return isPromise(done) ? done.catch(fail) : done
     } catch (error) {
       return fail(error)
@@ -348,7 +353,7 @@ export class RawStore {
     read: (snapshot: KvSnapshot, budget: ReplyBudget) => MaybePromise<T>,
   ): MaybePromise<T> {
     return withReplyBudget(this.#options, (budget) =>
-      readSnapshot(this.#deps.kv, context.kv, (snapshot) => read(snapshot, budget)),
+      readSnapshot(this.#deps, context, (snapshot) => read(snapshot, budget)),
     )
   }
 

@@ -1,28 +1,32 @@
 import {
+  type Clock,
   chain,
   compareBytes,
   isPromise,
   KeyNotInRegionError,
   type Kv,
-  type KvContext,
   type KvSnapshot,
   keyInRange,
   type MaybePromise,
   type Region,
   type ReplicaRead,
+  ServerIsBusyError,
 } from '@stratakv/core'
+import type { RequestContext } from './request.ts'
 
 /**
  * Runs `read` with a snapshot, and releases the snapshot afterwards, also when `read` fails. `replicaRead`: what a transaction reads, if a
  * follower may serve it.
+ * @throws ServerIsBusyError when the request's time limit passes before the snapshot is ready
  */
 export function readSnapshot<T>(
-  kv: Kv,
-  context: KvContext,
+  { kv, clock }: { readonly kv: Kv; readonly clock: Clock },
+  { kv: context, maxExecutionDurationMs: limitMs = 0 }: RequestContext,
   read: (snapshot: KvSnapshot) => MaybePromise<T>,
   replicaRead?: ReplicaRead,
 ): MaybePromise<T> {
-  return chain(kv.snapshot(context, replicaRead), (snapshot) => {
+  const requested = kv.snapshot(context, replicaRead)
+  return chain(isPromise(requested) && limitMs > 0 ? withTimeout(requested, clock, limitMs) : requested, (snapshot) => {
     let answer: MaybePromise<T>
     try {
       answer = read(snapshot)
@@ -33,6 +37,20 @@ export function readSnapshot<T>(
     if (isPromise(answer)) return answer.finally(() => snapshot.release())
     snapshot.release()
     return answer
+  })
+}
+
+function withTimeout(snapshot: Promise<KvSnapshot>, clock: Clock, timeoutMs: number): Promise<KvSnapshot> {
+  return new Promise((resolve, reject) => {
+    let hasTimedOut = false
+    const timer = clock.after(timeoutMs, () => {
+      hasTimedOut = true
+      reject(new ServerIsBusyError('deadline is exceeded'))
+    })
+    snapshot
+      .finally(() => timer.cancel())
+      .then((taken) => (hasTimedOut ? taken.release() : resolve(taken)))
+      .catch(reject)
   })
 }
 

@@ -1,5 +1,5 @@
 import { concatBytes, type ReplicaReadGuard } from '@stratakv/core'
-import { decodeLock, encodeLock, judgeLock, KeyIsLockedError, lockInfo } from '@stratakv/mvcc'
+import { decodeLock, encodeLock, judgeMemoryLock, KeyIsLockedError, lockInfo } from '@stratakv/mvcc'
 import type { ConcurrencyManager } from './concurrency-manager.ts'
 
 /**
@@ -15,7 +15,7 @@ export function replicaReadGuard(concurrency: ConcurrencyManager): ReplicaReadGu
       let refusal: Uint8Array | undefined
       for (const { start, end } of ranges) {
         concurrency.checkRange(start, end, (lock, key) => {
-          if (refusal !== undefined || judgeLock(key, lock, { readTs, isolation: 'si' }) === 'ignore') return
+          if (refusal !== undefined || judgeMemoryLock(key, lock, { readTs, isolation: 'si' }) === 'ignore') return
           const length = new Uint8Array(4)
           new DataView(length.buffer).setUint32(0, key.length)
           refusal = concatBytes(length, key, encodeLock(lock))

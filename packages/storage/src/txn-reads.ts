@@ -18,7 +18,7 @@ import {
   decodeKey,
   encodeKey,
   findKeyByStartTs,
-  judgeLock,
+  judgeMemoryLock,
   type KeyHistory,
   KeyIsLockedError,
   keyHistory,
@@ -93,7 +93,7 @@ export class TxnReads {
       this.#deps.checkSafePoint?.(version)
       return pointGet(snapshot, stored, view)
     }
-    return readSnapshot(this.#deps.kv, context.kv, read, replicaRead)
+    return readSnapshot(this.#deps, context, read, replicaRead)
   }
 
   batchGet({ context, keys, version }: BatchGetRequest): MaybePromise<readonly KvPair[]> {
@@ -153,7 +153,7 @@ export class TxnReads {
     commandCounter('scan_lock')
     const range = boundsOf(startKey, endKey, false)
     concurrency.updateMaxTs(maxVersion)
-    // Every kind of lock counts here, while `judgeLock` ignores some.
+    // Every kind of lock counts here, while `judgeMemoryLock` ignores some.
     concurrency.checkRange(range.start, range.end, (lock, key) => {
       if (lock.startTs <= maxVersion) throw new KeyIsLockedError(lockInfo(key, lock))
     })
@@ -185,7 +185,7 @@ export class TxnReads {
   mvccGetByKey({ context, key }: MvccGetByKeyRequest): MaybePromise<KeyHistory> {
     this.#deps.commandCounter('mvcc_get_by_key')
     const stored = encodeKey(key)
-    return readSnapshot(this.#deps.kv, context.kv, (snapshot) => {
+    return readSnapshot(this.#deps, context, (snapshot) => {
       checkKeyInRegion(stored, snapshot.region)
       return keyHistory(snapshot, stored, snapshot.locks)
     })
@@ -196,7 +196,7 @@ export class TxnReads {
     startTs,
   }: MvccGetByStartTsRequest): MaybePromise<{ readonly key: Uint8Array; readonly history: KeyHistory } | undefined> {
     this.#deps.commandCounter('mvcc_get_by_start_ts')
-    return readSnapshot(this.#deps.kv, context.kv, (snapshot) =>
+    return readSnapshot(this.#deps, context, (snapshot) =>
       chain(findKeyByStartTs(snapshot, startTs), (stored) =>
         stored === undefined
           ? undefined
@@ -211,7 +211,7 @@ export class TxnReads {
     replicaRead?: ReplicaRead,
   ): MaybePromise<T> {
     return withReplyBudget(this.#options, (budget) =>
-      readSnapshot(this.#deps.kv, context.kv, (snapshot) => read(snapshot, budget), replicaRead),
+      readSnapshot(this.#deps, context, (snapshot) => read(snapshot, budget), replicaRead),
     )
   }
 
@@ -328,7 +328,7 @@ function readView(readTs: Timestamp, { isolation = 'si', resolvedLocks, committe
 function memoryLockCheck(view: ReadView): (lock: Lock, key: Uint8Array) => void {
   const { committedLocks: _, ...memoryView } = view
   return (lock, key) => {
-    const verdict = judgeLock(key, lock, memoryView)
+    const verdict = judgeMemoryLock(key, lock, memoryView)
     if (verdict instanceof MvccError) throw verdict
   }
 }

@@ -365,11 +365,11 @@ describe('those who wait hear', () => {
     expect(waits.releases).toHaveLength(1)
   })
 
-  it('nothing of a pessimistic lock that expires without a rollback, as in TiKV', async () => {
+  it('of a pessimistic lock that expires without a rollback', async () => {
     await lock(5n, 'a')
     const command = checkTxnStatusCommand({ ...question, ...answers, resolvingPessimisticLock: true })
     expect(await storage.execute(command)).toEqual({ type: 'pessimistic-rolled-back' })
-    expect([await locked(), waits.releases]).toEqual([[], []])
+    expect([await locked(), waits.releases]).toEqual([[], rolledBack])
   })
 
   it('nothing of commands that leave the lock', async () => {

@@ -137,6 +137,7 @@ export class LockResolver {
     const known = this.#endings.get(lock.lockVersion)
     if (known !== undefined) return known
     this.#actions.add(1, 'query_txn_status')
+    const resolvingPessimisticLock = lock.lockType === kvrpcpb.Op.PessimisticLock
     let forceSyncCommit = false
     let rollbackIfNotExist = false
     // Each round returns, or sets one of the two flags. They are never reset.
@@ -155,9 +156,12 @@ export class LockResolver {
           currentTs,
           rollbackIfNotExist,
           forceSyncCommit,
-          resolvingPessimisticLock: lock.lockType === kvrpcpb.Op.PessimisticLock,
+          resolvingPessimisticLock,
+          verifyIsPrimary: true,
         }),
       )
+      // A failed lock request has left this lock behind, and the transaction has picked another primary since.
+      if (response.error?.primaryMismatch !== undefined && resolvingPessimisticLock) return { type: 'lock-void' }
       if (response.error?.txnNotFound !== undefined) {
         // Keys are prewritten in any order. As long as this lock lives, the primary's lock may still come.
         const leftMs = ttlLeftMs(lock.lockVersion, lock.lockTtl, currentTs)

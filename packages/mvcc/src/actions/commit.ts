@@ -8,6 +8,8 @@ import { createWrite, withOverlappedRollback, writeKindOf } from '../write-recor
 
 /**
  * Commits one key: its lock becomes a write record. Committing again changes nothing.
+ *
+ * A pessimistic lock is only removed. Its key was never prewritten, so it is not part of the commit (tikv#14557).
  * @throws CommitTsExpiredError, TxnLockNotFoundError
  */
 export function* commitKey(
@@ -15,13 +17,17 @@ export function* commitKey(
   txn: MvccTxn,
   key: Uint8Array,
   commitTs: Timestamp,
-): Steps<'committed' | 'already-committed'> {
+): Steps<'committed' | 'already-committed' | 'unlocked'> {
   const { startTs } = txn
   const lock = yield* wait(reader.loadLock(key))
   if (lock === undefined || lock.startTs !== startTs) {
     const record = yield* reader.commitRecordSteps(key, startTs)
     if (record.type === 'record' && record.write.kind !== 'rollback') return 'already-committed'
     throw new TxnLockNotFoundError(startTs, commitTs, decodeKey(key))
+  }
+  if (lock.kind === 'pessimistic') {
+    txn.unlock(key)
+    return 'unlocked'
   }
   if (commitTs < lock.minCommitTs) {
     throw new CommitTsExpiredError(startTs, commitTs, decodeKey(key), lock.minCommitTs)

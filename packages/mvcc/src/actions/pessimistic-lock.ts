@@ -27,10 +27,12 @@ export interface PessimisticLockProperties {
   readonly forUpdateTs: Timestamp
   readonly minCommitTs: Timestamp
   readonly question: LockQuestion
+  /** Take no new lock on a key that has no value. Absent: false. */
+  readonly locksOnlyIfExists?: boolean
 }
 
 export interface PessimisticLockOutcome {
-  /** The lock to take, in memory or on disk. `undefined`: the transaction has it already. */
+  /** The lock to take, in memory or on disk. `undefined`: the transaction has it already, or `locksOnlyIfExists` applies. */
   readonly lock: MemoryLock | undefined
   /** False also when the client did not ask. */
   readonly exists: boolean
@@ -52,31 +54,35 @@ export function* acquirePessimisticLock(
   key: Uint8Array,
   mustNotExist: boolean,
 ): Steps<PessimisticLockOutcome> {
-  const { startTs, forUpdateTs, question } = properties
+  const { startTs, forUpdateTs, question, locksOnlyIfExists = false } = properties
+  const needsData = mustNotExist || locksOnlyIfExists || question !== 'nothing'
   // What the client learns is a read at `forUpdateTs`: no calculated commit may appear below it later.
-  if (mustNotExist || question !== 'nothing') timestamps.updateMaxTs(forUpdateTs)
+  if (needsData) timestamps.updateMaxTs(forUpdateTs)
 
   const present = yield* wait(reader.loadLock(key))
   if (present !== undefined) {
     if (present.startTs !== startTs) throw new KeyIsLockedError(lockInfo(key, present))
     if (present.kind !== 'pessimistic') throw new LockTypeNotMatchError(startTs, decodeKey(key), false)
-    // The lock has kept others from writing the key, so there is nothing to check.
-    const data = question === 'nothing' ? undefined : yield* reader.dataWriteSteps(key, forUpdateTs)
+    // The lock rules out a write conflict. But the request that took it may not have checked for existence (tikv#14037).
+    const data = needsData ? yield* reader.dataWriteSteps(key, forUpdateTs) : undefined
+    if (mustNotExist && data?.write.kind === 'put') throw new AlreadyExistError(decodeKey(key))
     return yield* outcome(reader, key, question, data, newerLock(properties, present))
   }
 
   const newest = yield* wait(reader.seekWrite(key, maxTimestamp))
-  if (newest === undefined) return { lock: newLock(properties), exists: false, value: undefined }
+  if (newest === undefined) {
+    return { lock: locksOnlyIfExists ? undefined : newLock(properties), exists: false, value: undefined }
+  }
   if (newest.commitTs > forUpdateTs) {
     const { commitTs, write } = newest
     throw new WriteConflictError(startTs, write.startTs, commitTs, decodeKey(key), properties.primary)
   }
   yield* checkRollback(reader, startTs, key, newest)
-  const needsData = mustNotExist || question !== 'nothing'
   // `checkRollback` may have moved the reader, which does not matter here: each call finds its own place.
   const data = needsData ? yield* reader.newestDataSteps(key, newest) : undefined
   if (mustNotExist && data?.write.kind === 'put') throw new AlreadyExistError(decodeKey(key))
-  return yield* outcome(reader, key, question, data, newLock(properties))
+  const takesLock = !locksOnlyIfExists || data?.write.kind === 'put'
+  return yield* outcome(reader, key, question, data, takesLock ? newLock(properties) : undefined)
 }
 
 /**

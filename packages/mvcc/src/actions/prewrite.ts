@@ -30,6 +30,10 @@ export interface KeyMutation {
   readonly assertion: MutationAssertion
   /** The client says that the transaction holds a pessimistic lock on the key. */
   readonly isPessimisticLock: boolean
+  /** In a pessimistic transaction: the key is not locked, and is checked as in an optimistic one (DO_CONSTRAINT_CHECK). Absent: false. */
+  readonly checksConstraints?: boolean | undefined
+  /** A pessimistic lock with another for_update_ts counts as lost (PrewriteRequest.for_update_ts_constraints). Absent: not checked. */
+  readonly expectedForUpdateTs?: Timestamp | undefined
 }
 
 /** `fast` checks an assertion only where that costs no extra read. */
@@ -101,8 +105,13 @@ export function* prewriteKey(
   if (present !== undefined) {
     checkOwner(present, properties, mutation)
     if (present.kind !== 'pessimistic') return repeatedAnswer(present, properties)
+    if (mutation.expectedForUpdateTs !== undefined && mutation.expectedForUpdateTs !== present.forUpdateTs) {
+      throw new PessimisticLockNotFoundError(startTs, decodeKey(mutation.key))
+    }
   } else if (mutation.isPessimisticLock) {
     newest = yield* amendPessimisticLock(reader, properties, mutation)
+  } else if (mode.type === 'pessimistic') {
+    yield* checkUndecided(reader, properties, mutation.key)
   }
   if (!skipsConstraintCheck(mode, mutation)) newest = yield* checkNewer(reader, properties, mutation, mustNotExist)
   yield* checkAssertion(reader, properties, mutation, mustNotExist, newest)
@@ -162,24 +171,39 @@ function* amendPessimisticLock(
   return newest
 }
 
+/**
+ * Rejects a late prewrite of a key without a pessimistic lock, whose transaction has already ended there. With async commit, a new lock
+ * would commit the key a second time. `is_retry_request` cannot detect this, because the first attempt may arrive last (tikv#15658).
+ */
+function* checkUndecided(reader: MvccReader, { startTs, primary }: PrewriteProperties, key: Uint8Array): Steps<void> {
+  const record = yield* reader.commitRecordSteps(key, startTs)
+  if (record.type !== 'none') throw new WriteConflictError(startTs, startTs, record.commitTs, decodeKey(key), primary)
+}
+
 function skipsConstraintCheck(mode: PrewriteMode, mutation: KeyMutation): boolean {
   if (mode.type === 'optimistic') return mode.skipsConstraintCheck
-  // A key without a pessimistic lock needs the check on a retry only. Without it, a late retry could prewrite
-  // the key again after a rollback.
+  if (mutation.checksConstraints) return false
+  // The client protects a key without a pessimistic lock by locking another key. By the time of a retry, that lock may have been lost.
   return mutation.isPessimisticLock || !mode.isRetryRequest
 }
 
 function* checkNewer(
   reader: MvccReader,
-  { startTs, primary }: PrewriteProperties,
+  { startTs, primary, mode }: PrewriteProperties,
   mutation: KeyMutation,
   mustNotExist: boolean,
 ): Steps<VersionedWrite | undefined> {
-  const newest = yield* wait(reader.seekWrite(mutation.key, maxTimestamp))
+  let newest = yield* wait(reader.seekWrite(mutation.key, maxTimestamp))
+  const checksForUpdateTs = mode.type === 'pessimistic' && !mutation.checksConstraints
+  // A pessimistic transaction has seen all commits up to its for_update_ts (tikv#12613), and a rollback changes no data (tikv#13426).
+  while (checksForUpdateTs && newest !== undefined && newest.commitTs > mode.forUpdateTs) {
+    if (newest.write.kind !== 'rollback') throw new PessimisticLockNotFoundError(startTs, decodeKey(mutation.key))
+    newest = yield* wait(reader.nextWrite(mutation.key))
+  }
   if (newest === undefined) return undefined
   const { commitTs, write } = newest
   const isOwnRollback = commitTs === startTs && (write.kind === 'rollback' || write.hasOverlappedRollback)
-  if (commitTs > startTs || isOwnRollback) {
+  if ((commitTs > startTs && !checksForUpdateTs) || isOwnRollback) {
     throw new WriteConflictError(startTs, write.startTs, commitTs, decodeKey(mutation.key), primary)
   }
   if (mustNotExist && (yield* reader.newestDataSteps(mutation.key, newest))?.write.kind === 'put') {
@@ -233,7 +257,7 @@ function putLock(
     ttlMs: Math.max(properties.lockTtlMs, pessimistic?.ttlMs ?? 0),
     minCommitTs: later(properties.minCommitTs, pessimistic?.minCommitTs ?? 0n),
     shortValue: kind === 'put' && isShort ? mutation.value : undefined,
-    forUpdateTs: mode.type === 'pessimistic' ? mode.forUpdateTs : 0n,
+    forUpdateTs: mode.type === 'pessimistic' ? later(mode.forUpdateTs, pessimistic?.forUpdateTs ?? 0n) : 0n,
     txnSize,
   })
 

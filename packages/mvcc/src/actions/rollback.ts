@@ -2,7 +2,7 @@ import type { Timestamp } from '@stratakv/core'
 import { CommittedError, KeyIsLockedError, TxnNotFoundError } from '../errors.ts'
 import { decodeKey, isEncodedFrom } from '../key.ts'
 import { lockInfo } from '../lock-info.ts'
-import { isPessimisticTxn, type Lock } from '../lock-record.ts'
+import type { Lock } from '../lock-record.ts'
 import type { MvccTxn } from '../mvcc-txn.ts'
 import type { MvccReader, OverlappedWrite } from '../reader.ts'
 import { type Steps, wait } from '../steps.ts'
@@ -57,9 +57,9 @@ export function* rollbackLock(
   }
   if (record.type === 'none') {
     if (lock.kind === 'put' && lock.shortValue === undefined) txn.deleteValue(key, lock.startTs)
-    // The primary of a pessimistic transaction keeps its rollback record: it stops a pessimistic lock request
-    // that arrives late. Late optimistic prewrites are stopped by any newer record.
-    const keeps = isProtected || (isPessimisticTxn(lock) && isEncodedFrom(key, lock.primary))
+    // The rollback of a primary decides the transaction, so it must always leave a record. An unprotected one is omitted when another
+    // transaction has committed at `startTs`, and a duplicate prewrite could then lock the primary again (tikv#16621).
+    const keeps = isProtected || isEncodedFrom(key, lock.primary)
     const write = rollbackRecord(txn.startTs, keeps, record.overlapped)
     if (write !== undefined) txn.putWrite(key, txn.startTs, write)
     if (!isProtected) yield* collapseOlderRollback(reader, txn, key)

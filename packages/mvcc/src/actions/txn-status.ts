@@ -1,6 +1,6 @@
 import { maxTimestamp, type Timestamp } from '@stratakv/core'
-import { TxnNotFoundError } from '../errors.ts'
-import { decodeKey } from '../key.ts'
+import { PrimaryMismatchError, TxnNotFoundError } from '../errors.ts'
+import { decodeKey, isEncodedFrom } from '../key.ts'
 import { type LockInfo, lockInfo } from '../lock-info.ts'
 import type { Lock } from '../lock-record.ts'
 import type { MvccTxn } from '../mvcc-txn.ts'
@@ -37,13 +37,15 @@ export interface TxnStatusQuestion {
   readonly forceSyncCommit: boolean
   /** The caller asks because of a pessimistic lock. */
   readonly resolvingPessimisticLock: boolean
+  /** Check that the lock on the key is a primary lock, and throw PrimaryMismatchError otherwise. Absent: false. */
+  readonly verifyIsPrimary?: boolean
 }
 
 /**
  * Finds out the state of a transaction from its primary key. Rolls the transaction back if its time to live
  * is over, or if there is no trace of it and `rollbackIfNotExist` is set.
  * @param key the encoded primary
- * @throws TxnNotFoundError when there is no trace and `rollbackIfNotExist` is false
+ * @throws TxnNotFoundError when there is no trace and `rollbackIfNotExist` is false; PrimaryMismatchError
  */
 export function* checkTxnStatus(
   reader: MvccReader,
@@ -52,10 +54,23 @@ export function* checkTxnStatus(
   question: TxnStatusQuestion,
 ): Steps<TxnStatus> {
   const lock = yield* wait(reader.loadLock(key))
-  if (lock !== undefined && lock.startTs === txn.startTs)
-    return yield* checkPresentLock(reader, txn, key, lock, question)
+  const { resolvingPessimisticLock, verifyIsPrimary = false } = question
   const action = question.rollbackIfNotExist ? 'protected-rollback' : 'throw'
-  return yield* checkMissingLock(reader, txn, key, lock, action, question.resolvingPessimisticLock)
+  if (lock === undefined || lock.startTs !== txn.startTs) {
+    return yield* checkMissingLock(reader, txn, key, lock, action, resolvingPessimisticLock)
+  }
+  if (isEncodedFrom(key, lock.primary) || !(verifyIsPrimary || resolvingPessimisticLock)) {
+    return yield* checkPresentLock(reader, txn, key, lock, question)
+  }
+  // A pessimistic transaction picks a new primary when its first lock request fails, so either the caller's lock or this one is stale.
+  // Rolling back a secondary here would undo a part of a transaction that may be committed (tikv#14637). Older clients do not know
+  // PrimaryMismatch; this status also makes them remove their stale pessimistic lock and nothing else.
+  if (!verifyIsPrimary) return { type: 'lock-not-exist-do-nothing' }
+  if (resolvingPessimisticLock || lock.kind !== 'pessimistic') throw new PrimaryMismatchError(lockInfo(key, lock))
+  // The caller has met a prewritten lock, which always names the final primary. So this lock is the stale one (tikv#14692).
+  const status = yield* checkMissingLock(reader, txn, key, undefined, action, false)
+  txn.unlock(key)
+  return status
 }
 
 function* checkPresentLock(

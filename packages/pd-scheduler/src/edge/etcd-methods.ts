@@ -11,6 +11,7 @@ import { etcdClusterMethods, etcdKvMethods } from '@stratakv/proto'
 import {
   type Compare,
   Compare_CompareResult,
+  Compare_CompareTarget,
   DeleteRangeResponse,
   Member,
   type PutRequest,
@@ -93,10 +94,11 @@ function header(pd: EmbeddedPlacementDriver, revision: number): ResponseHeader {
 
 function rangeOperation(request: RangeRequest): Extract<EtcdOperation, { kind: 'range' }> {
   refuse(request.revision > 0, 'reading an old revision')
-  refuse(request.minModRevision + request.maxModRevision > 0, 'filtering by mod revision')
-  refuse(request.minCreateRevision + request.maxCreateRevision > 0, 'filtering by create revision')
-  const sorted = request.sortOrder !== RangeRequest_SortOrder.NONE
-  refuse(sorted && request.sortTarget !== RangeRequest_SortTarget.KEY, 'sorting by other than the key')
+  refuse(request.minModRevision !== 0 || request.maxModRevision !== 0, 'filtering by mod revision')
+  refuse(request.minCreateRevision !== 0 || request.maxCreateRevision !== 0, 'filtering by create revision')
+  refuse(!Object.values(RangeRequest_SortOrder).includes(request.sortOrder), `sort_order ${request.sortOrder}`)
+  // Without a sort order, etcd still sorts by the target, in ascending order.
+  refuse(request.sortTarget !== RangeRequest_SortTarget.KEY, 'sorting by other than the key')
   // The largest keys come last, so the limit is applied after the order was reversed.
   const limitCount = request.sortOrder === RangeRequest_SortOrder.DESCEND ? 0 : request.limit
   return { kind: 'range', range: { key: request.key, rangeEnd: request.rangeEnd }, limitCount }
@@ -130,11 +132,23 @@ const results: Record<number, EtcdComparison['result']> = {
   [Compare_CompareResult.NOT_EQUAL]: 'not-equal',
 }
 
+const targets: Record<number, NonNullable<Compare['targetUnion']>['case']> = {
+  [Compare_CompareTarget.VERSION]: 'version',
+  [Compare_CompareTarget.CREATE]: 'createRevision',
+  [Compare_CompareTarget.MOD]: 'modRevision',
+  [Compare_CompareTarget.VALUE]: 'value',
+  [Compare_CompareTarget.LEASE]: 'lease',
+}
+
 function comparison(compare: Compare): EtcdComparison {
   refuse(compare.rangeEnd.length > 0, 'comparing a range')
   const result = results[compare.result]
   if (result === undefined) throw new InvalidEtcdRequestError(`unknown comparison ${compare.result}`)
   const target = compare.targetUnion
+  refuse(
+    target !== undefined && target.case !== targets[compare.target],
+    `comparing target ${compare.target} with a ${target?.case}`,
+  )
   switch (target?.case) {
     case 'version':
     case 'createRevision':

@@ -47,7 +47,9 @@ export function gcBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
     ),
     bindCall(pd, pdMethods.getGCState, GetGCStateResponse, 'bootstrapped', (request) => {
       checkKeyspace(pd, request.keyspaceScope)
-      return { gcState: gcState(pd, request.excludeGcBarriers) }
+      // SetGlobalGCBarrier is not served, so there are no global barriers.
+      const globalGcBarriers = request.includeGlobalGcBarriers ? { barriers: [] } : undefined
+      return { gcState: gcState(pd, request.excludeGcBarriers), globalGcBarriers }
     }),
     // PD lists only the keyspaces that collect their own garbage, and here none does.
     bindCall(pd, pdMethods.getAllKeyspacesGCStates, GetAllKeyspacesGCStatesResponse, 'bootstrapped', (request) => ({

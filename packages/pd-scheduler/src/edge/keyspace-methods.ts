@@ -5,6 +5,7 @@ import {
   KeyspaceMeta,
   KeyspaceState as KeyspaceStateNumber,
   LoadKeyspaceResponse,
+  type NamespaceRef,
   UpdateKeyspaceStateResponse,
 } from '@stratakv/proto/keyspacepb'
 import { ErrorType } from '@stratakv/proto/pdpb'
@@ -18,9 +19,10 @@ import { bindCall, HeaderError } from './pd-call.ts'
 /** Methods about keyspaces. A client of API V2 loads its keyspace when it starts, and fails without it. */
 export function keyspaceBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
   return [
-    bindCall(pd, keyspaceMethods.loadKeyspace, LoadKeyspaceResponse, 'bootstrapped', ({ name }) =>
-      inHeader(async () => ({ keyspace: keyspaceMessage(demand(await pd.keyspaces.open(name), name)) })),
-    ),
+    bindCall(pd, keyspaceMethods.loadKeyspace, LoadKeyspaceResponse, 'bootstrapped', ({ name, namespace }) => {
+      rejectNamespace(namespace)
+      return inHeader(async () => ({ keyspace: keyspaceMessage(demand(await pd.keyspaces.open(name), name)) }))
+    }),
     bindCall(pd, keyspaceMethods.loadKeyspaceByID, LoadKeyspaceResponse, 'bootstrapped', ({ keyspace }) =>
       inHeader(() => {
         const id = idOf(keyspace)
@@ -28,6 +30,7 @@ export function keyspaceBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
       }),
     ),
     bindCall(pd, keyspaceMethods.getAllKeyspaces, GetAllKeyspacesResponse, 'bootstrapped', (request) => {
+      rejectNamespace(request.namespace)
       const from = request.startKeyspace === undefined ? 0 : idOf(request.startKeyspace)
       const found = pd.keyspaces.all().filter(({ id }) => id >= from)
       const limited = request.limit > 0 ? found.slice(0, request.limit) : found
@@ -72,6 +75,15 @@ function idOf(keyspace: { readonly case: string; readonly value: unknown } | und
   if (keyspace === undefined) return 0
   if (typeof keyspace.value === 'number') return keyspace.value
   throw new HeaderError(ErrorType.INVALID_VALUE, 'a keyspace is named by its id here')
+}
+
+/** Namespaces belong to API V3. Ignoring one would return a keyspace of the same name that belongs to somebody else. */
+function rejectNamespace(reference: NamespaceRef | undefined): void {
+  if (reference?.namespace === undefined) return
+  throw new HeaderError(
+    ErrorType.INVALID_VALUE,
+    `namespace ${reference.namespace.value} is not supported: use a keyspace of API V2`,
+  )
 }
 
 function demand(keyspace: Keyspace | undefined, asked: string | number): Keyspace {

@@ -17,6 +17,7 @@ import {
   WriteOutcomeUnknownError,
 } from '@stratakv/core'
 import type { RawPair, RawRequests, RawScanRequest, RequestContext } from '@stratakv/storage'
+import { UnsupportedFieldError } from '../unsupported-field.ts'
 import { OtherKeyspaceError } from './errors.ts'
 
 export interface V2OnV1Deps {
@@ -162,6 +163,9 @@ export function v2OnV1({ kv, checksum, client }: V2OnV1Deps): RawRequests {
     },
 
     async compareAndSwap(request) {
+      if (request.deletes) {
+        throw new UnsupportedFieldError('delete', 'send it with API V1 until the migration to API V2 is committed')
+      }
       const [key] = keysOf('raw_compare_and_swap', request, [request.key])
       const { value, previousValue: previous, ttlSeconds } = request
       const outcome = await asStorage(request.context, () =>

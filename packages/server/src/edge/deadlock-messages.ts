@@ -23,9 +23,13 @@ export function requestToMessage(request: DeadlockRequest): deadlock.DeadlockReq
   return deadlock.DeadlockRequest.create({ tp: typeOf[request.type], entry })
 }
 
-/** `undefined` for a request of a newer version, which can be ignored: its transactions wait until their time is up. */
-export function requestFromMessage({ tp, entry }: deadlock.DeadlockRequest): DeadlockRequest | undefined {
-  if (entry === undefined) return undefined
+/** `undefined` for a request that is malformed or not supported. */
+export function requestFromMessage({
+  tp,
+  entry,
+  replaceLocksByKeys,
+}: deadlock.DeadlockRequest): DeadlockRequest | undefined {
+  if (entry === undefined || replaceLocksByKeys !== undefined) return undefined
   if (tp === deadlock.DeadlockRequestType.CleanUp) return { type: 'clean-up', startTs: entry.txn }
   const edge = edgeFromMessage(entry)
   if (tp === deadlock.DeadlockRequestType.Detect) return { type: 'detect', edge }

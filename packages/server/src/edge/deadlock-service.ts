@@ -26,7 +26,13 @@ export function deadlockService(
           return
         }
         const request = requestFromMessage(message)
-        const found = request && detector.serve(request)
+        if (request === undefined) {
+          hasEnded = true
+          const detail = `deadlock request of type ${message.tp} is not supported: send an entry, a known type and no replace_locks_by_keys`
+          stream.fail(new RpcStatusError(rpcStatus.invalidArgument, detail))
+          return
+        }
+        const found = detector.serve(request)
         if (found !== undefined) stream.write(deadlockToMessage(found))
       })
     }),

@@ -9,6 +9,7 @@ import {
   type LockInfo,
   type LockKind,
   MvccError,
+  PrimaryMismatchError,
   TxnLockNotFoundError,
   TxnNotFoundError,
   WriteConflictError,
@@ -59,6 +60,9 @@ export function keyErrorToMessage(error: unknown): kvrpcpb.KeyError {
   if (error instanceof TxnLockNotFoundError) return kvrpcpb.KeyError.create({ retryable: debugText(error) })
   if (error instanceof TxnNotFoundError) {
     return kvrpcpb.KeyError.create({ txnNotFound: { startTs: error.startTs, primaryKey: error.key } })
+  }
+  if (error instanceof PrimaryMismatchError) {
+    return kvrpcpb.KeyError.create({ primaryMismatch: { lockInfo: lockInfoToMessage(error.lockInfo) } })
   }
   if (error instanceof CommitTsExpiredError) {
     return kvrpcpb.KeyError.create({

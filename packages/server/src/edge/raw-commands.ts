@@ -2,6 +2,7 @@ import { chain, type MaybePromise } from '@stratakv/core'
 import type * as errorpb from '@stratakv/proto/errorpb'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import type { RawPair, RawRequests } from '@stratakv/storage'
+import { UnsupportedFieldError } from '../unsupported-field.ts'
 import { answering, type Failures, type ReportIncident, textFailures } from './answer.ts'
 import { keyErrorToMessage } from './key-error-message.ts'
 import { rawReadContext, requestContext } from './request-context.ts'
@@ -161,6 +162,7 @@ export function rawCommands(raw: RawRequests, report: ReportIncident) {
             cf: request.cf,
             key: request.key,
             value: request.value,
+            deletes: request.delete,
             previousValue: request.previousNotExist ? undefined : request.previousValue,
             ttlSeconds: request.ttl,
           }),
@@ -181,16 +183,19 @@ export function rawCommands(raw: RawRequests, report: ReportIncident) {
       ),
 
     rawChecksum: (request: kvrpcpb.RawChecksumRequest): MaybePromise<kvrpcpb.RawChecksumResponse> =>
-      answer(checksumFailures, () =>
-        chain(
+      answer(checksumFailures, () => {
+        if (request.algorithm !== kvrpcpb.ChecksumAlgorithm.Crc64_Xor) {
+          throw new UnsupportedFieldError(`algorithm = ${request.algorithm}`, 'use Crc64_Xor')
+        }
+        return chain(
           raw.checksum({
             context: rawReadContext(request.context),
             ranges: request.ranges.map(({ startKey, endKey }) => ({ start: startKey, end: endKey })),
           }),
           ({ checksum, totalKvCount, totalBytes }) =>
             kvrpcpb.RawChecksumResponse.create({ checksum, totalKvs: totalKvCount, totalBytes }),
-        ),
-      ),
+        )
+      }),
   }
 }
 

@@ -2,6 +2,7 @@ import { type ClusterId, type KvContext, RpcStatusError, rpcStatus, type Timesta
 import type { IsolationLevel } from '@stratakv/mvcc'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import type { ReadContext, RequestContext } from '@stratakv/storage'
+import { enumValue, UnsupportedFieldError } from '../unsupported-field.ts'
 
 const isolationOf: Record<number, IsolationLevel> = {
   [kvrpcpb.IsolationLevel.SI]: 'si',
@@ -23,8 +24,20 @@ function kvContext(context: kvrpcpb.Context): KvContext {
   }
 }
 
+/** @throws UnsupportedFieldError */
+export function checkContext({ apiVersion, keyspace, txnSource }: kvrpcpb.Context = emptyContext): void {
+  // The keys of API V3 come without their keyspace prefix, so they would be taken for keys of another keyspace.
+  if (apiVersion > kvrpcpb.APIVersion.V2)
+    throw new UnsupportedFieldError(`api_version = ${apiVersion}`, 'use API V1 or V2')
+  if (keyspace?.case === 'keyspaceIdentity')
+    throw new UnsupportedFieldError('keyspace_identity', 'use a keyspace of API V2')
+  if (txnSource !== 0n)
+    throw new UnsupportedFieldError('txn_source', 'leave it 0; CDC cannot filter writes by their source')
+}
+
 /** The context of a write, for storage. Writes ignore `replica_read`, as in TiKV. */
 export function requestContext(context: kvrpcpb.Context = emptyContext): RequestContext {
+  checkContext(context)
   return {
     kv: kvContext(context),
     apiVersion: context.apiVersion,
@@ -49,7 +62,7 @@ export function readContext(context: kvrpcpb.Context = emptyContext, readTs: Tim
   }
   return {
     ...rawReadContext(context),
-    isolation: isolationOf[context.isolationLevel] ?? 'si',
+    isolation: enumValue('isolation_level', context.isolationLevel, isolationOf),
     resolvedLocks: context.resolvedLocks,
     committedLocks: context.committedLocks,
   }

@@ -1,5 +1,4 @@
-import { chain, emptyBytes, type MaybePromise, type RpcCall, type Timestamp } from '@stratakv/core'
-import { type AssertionLevel, InvalidTxnRequestError, type MutationAssertion, type MutationKind } from '@stratakv/mvcc'
+import { chain, type MaybePromise, type RpcCall } from '@stratakv/core'
 import type * as errorpb from '@stratakv/proto/errorpb'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import {
@@ -9,10 +8,6 @@ import {
   cleanupCommand,
   commitCommand,
   type KvPair,
-  type LockedKeyAnswer,
-  type Mutation,
-  type PessimisticLockRequest,
-  type PrewriteRequest,
   pessimisticRollbackCommand,
   prewriteCommand,
   resolveLockCommand,
@@ -23,7 +18,15 @@ import {
 import { answering, type Failures, type ReportIncident, textFailures } from './answer.ts'
 import { keyErrorToMessage, lockInfoToMessage } from './key-error-message.ts'
 import { mvccInfoToMessage } from './mvcc-info-message.ts'
-import { readContext, requestContext } from './request-context.ts'
+import { checkContext, readContext, requestContext } from './request-context.ts'
+import {
+  lockedToMessage,
+  lockRequest,
+  pointReadContext,
+  prewriteRequest,
+  rejectTxnFile,
+  resolvedTxns,
+} from './txn-messages.ts'
 import { txnStatusToMessage } from './txn-status-message.ts'
 
 interface HasRegionError {
@@ -94,7 +97,7 @@ export function txnCommands(storage: Storage, report: ReportIncident) {
       answer(getFailures, () =>
         chain(
           storage.get({
-            context: readContext(request.context, request.version),
+            context: pointReadContext(request),
             key: request.key,
             version: request.version,
           }),
@@ -109,7 +112,7 @@ export function txnCommands(storage: Storage, report: ReportIncident) {
       answer(batchGetFailures, () =>
         chain(
           storage.batchGet({
-            context: readContext(request.context, request.version),
+            context: pointReadContext(request),
             keys: request.keys,
             version: request.version,
           }),
@@ -149,6 +152,7 @@ export function txnCommands(storage: Storage, report: ReportIncident) {
 
     kvCommit: (request: kvrpcpb.CommitRequest): MaybePromise<kvrpcpb.CommitResponse> =>
       answer(commitFailures, async () => {
+        rejectTxnFile(request)
         const context = requestContext(request.context)
         const { commitTs } = await storage.execute(
           commitCommand({
@@ -174,6 +178,7 @@ export function txnCommands(storage: Storage, report: ReportIncident) {
 
     kvBatchRollback: (request: kvrpcpb.BatchRollbackRequest): MaybePromise<kvrpcpb.BatchRollbackResponse> =>
       answer(batchRollbackFailures, async () => {
+        rejectTxnFile(request)
         const context = requestContext(request.context)
         await storage.execute(
           batchRollbackCommand({ context, keys: request.keys, startTs: request.startVersion }),
@@ -217,7 +222,9 @@ export function txnCommands(storage: Storage, report: ReportIncident) {
 
     kvResolveLock: (request: kvrpcpb.ResolveLockRequest): MaybePromise<kvrpcpb.ResolveLockResponse> =>
       answer(resolveLockFailures, async () => {
+        rejectTxnFile(request)
         const context = requestContext(request.context)
+        const txns = resolvedTxns(request)
         const command =
           request.keys.length > 0
             ? resolveLockLiteCommand({
@@ -226,13 +233,14 @@ export function txnCommands(storage: Storage, report: ReportIncident) {
                 startTs: request.startVersion,
                 commitTs: request.commitVersion,
               })
-            : resolveLockCommand({ context, txns: resolvedTxns(request) })
+            : resolveLockCommand({ context, txns })
         await storage.execute(command, context)
         return kvrpcpb.ResolveLockResponse.create()
       }),
 
     kvCheckTxnStatus: (request: kvrpcpb.CheckTxnStatusRequest): MaybePromise<kvrpcpb.CheckTxnStatusResponse> =>
       answer(checkTxnStatusFailures, async () => {
+        rejectTxnFile(request)
         const context = requestContext(request.context)
         const status = await storage.execute(
           checkTxnStatusCommand({
@@ -244,6 +252,7 @@ export function txnCommands(storage: Storage, report: ReportIncident) {
             rollbackIfNotExist: request.rollbackIfNotExist,
             forceSyncCommit: request.forceSyncCommit,
             resolvingPessimisticLock: request.resolvingPessimisticLock,
+            verifyIsPrimary: request.verifyIsPrimary,
           }),
           context,
         )
@@ -269,6 +278,7 @@ export function txnCommands(storage: Storage, report: ReportIncident) {
 
     kvTxnHeartBeat: (request: kvrpcpb.TxnHeartBeatRequest): MaybePromise<kvrpcpb.TxnHeartBeatResponse> =>
       answer(heartBeatFailures, async () => {
+        rejectTxnFile(request)
         const context = requestContext(request.context)
         const { lockTtlMs } = await storage.execute(
           txnHeartbeatCommand({
@@ -293,6 +303,7 @@ export function txnCommands(storage: Storage, report: ReportIncident) {
       request: kvrpcpb.UnsafeDestroyRangeRequest,
     ): MaybePromise<kvrpcpb.UnsafeDestroyRangeResponse> =>
       answer(destroyRangeFailures, async () => {
+        checkContext(request.context)
         await storage.unsafeDestroyRange({ startKey: request.startKey, endKey: request.endKey })
         return kvrpcpb.UnsafeDestroyRangeResponse.create()
       }),
@@ -315,97 +326,4 @@ export function txnCommands(storage: Storage, report: ReportIncident) {
         ),
       ),
   }
-}
-
-const mutationKinds: Partial<Record<kvrpcpb.Op, MutationKind>> = {
-  [kvrpcpb.Op.Put]: 'put',
-  [kvrpcpb.Op.Del]: 'delete',
-  [kvrpcpb.Op.Lock]: 'lock',
-  [kvrpcpb.Op.Insert]: 'insert',
-  [kvrpcpb.Op.CheckNotExists]: 'check-not-exists',
-}
-const assertions: Partial<Record<kvrpcpb.Assertion, MutationAssertion>> = {
-  [kvrpcpb.Assertion.Exist]: 'exist',
-  [kvrpcpb.Assertion.NotExist]: 'not-exist',
-}
-const assertionLevels: Partial<Record<kvrpcpb.AssertionLevel, AssertionLevel>> = {
-  [kvrpcpb.AssertionLevel.Fast]: 'fast',
-  [kvrpcpb.AssertionLevel.Strict]: 'strict',
-}
-
-function prewriteRequest(request: kvrpcpb.PrewriteRequest): PrewriteRequest {
-  return {
-    context: requestContext(request.context),
-    mutations: request.mutations.map((mutation, index) =>
-      mutationOf(mutation, request.pessimisticActions[index] === pessimisticCheck),
-    ),
-    primary: request.primaryLock,
-    startTs: request.startVersion,
-    lockTtlMs: request.lockTtl,
-    // client-rust sends the greatest uint64, which no number holds. For those who meet the lock, both mean a large transaction.
-    txnSize: Math.min(Number(request.txnSize), Number.MAX_SAFE_INTEGER),
-    minCommitTs: request.minCommitTs,
-    forUpdateTs: request.forUpdateTs,
-    skipConstraintCheck: request.skipConstraintCheck,
-    isRetryRequest: request.context?.isRetryRequest ?? false,
-    assertionLevel: assertionLevels[request.assertionLevel] ?? 'off',
-    tryOnePhase: request.tryOnePc,
-    maxCommitTs: request.maxCommitTs,
-    // The flag decides, not the list: some clients send secondaries without asking for async commit.
-    ...(request.useAsyncCommit ? { asyncCommitSecondaries: request.secondaries } : {}),
-  }
-}
-
-/**
- * Value for keys with a pessimistic lock. In TiKV 6.1 the field with this number is a list of booleans, `is_pessimistic_lock`, and 1 is
- * true.
- */
-const pessimisticCheck = kvrpcpb.PrewriteRequest_PessimisticAction.DO_PESSIMISTIC_CHECK
-
-function mutationOf(mutation: kvrpcpb.Mutation, isPessimisticLock: boolean): Mutation {
-  const kind = mutationKinds[mutation.op]
-  if (kind === undefined) throw new InvalidTxnRequestError(`a prewrite cannot carry mutations of op ${mutation.op}`)
-  return {
-    kind,
-    key: mutation.key,
-    value: mutation.value,
-    assertion: assertions[mutation.assertion] ?? 'none',
-    isPessimisticLock,
-  }
-}
-
-function lockRequest(request: kvrpcpb.PessimisticLockRequest, signal: AbortSignal): PessimisticLockRequest {
-  return {
-    context: { ...requestContext(request.context), signal },
-    keys: request.mutations.map(({ op, key, assertion }) => {
-      if (op !== kvrpcpb.Op.PessimisticLock) {
-        throw new InvalidTxnRequestError(`a pessimistic lock request cannot carry mutations of op ${op}`)
-      }
-      return { key, mustNotExist: assertion === kvrpcpb.Assertion.NotExist }
-    }),
-    primary: request.primaryLock,
-    startTs: request.startVersion,
-    lockTtlMs: request.lockTtl,
-    forUpdateTs: request.forUpdateTs,
-    minCommitTs: request.minCommitTs,
-    question: request.returnValues ? 'value' : request.checkExistence ? 'existence' : 'nothing',
-    isFirstLock: request.isFirstLock,
-    waitTimeoutMs: request.waitTimeout,
-    tag: request.context?.resourceGroupTag ?? emptyBytes,
-  }
-}
-
-function lockedToMessage(
-  { returnValues, checkExistence }: kvrpcpb.PessimisticLockRequest,
-  answers: readonly LockedKeyAnswer[],
-): kvrpcpb.PessimisticLockResponse {
-  return kvrpcpb.PessimisticLockResponse.create({
-    ...(returnValues && { values: answers.map(({ value }) => value ?? emptyBytes) }),
-    ...((returnValues || checkExistence) && { notFounds: answers.map(({ exists }) => !exists) }),
-  })
-}
-
-function resolvedTxns(request: kvrpcpb.ResolveLockRequest): ReadonlyMap<Timestamp, Timestamp> {
-  if (request.txnInfos.length === 0) return new Map([[request.startVersion, request.commitVersion]])
-  return new Map(request.txnInfos.map(({ txn, status }) => [txn, status]))
 }

@@ -3,7 +3,7 @@ import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import type { BatchedCommands } from './commands.ts'
 
 /**
- * Commands that TiKV 6.1 serves in BatchCommands and this version does not. An empty answer would look like success or leave the client
+ * Commands that TiKV has in BatchCommands and this version does not. An empty answer would look like success or leave the client
  * waiting. So each of these commands answers with an error, in the field where clients look for errors. As separate calls the same commands
  * get the status UNIMPLEMENTED.
  */
@@ -12,6 +12,31 @@ export const unservedCommands: BatchedCommands = {
     run: () =>
       kvrpcpb.GCResponse.create({
         error: kvrpcpb.KeyError.create({ abort: unserved('KvGC', 'move the safe point at the placement driver') }),
+      }),
+  },
+  import: {
+    run: () => kvrpcpb.ImportResponse.create({ error: unserved('KvImport', 'write with KvPrewrite and KvCommit') }),
+  },
+  prepareFlashbackToVersion: {
+    run: () =>
+      kvrpcpb.PrepareFlashbackToVersionResponse.create({
+        error: unserved('KvPrepareFlashbackToVersion', 'restore a backup'),
+      }),
+  },
+  flashbackToVersion: {
+    run: () =>
+      kvrpcpb.FlashbackToVersionResponse.create({ error: unserved('KvFlashbackToVersion', 'restore a backup') }),
+  },
+  flush: {
+    run: () =>
+      kvrpcpb.FlushResponse.create({
+        errors: [kvrpcpb.KeyError.create({ abort: unserved('KvFlush', 'turn off pipelined transactions') })],
+      }),
+  },
+  bufferBatchGet: {
+    run: () =>
+      kvrpcpb.BufferBatchGetResponse.create({
+        error: kvrpcpb.KeyError.create({ abort: unserved('KvBufferBatchGet', 'turn off pipelined transactions') }),
       }),
   },
   coprocessor: {

@@ -49,6 +49,8 @@ export interface PessimisticLockRequest {
   readonly minCommitTs?: Timestamp
   /** Absent: `nothing`. */
   readonly question?: LockQuestion
+  /** Keys without a value are not locked. Needs `question` `value`, by which the client learns which these are. Absent: false. */
+  readonly locksOnlyIfExists?: boolean
   /** The transaction has no other lock yet. */
   readonly isFirstLock?: boolean
   /** Longest wait for another transaction's lock. 0 or absent: as long as the options allow. Negative: do not wait. */
@@ -125,13 +127,16 @@ export function errorAfterWait(
 }
 
 function checkRequest(
-  { startTs, primary }: PessimisticLockRequest,
+  { startTs, primary, locksOnlyIfExists, question }: PessimisticLockRequest,
   keys: readonly Uint8Array[],
   env: CommandEnv,
 ): void {
   if (startTs === 0n) throw new InvalidTxnRequestError('a pessimistic lock needs a start version')
   // Without a primary nobody could ever find out what became of the transaction.
   if (primary.length === 0) throw new InvalidTxnRequestError('a pessimistic lock needs a primary key')
+  if (locksOnlyIfExists && question !== 'value') {
+    throw new InvalidTxnRequestError('LockIfExistsFailed: lock_only_if_exists needs return_values')
+  }
   for (const key of keys) if (key.length > env.maxKeyBytes) throw new KeyTooLargeError(key.length, env.maxKeyBytes)
 }
 

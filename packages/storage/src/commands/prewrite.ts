@@ -41,6 +41,10 @@ export interface Mutation {
    * If that is too short, TiKV 6.1 drops the mutations without a flag; here they are prewritten as keys without a pessimistic lock.
    */
   readonly isPessimisticLock?: boolean
+  /** In a pessimistic transaction: the key is not locked, and is checked as in an optimistic one (DO_CONSTRAINT_CHECK). Absent: false. */
+  readonly checksConstraints?: boolean | undefined
+  /** A pessimistic lock with another for_update_ts counts as lost (PrewriteRequest.for_update_ts_constraints). Absent: not checked. */
+  readonly expectedForUpdateTs?: Timestamp | undefined
 }
 
 /** Keys are raw. Do not modify the buffers until the command has ended. */
@@ -96,12 +100,22 @@ export const bulkCheckMutationCountMin = 13
  */
 export function prewriteCommand(request: PrewriteRequest): WriteCommand<PrewriteResponse> {
   const mutations = request.mutations.map(
-    ({ kind, key, value = noValue, assertion = 'none', isPessimisticLock = false }): KeyMutation => ({
+    ({
+      kind,
+      key,
+      value = noValue,
+      assertion = 'none',
+      isPessimisticLock = false,
+      checksConstraints,
+      expectedForUpdateTs,
+    }): KeyMutation => ({
       kind,
       key: encodeKey(key),
       value,
       assertion,
       isPessimisticLock: isPessimisticLock && isPessimistic(request),
+      checksConstraints,
+      expectedForUpdateTs,
     }),
   )
   const command = txnCommand({

@@ -35,6 +35,7 @@ export function resolveLockLiteCommand(request: ResolveLockLiteRequest): WriteCo
     isHighPriority: true,
     *decide(reader, { clock }) {
       if (startTs === 0n) throw new InvalidTxnRequestError('resolve lock needs a start version')
+      if (commitTs !== 0n && commitTs <= startTs) throw new InvalidTxnTsoError(startTs, commitTs)
       const txn = new MvccTxn(startTs)
       const pace = new CommandPace(clock)
       for (const key of keys) {

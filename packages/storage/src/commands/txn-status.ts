@@ -28,6 +28,8 @@ export interface CheckTxnStatusRequest {
   readonly rollbackIfNotExist: boolean
   readonly forceSyncCommit: boolean
   readonly resolvingPessimisticLock: boolean
+  /** Check that the lock on the key is a primary lock, and throw PrimaryMismatchError otherwise. Absent: false. */
+  readonly verifyIsPrimary?: boolean
 }
 
 /** Command of KvCheckTxnStatus. Throws TxnNotFoundError if there is no trace of the transaction and `rollbackIfNotExist` is false. */
@@ -51,8 +53,7 @@ export function checkTxnStatusCommand(request: CheckTxnStatusRequest): WriteComm
       const question = mayPush && isAhead() ? { ...request, callerStartTs: 0n } : request
       const txn = new MvccTxn(lockTs)
       const status = yield* checkTxnStatus(reader, txn, key, question)
-      // As in TiKV, nobody is told of a pessimistic lock that expires without a rollback.
-      return status.type === 'expired' ? releasing(txn, 0n, status) : done(txn.changes, status)
+      return releasing(txn, 0n, status)
     },
   })
 }

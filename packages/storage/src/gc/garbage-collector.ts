@@ -95,7 +95,7 @@ export class GarbageCollector {
     while (next !== undefined && keys.length < this.#options.batchKeyCount) {
       const keyCountMax = Math.min(scanKeyCount, this.#options.batchKeyCount - keys.length)
       const range = { start: next, end, keyCountMax }
-      const page: GarbagePage = await readSnapshot(this.#deps.kv, { regionId: region.id }, (snapshot) =>
+      const page: GarbagePage = await readSnapshot(this.#deps, { kv: { regionId: region.id } }, (snapshot) =>
         kind.find(snapshot, range),
       )
       keys.push(...page.keys)

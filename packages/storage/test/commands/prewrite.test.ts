@@ -178,7 +178,7 @@ describe('a pessimistic prewrite', () => {
     const runner = new CommandRunner()
     await runner.placeWrite('b', 9n, createWrite('put', 8n))
     const retry = prewrite(runner, 5n, [put('b')], { forUpdateTs: 6n, isRetryRequest: true })
-    await expect(retry).rejects.toBeInstanceOf(WriteConflictError)
+    await expect(retry).rejects.toBeInstanceOf(PessimisticLockNotFoundError)
     expect(await prewrite(runner, 5n, [put('b')], { forUpdateTs: 6n })).toEqual(written)
   })
 

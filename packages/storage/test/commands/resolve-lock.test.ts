@@ -28,7 +28,7 @@ describe('resolve lock lite', () => {
     await lite(runner, 5n, 9n, ['a'])
     await lite(runner, 5n, 0n, ['b'])
     expect(await runner.lockedNames()).toEqual(['c'])
-    expect([await runner.history('a'), await runner.history('b')]).toEqual([['put@9<5'], ['rollback@5<5']])
+    expect([await runner.history('a'), await runner.history('b')]).toEqual([['put@9<5'], ['rollback@5<5 protected']])
   })
 
   it('passes a busy scheduler', () => {
@@ -61,7 +61,7 @@ describe('resolve lock', () => {
       [6n, 0n],
     ])
     expect(await runner.lockedNames()).toEqual(['c'])
-    expect([await runner.history('a'), await runner.history('b')]).toEqual([['put@9<5'], ['rollback@6<6']])
+    expect([await runner.history('a'), await runner.history('b')]).toEqual([['put@9<5'], ['rollback@6<6 protected']])
   })
 
   it('searches without latches and resolves under those of the batch', async () => {
@@ -168,7 +168,7 @@ describe('resolve lock', () => {
     expect(await runner.lockedNames()).toEqual([])
     expect([await runner.history(nameOf(598)), await runner.history(nameOf(599))]).toEqual([
       ['put@9<5'],
-      ['rollback@6<6'],
+      ['rollback@6<6 protected'],
     ])
     expect(runner.kv.openSnapshotCount()).toBe(0)
   })

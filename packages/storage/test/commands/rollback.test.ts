@@ -14,7 +14,8 @@ describe('batch rollback', () => {
     await runner.placeLock('b', { startTs: 6n })
     await rollback(runner, 5n, ['a', 'b', 'c'])
     expect(await runner.lockedNames()).toEqual(['b'])
-    for (const name of ['a', 'b', 'c']) expect(await runner.history(name)).toEqual(['rollback@5<5'])
+    expect(await runner.history('a')).toEqual(['rollback@5<5 protected'])
+    for (const name of ['b', 'c']) expect(await runner.history(name)).toEqual(['rollback@5<5'])
   })
 
   it('fails, with nothing written, when a key is committed', async () => {

@@ -57,10 +57,10 @@ describe('check txn status, row by row', () => {
       { ...alive, useAsyncCommit: true },
       { ...expiredAt, forceSyncCommit: true },
       { type: 'expired' },
-      [rollbackRecord],
+      [`${rollbackRecord} protected`],
       false,
     ],
-    ['expired', alive, expiredAt, { type: 'expired' }, [rollbackRecord], false],
+    ['expired', alive, expiredAt, { type: 'expired' }, [`${rollbackRecord} protected`], false],
     [
       'expired, pessimistic transaction',
       { ...alive, forUpdateTs: startTs },

@@ -1,0 +1,61 @@
+import { emptyBytes, type Kv, maxTimestamp, NotLeaderError } from '@stratakv/core'
+import { KeyIsLockedError } from '@stratakv/mvcc'
+import { describe, expect, it } from 'vitest'
+import { prewriteCommand } from '../src/commands/prewrite.ts'
+import { bytes, memoryKv, wholeRegion } from './memory-kv.ts'
+import { deferred, scriptedKv } from './scripted-kv.ts'
+import { storageOn } from './storage-fixture.ts'
+
+const context = { kv: { regionId: wholeRegion.id } }
+const key = bytes('k')
+const onePhase = (startTs: bigint) =>
+  prewriteCommand({
+    context,
+    mutations: [{ kind: 'put', key }],
+    primary: key,
+    startTs,
+    lockTtlMs: 3000,
+    tryOnePhase: true,
+  })
+
+describe('a one-phase commit that is not applied yet', () => {
+  function stalled() {
+    const kv: Kv = { ...memoryKv([wholeRegion]), write: () => deferred<void>().promise }
+    const fixture = storageOn([wholeRegion], {}, { kv })
+    void fixture.storage.execute(onePhase(5n))
+    return { ...fixture, kv }
+  }
+
+  it('blocks a read of the primary at the maximum timestamp', () => {
+    expect(() => stalled().storage.get({ context, key, version: maxTimestamp })).toThrow(KeyIsLockedError)
+  })
+
+  it('blocks a replica read at the maximum timestamp', () => {
+    const guard = stalled().storage.replicaReadGuard
+    const refusal = guard.check({ readTs: maxTimestamp, ranges: [{ start: emptyBytes, end: emptyBytes }] })
+    expect(refusal && guard.errorOf(refusal)).toBeInstanceOf(KeyIsLockedError)
+  })
+
+  it('does not keep new commands waiting for its latches after the leader has stepped down', async () => {
+    const { storage, kv, clock } = stalled()
+    const notLeader = new NotLeaderError(wholeRegion.id, undefined)
+    kv.snapshot = () => Promise.reject(notLeader)
+    storage.observer.onEndLeading?.(wholeRegion)
+    await expect(clock.settle(storage.execute(onePhase(6n)), 1000)).rejects.toBe(notLeader)
+  })
+})
+
+it('fails a read at its deadline while it waits for a snapshot, and releases the late snapshot', async () => {
+  const kv = scriptedKv()
+  const ready = deferred<void>()
+  kv.onSnapshot = (open) => ready.promise.then(open)
+  const { storage, clock } = storageOn([wholeRegion], {}, { kv })
+  const request = { context: { ...context, maxExecutionDurationMs: 50 }, key, keys: [key], version: 5n }
+  for (const read of [() => storage.get(request), () => storage.batchGet(request), () => storage.raw.get(request)]) {
+    await expect(clock.settle<unknown>(Promise.resolve(read()), 1000)).rejects.toThrow('deadline is exceeded')
+  }
+  ready.resolve()
+  await clock.advance(1)
+  expect(kv.openSnapshotCount).toBe(0)
+  clock.assertIdle()
+})
