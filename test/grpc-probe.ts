@@ -6,6 +6,8 @@ export const unimplementedStatus = '12'
 /** What one call gave: its status, or `streaming` when the server sent a message and keeps the call open. */
 export interface ProbeAnswer {
   readonly status: string | 'streaming'
+  /** The text that came with the status; empty without one. */
+  readonly detail: string
   readonly messages: readonly Buffer[]
 }
 
@@ -30,24 +32,26 @@ export class GrpcProbe implements Disposable {
         te: 'trailers',
       })
       let status: string | undefined
+      let detail = ''
       let received = Buffer.alloc(0)
       const takeStatus = (headers: Record<string, unknown>) => {
         const value = headers['grpc-status']
         if (value !== undefined) status = String(value)
+        detail += decodeURIComponent(String(headers['grpc-message'] ?? ''))
       }
       stream.on('response', takeStatus)
       stream.on('trailers', takeStatus)
       stream.on('data', (chunk: Buffer) => {
         received = Buffer.concat([received, chunk])
         if (path.endsWith('/Watch') && framesIn(received).length > 0) {
-          resolve({ status: 'streaming', messages: framesIn(received) })
+          resolve({ status: 'streaming', detail, messages: framesIn(received) })
           stream.close()
         }
       })
       stream.on('error', reject)
       stream.on('end', () => {
         if (status === undefined) reject(new Error(`${path} ended without a grpc-status`))
-        else resolve({ status, messages: framesIn(received) })
+        else resolve({ status, detail, messages: framesIn(received) })
       })
       stream.end(frame(message))
     })

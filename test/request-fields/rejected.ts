@@ -1,0 +1,158 @@
+/** A message as a plain object, with the field names of the .proto file and enum values by name. Bytes are base64. */
+export type Fields = Readonly<Record<string, unknown>>
+
+/** A field or enum value, a request that sets it, and a part of the error. The test adds a valid `context` or `header`. */
+export type Rejection = readonly [name: string, path: string, request: Fields, error: string]
+
+const key = btoa('key')
+const identity = { namespace_id: 1, keyspace_id: 1 }
+const namespace = { namespace_id: 1 }
+const txn = { primary_lock: key, start_version: 5 }
+const tikv = (method: string) => `/tikvpb.Tikv/${method}`
+const keyspace = (method: string) => `/keyspacepb.Keyspace/${method}`
+const etcd = (method: string) => `/etcdserverpb.KV/${method}`
+const each = (names: string, rejection: (name: string) => Rejection) => names.split(' ').map(rejection)
+
+export const rejected: readonly Rejection[] = [
+  ...['KvPrewrite', 'KvGet', 'RawPut', 'UnsafeDestroyRange'].flatMap((method): Rejection[] => [
+    ['kvrpcpb.Context.txn_source', tikv(method), { context: { txn_source: 1 } }, 'txn_source'],
+    [
+      'kvrpcpb.Context.keyspace_identity',
+      tikv(method),
+      { context: { keyspace_identity: identity } },
+      'keyspace_identity',
+    ],
+    ['kvrpcpb.APIVersion.V3', tikv(method), { context: { api_version: 'V3' } }, 'api_version = 3'],
+  ]),
+  ...each('Get BatchGet', (name) => [
+    `kvrpcpb.${name}Request.need_commit_ts`,
+    tikv(`Kv${name}`),
+    { need_commit_ts: true },
+    'need_commit_ts',
+  ]),
+  ...each('Commit BatchRollback CheckTxnStatus ResolveLock TxnHeartBeat', (name) => [
+    `kvrpcpb.${name}Request.is_txn_file`,
+    tikv(`Kv${name}`),
+    { is_txn_file: true },
+    'is_txn_file is',
+  ]),
+  [
+    'kvrpcpb.TxnInfo.is_txn_file',
+    tikv('KvResolveLock'),
+    { txn_infos: [{ txn: 5, is_txn_file: true }] },
+    'is_txn_file is',
+  ],
+  ['kvrpcpb.PrewriteRequest.txn_file_chunks', tikv('KvPrewrite'), { ...txn, txn_file_chunks: [1] }, 'txn_file_chunks'],
+  ...each('Rollback SharedLock SharedPessimisticLock', (op) => [
+    `kvrpcpb.Op.${op}`,
+    tikv('KvPrewrite'),
+    { ...txn, mutations: [{ op, key }] },
+    'cannot carry',
+  ]),
+  [
+    'kvrpcpb.Op.SharedPessimisticLock',
+    tikv('KvPessimisticLock'),
+    { ...txn, mutations: [{ op: 'SharedPessimisticLock', key }] },
+    'mutations of op 8',
+  ],
+  ['kvrpcpb.PessimisticLockRequest.force', tikv('KvPessimisticLock'), { ...txn, force: true }, 'force is'],
+  [
+    'kvrpcpb.PessimisticLockWakeUpMode.WakeUpModeForceLock',
+    tikv('KvPessimisticLock'),
+    { ...txn, wake_up_mode: 'WakeUpModeForceLock' },
+    'wake_up_mode',
+  ],
+  ...each(
+    'Import GC Coprocessor RawCoprocessor FlashbackToVersion PrepareFlashbackToVersion Flush BufferBatchGet',
+    (name) => [
+      `tikvpb.BatchCommandsRequest.Request.${name}`,
+      tikv('BatchCommands'),
+      { requests: [{ [name]: {} }], request_ids: [1] },
+      `${name} is not served`,
+    ],
+  ),
+  [
+    'deadlock.DeadlockRequest.replace_locks_by_keys',
+    '/deadlock.Deadlock/Detect',
+    { entry: { txn: 1, wait_for_txn: 2 }, replace_locks_by_keys: {} },
+    'replace_locks_by_keys',
+  ],
+
+  ['pdpb.TsoRequest.dc_location', '/pdpb.PD/Tso', { count: 1, dc_location: 'east' }, 'no timestamp allocator'],
+  ...each('GetGCState AdvanceGCSafePoint AdvanceTxnSafePoint SetGCBarrier DeleteGCBarrier', (method) => [
+    'pdpb.KeyspaceScope.keyspace_identity',
+    `/pdpb.PD/${method}`,
+    { keyspace_scope: { keyspace_identity: identity } },
+    'by its id',
+  ]),
+  ...each('LoadKeyspaceByID UpdateKeyspaceState', (name) => [
+    `keyspacepb.${name}Request.keyspace_identity`,
+    keyspace(name),
+    { keyspace_identity: identity },
+    'by its id',
+  ]),
+  [
+    'keyspacepb.GetAllKeyspacesRequest.start_keyspace_identity',
+    keyspace('GetAllKeyspaces'),
+    { start_keyspace_identity: identity },
+    'by its id',
+  ],
+  ...each('LoadKeyspace GetAllKeyspaces', (name) => [
+    `keyspacepb.${name}Request.namespace`,
+    keyspace(name),
+    { namespace },
+    'namespace 1',
+  ]),
+
+  ...each('revision min_mod_revision max_mod_revision min_create_revision max_create_revision', (name) => [
+    `etcdserverpb.RangeRequest.${name}`,
+    etcd('Range'),
+    { key, [name]: 1 },
+    'not supported',
+  ]),
+  ...each('VERSION CREATE MOD VALUE', (name) => [
+    `etcdserverpb.RangeRequest.SortTarget.${name}`,
+    etcd('Range'),
+    { key, sort_target: name },
+    'not supported',
+  ]),
+  ...each('lease ignore_value ignore_lease', (name) => [
+    `etcdserverpb.PutRequest.${name}`,
+    etcd('Put'),
+    { key, [name]: 1 },
+    'not supported',
+  ]),
+  ['etcdserverpb.Compare.range_end', etcd('Txn'), { compare: [{ key, version: 1, range_end: key }] }, 'not supported'],
+  ['etcdserverpb.Compare.lease', etcd('Txn'), { compare: [{ key, target: 'LEASE', lease: 1 }] }, 'not supported'],
+  [
+    'etcdserverpb.Compare.CompareTarget.LEASE',
+    etcd('Txn'),
+    { compare: [{ key, target: 'LEASE', version: 1 }] },
+    'not supported',
+  ],
+  ['etcdserverpb.RequestOp.request_txn', etcd('Txn'), { success: [{ request_txn: {} }] }, 'not supported'],
+]
+
+/** Honoured enum fields with a number that a future version might define. It must not be taken for the default. */
+export const unknownEnumValues: readonly Rejection[] = [
+  ['kvrpcpb.Context.isolation_level', tikv('KvGet'), { context: { isolation_level: 99 } }, '= 99'],
+  ['kvrpcpb.PrewriteRequest.assertion_level', tikv('KvPrewrite'), { ...txn, assertion_level: 99 }, '= 99'],
+  [
+    'kvrpcpb.PrewriteRequest.pessimistic_actions',
+    tikv('KvPrewrite'),
+    { ...txn, mutations: [{ key }], pessimistic_actions: [99] },
+    '= 99',
+  ],
+  ['kvrpcpb.Mutation.assertion', tikv('KvPrewrite'), { ...txn, mutations: [{ key, assertion: 99 }] }, '= 99'],
+  ['kvrpcpb.RawChecksumRequest.algorithm', tikv('RawChecksum'), { algorithm: 99 }, '= 99'],
+  [
+    'deadlock.DeadlockRequest.tp',
+    '/deadlock.Deadlock/Detect',
+    { tp: 99, entry: { txn: 1, wait_for_txn: 2 } },
+    'type 99',
+  ],
+  ['etcdserverpb.RangeRequest.sort_order', etcd('Range'), { key, sort_order: 99 }, 'sort_order 99'],
+]
+
+/** Methods that reject every caller but a StrataKV store of the same cluster, whatever the fields. */
+export const internalMethods: readonly string[] = ['Raft', 'BatchRaft', 'Snapshot'].map(tikv)
