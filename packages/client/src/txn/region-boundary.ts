@@ -1,4 +1,4 @@
-import { compareBytes, emptyBytes, type Region } from '@stratakv/core'
+import { checkArgument, compareBytes, emptyBytes, is, type Region } from '@stratakv/core'
 import { encodeBytes } from '@stratakv/wasm'
 import type { ByteRange } from '../bytes.ts'
 
@@ -34,6 +34,7 @@ export function keysWithin(region: Region, range: ByteRange): ByteRange | undefi
 
 /** The smallest transactional key whose encoding is not below `boundary`. There always is one. Returns a new array. */
 export function firstKeyFrom(boundary: Uint8Array): Uint8Array {
+  checkArgument('boundary', boundary, is.bytes)
   const key: number[] = []
   for (let at = 0; at < boundary.length; at += groupBytes + 1) {
     const group = boundary.subarray(at, at + groupBytes)
