@@ -39,6 +39,11 @@ export interface RpcCall {
 export interface RpcStream<Req, Res> extends RpcCall {
   /** Sets the callback for messages of the caller. In a server-stream call exactly one comes. */
   onMessage(receive: (message: Req) => void): void
+  /**
+   * For a handler that keeps a message after the callback of `onMessage` has returned; call it in that callback. The message then counts
+   * against the server's memory for requests until the returned function is called, exactly once. Absent where nothing is counted.
+   */
+  retainMessage?(): () => void
   /** Sets the callback for the end of the caller's messages. The handler can still write until it calls `end` or `fail`. */
   onHalfClose(notify: () => void): void
   /** Sends a message. False: too many bytes or messages are waiting, so the handler should write no more until `onDrain` calls it. */

@@ -1,4 +1,5 @@
 import { RpcStatusError, rpcStatus } from '@stratakv/core'
+import { objectBytes } from './request-memory.ts'
 
 /** Prefix of each message: one byte for compression, four for the length (gRPC over HTTP/2, "Length-Prefixed-Message"). */
 const prefixBytes = 5
@@ -41,6 +42,19 @@ export class FrameReader {
   /** True when bytes of an unfinished message are held. */
   get isInMessage(): boolean {
     return this.#byteCount > 0
+  }
+
+  /** Estimated memory of what was pushed and has not been returned by `next`. */
+  get bufferedBytes(): number {
+    return this.#byteCount + this.#more.length * objectBytes
+  }
+
+  /** Drops all buffered bytes. */
+  clear(): void {
+    this.#bytes = noBytes
+    this.#more = []
+    this.#byteCount = 0
+    this.#wantedBytes = 0
   }
 
   push(chunk: Buffer): void {

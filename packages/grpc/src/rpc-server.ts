@@ -4,6 +4,7 @@ import { ByteQuota, type Clock, type MethodBinding, MiB } from '@stratakv/core'
 import { ActiveCalls } from './active-calls.ts'
 import { CallTurns } from './call-turns.ts'
 import { methodRoutes } from './method-routes.ts'
+import { defaultRequestBytesMax, RequestMemory } from './request-memory.ts'
 import type { ReportUnexpected } from './server-call.ts'
 import { ServerConnection } from './server-connection.ts'
 import type { ServerSecurity } from './server-security.ts'
@@ -33,6 +34,11 @@ export interface RpcServerOptions {
   readonly port: number
   /** A larger request is refused with RESOURCE_EXHAUSTED before it is decoded. */
   readonly receiveBytesMax: number
+  /**
+   * Memory for the requests of all connections, in bytes: buffered, decompressed and decoded. When it runs short, the largest requests are
+   * rejected with UNAVAILABLE. Default: just enough for the largest request that is allowed.
+   */
+  readonly requestBytesMax?: number
   /** Calls in flight on one connection; more wait in the client (HTTP/2 SETTINGS_MAX_CONCURRENT_STREAMS). */
   readonly concurrentStreamsMax: number
   /** Most open connections. A further one replaces the connection that has sent the least. Absent: only the system's limit. */
@@ -47,6 +53,8 @@ export interface RpcServerOptions {
 export interface RpcServer {
   readonly port: number
   readonly connectionCount: number
+  /** Estimated memory of the requests in flight, in bytes. */
+  readonly requestBytes: number
   /** Bytes of replies that clients have not read yet. */
   readonly unreadReplyBytes: number
   /**
@@ -78,7 +86,8 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
   const turns = new CallTurns((run) => void setImmediate(run))
   const { receiveBytesMax } = options
   const active = new ActiveCalls()
-  const serve = methodRoutes(deps.methods, { clock, active, turns, unread, receiveBytesMax, report })
+  const requests = new RequestMemory(clock, options.requestBytesMax ?? defaultRequestBytesMax(receiveBytesMax))
+  const serve = methodRoutes(deps.methods, { clock, active, turns, unread, requests, receiveBytesMax, report })
   const connections = new Set<ServerConnection>()
   let closing: Promise<void> | undefined
   const http1 = createHttpServer(onHttp1)
@@ -114,6 +123,9 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
     port: port.port,
     get connectionCount() {
       return port.connectionCount
+    },
+    get requestBytes() {
+      return requests.usedBytes
     },
     get unreadReplyBytes() {
       return unread.totalBytes

@@ -1,10 +1,21 @@
 import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from 'node:http2'
-import { type Clock, type MethodDefinition, type RpcCall, RpcStatusError, rpcStatus, type Timer } from '@stratakv/core'
+import {
+  type Clock,
+  FieldBudget,
+  type MethodDefinition,
+  type RpcCall,
+  RpcStatusError,
+  rpcStatus,
+  StrataError,
+  type Timer,
+  TooManyFieldsError,
+} from '@stratakv/core'
 import type { ActiveCalls } from './active-calls.ts'
 import { type Outcome, trailersOf } from './call-status.ts'
 import type { CallTurns } from './call-turns.ts'
 import { acceptedEncodings, decompressorOf } from './message-compression.ts'
 import { FrameReader, frameMessage } from './message-frames.ts'
+import { objectBytes, type RequestMemory, type Upload } from './request-memory.ts'
 import type { UnreadReplies } from './unread-replies.ts'
 
 /** Called with an error that no handler should let out: it is a bug, not an answer. */
@@ -16,6 +27,7 @@ export interface ServerContext {
   readonly active: ActiveCalls
   readonly turns: CallTurns
   readonly unread: UnreadReplies
+  readonly requests: RequestMemory
   /** A larger request ends its call. */
   readonly receiveBytesMax: number
   readonly report: ReportUnexpected
@@ -36,7 +48,7 @@ const answerHeaders: OutgoingHttpHeaders = {
 }
 
 /** One call, from its headers to its status. Subclasses say how many messages it has, and give them to the handler. */
-export abstract class ServerCall implements RpcCall {
+export abstract class ServerCall implements RpcCall, Upload {
   readonly peer: string
   protected readonly method: MethodDefinition<unknown, unknown>
   protected readonly context: ServerContext
@@ -52,6 +64,10 @@ export abstract class ServerCall implements RpcCall {
   #isBusy = false
   /** Bytes of replies that the client has not taken yet. */
   #heldBytes = 0
+  /** Request memory that is held for the bytes in `reader`. */
+  #bufferedBytes = 0
+  /** Request memory that is held for the message from `nextRequest`, until a subclass takes it over with `takeRequestBytes`. */
+  #requestBytes = 0
 
   constructor(
     { stream, headers, peer }: IncomingCall,
@@ -83,7 +99,7 @@ export abstract class ServerCall implements RpcCall {
     stream.on('data', (chunk: Buffer) => {
       if (this.#outcome !== undefined) return
       this.reader.push(chunk)
-      this.guard(() => this.received())
+      this.read()
     })
     stream.on('end', () => this.guard(() => this.halfClosed()))
     stream.on('wantTrailers', () => {
@@ -133,12 +149,70 @@ export abstract class ServerCall implements RpcCall {
     return this.context.unread.isOver(this.peer)
   }
 
-  /** Decodes a request. @throws RpcStatusError INTERNAL, as gRPC servers of every language answer, unless the decoder throws a status itself */
+  evict(error: RpcStatusError): void {
+    this.conclude(error)
+  }
+
+  /** Delivers the complete messages, and accounts for the bytes that remain. */
+  protected read(): void {
+    this.guard(() => {
+      this.received()
+      this.#setBuffered(this.reader.bufferedBytes)
+    })
+  }
+
+  /** The next complete message, decompressed. @throws RpcStatusError if it is too large, or there is no memory for it */
+  protected nextRequest(): Uint8Array | undefined {
+    const bytes = this.reader.next()
+    if (bytes === undefined) return undefined
+    this.#setBuffered(0)
+    this.#growRequest(bytes.length)
+    return bytes
+  }
+
+  /** Makes the caller responsible for releasing the memory of the current message, because a handler can outlive its call. */
+  protected takeRequestBytes(): number {
+    const sizeBytes = this.#requestBytes
+    this.#requestBytes = 0
+    return sizeBytes
+  }
+
+  #growRequest(sizeBytes: number): void {
+    this.context.requests.resize(this, this.#requestBytes, this.#requestBytes + sizeBytes)
+    this.#requestBytes += sizeBytes
+  }
+
+  #setBuffered(sizeBytes: number): void {
+    if (sizeBytes === this.#bufferedBytes) return
+    const { requests } = this.context
+    requests.resize(this, this.#bufferedBytes, sizeBytes)
+    if (this.#bufferedBytes === 0) requests.beginUpload(this)
+    else if (sizeBytes === 0) requests.endUpload(this)
+    this.#bufferedBytes = sizeBytes
+  }
+
+  /** Frees what no handler has got. A client can keep its HTTP/2 stream open long after the call has ended. */
+  protected dropRequests(): void {
+    this.reader.clear()
+    this.#setBuffered(0)
+    this.context.requests.release(this.takeRequestBytes())
+  }
+
+  /**
+   * Decodes a request.
+   * @throws RpcStatusError RESOURCE_EXHAUSTED for too many fields, UNAVAILABLE when there is no memory for them, and INTERNAL for malformed
+   * bytes, as in gRPC servers of every language, unless the decoder throws a status itself
+   */
   protected decode(bytes: Uint8Array): unknown {
     try {
-      return this.method.request.decode(bytes)
+      const budget = new FieldBudget()
+      const request = this.method.request.decode(bytes, budget)
+      this.#growRequest(budget.usedCount * objectBytes)
+      return request
     } catch (cause) {
       if (cause instanceof RpcStatusError) throw cause
+      if (cause instanceof TooManyFieldsError)
+        throw new RpcStatusError(rpcStatus.resourceExhausted, cause.message, { cause })
       const detail = cause instanceof Error ? cause.message : String(cause)
       throw new RpcStatusError(rpcStatus.internal, `malformed request: ${detail}`, { cause })
     }
@@ -165,8 +239,24 @@ export abstract class ServerCall implements RpcCall {
 
   /** Sends a message. `taken` is called when the client has taken it. */
   protected send(message: unknown, taken?: () => void): void {
-    const parts = frameMessage(this.method.response.encode(message))
     if (!this.canSend) return
+    if (this.context.unread.isFlooded(this.peer)) {
+      this.conclude(
+        new RpcStatusError(
+          rpcStatus.unavailable,
+          'too many responses wait to be read on this connection; retry with fewer requests in flight',
+        ),
+      )
+      return
+    }
+    let parts: readonly Buffer[]
+    try {
+      parts = frameMessage(this.method.response.encode(message))
+    } catch (cause) {
+      if (!(cause instanceof StrataError && cause.code === 'PROTO_TOO_LARGE')) throw cause
+      this.conclude(new RpcStatusError(rpcStatus.resourceExhausted, cause.message, { cause }))
+      return
+    }
     const { stream } = this
     if (!stream.headersSent) stream.respond(answerHeaders, { waitForTrailers: true })
     for (const [index, part] of parts.entries()) {
@@ -201,6 +291,7 @@ export abstract class ServerCall implements RpcCall {
   #decide(outcome: Outcome): void {
     this.#outcome = outcome
     this.#deadline?.cancel()
+    this.dropRequests()
   }
 
   /** Counts bytes of a reply that is being sent. */
@@ -221,8 +312,7 @@ export abstract class ServerCall implements RpcCall {
   #leave(): void {
     this.setBusy(false)
     this.#isClosed = true
-    this.#outcome ??= gone
-    this.#deadline?.cancel()
+    if (this.#outcome === undefined) this.#decide(gone)
     this.#setHeld(0)
     this.#abortHandler()
     this.closed()

@@ -41,6 +41,11 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
     this.#receive = receive
   }
 
+  retainMessage(): () => void {
+    const sizeBytes = this.takeRequestBytes()
+    return () => this.context.requests.release(sizeBytes)
+  }
+
   onHalfClose(notify: () => void): void {
     this.#notifyHalfClose = notify
   }
@@ -81,7 +86,7 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
     // Messages may be left that came before the pause. They are handed over first, and not inside this call.
     queueMicrotask(() => {
       if (this.#isPaused) return
-      this.guard(() => this.received())
+      this.read()
       if (!this.#isPaused) this.stream.resume()
     })
   }
@@ -97,11 +102,12 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
 
   protected received(): void {
     while (!this.#isPaused && !this.isOver) {
-      const bytes = this.reader.next()
+      const bytes = this.nextRequest()
       if (bytes === undefined) break
       if (this.#hasRequest && this.method.kind === 'server-stream') throw notOneRequest()
       this.#hasRequest = true
       this.#receive(this.decode(bytes))
+      this.context.requests.release(this.takeRequestBytes())
     }
     if (!this.#isEndPending || this.#isPaused || this.isOver) return
     this.#isEndPending = false

@@ -5,7 +5,7 @@ import { type IncomingCall, notOneRequest, ServerCall, type ServerContext } from
 /** A call with one request and one answer. The handler runs when the request is complete and its turn has come. */
 export class ServerUnary extends ServerCall implements WaitingCall {
   readonly #handle: UnaryHandler<unknown, unknown>
-  /** Absent until the request is complete. */
+  /** Absent until the request is complete, and after the call has ended. */
   #request: Uint8Array | undefined
 
   constructor(
@@ -21,7 +21,7 @@ export class ServerUnary extends ServerCall implements WaitingCall {
   protected received(): void {
     // The handler may be at work already: it does not wait for the end of the request stream.
     if (this.#request !== undefined) throw notOneRequest()
-    const bytes = this.reader.next()
+    const bytes = this.nextRequest()
     if (bytes === undefined) return
     if (this.reader.isInMessage) throw notOneRequest()
     this.#request = bytes
@@ -38,9 +38,14 @@ export class ServerUnary extends ServerCall implements WaitingCall {
       // all their headers before any of them runs.
       if (this.isOverLimit) throw overLimit()
       const answer = this.#handle(this.decode(this.#request!), this)
-      if (isPromise(answer)) answer.then(this.#answerLater, (error) => this.failWith(error))
+      if (isPromise(answer)) this.#respondLater(answer)
       else this.answer(answer)
     })
+  }
+
+  protected override dropRequests(): void {
+    super.dropRequests()
+    this.#request = undefined
   }
 
   protected halfClosed(): void {
@@ -49,7 +54,19 @@ export class ServerUnary extends ServerCall implements WaitingCall {
 
   protected closed(): void {}
 
-  readonly #answerLater = (answer: unknown): void => this.guard(() => this.answer(answer))
+  #respondLater(pending: Promise<unknown>): void {
+    const sizeBytes = this.takeRequestBytes()
+    pending.then(
+      (response) => {
+        this.context.requests.release(sizeBytes)
+        this.guard(() => this.answer(response))
+      },
+      (error) => {
+        this.context.requests.release(sizeBytes)
+        this.failWith(error)
+      },
+    )
+  }
 }
 
 /**

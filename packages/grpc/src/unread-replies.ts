@@ -1,4 +1,4 @@
-import type { ByteQuota } from '@stratakv/core'
+import { MiB,  type ByteQuota  } from '@stratakv/core'
 
 export interface UnreadRepliesOptions {
   /** Limit for all connections together. Other users of memory may share it, such as answers that are still being made. */
@@ -9,6 +9,9 @@ export interface UnreadRepliesOptions {
 
 /** When half of the total is used, a connection may hold only this part of its own limit. The rest is for clients that read. */
 const partWhenTight = 1 / 16
+
+/** Responses are dropped when unread ones exceed the total by this much. */
+const floodBytes = MiB(512)
 
 interface Waiting {
   readonly connection: string
@@ -48,6 +51,14 @@ export class UnreadReplies {
     if (this.#ownBytes < this.#connectionBytesMax * partWhenTight) return false
     const limitBytes = this.#connectionBytesMax * (this.#isTight ? partWhenTight : 1)
     return (this.#byConnection.get(connection) ?? 0) >= limitBytes
+  }
+
+  /**
+   * True when further responses to the connection must be dropped. Back pressure only stops new requests, and thousands that are already in
+   * flight can each return megabytes.
+   */
+  isFlooded(connection: string): boolean {
+    return this.#ownBytes >= this.#total.limitBytes + floodBytes && this.isOver(connection)
   }
 
   get #isTight(): boolean {

@@ -53,6 +53,18 @@ export class ProtoEncodeError extends StrataError {
   }
 }
 
+/** Largest encoded message. A response can repeat one stored value for each key of its request, so it can be far larger than either. */
+export const encodedBytesMax = 512 * 1024 ** 2
+
+/** A message would have more than 512 MiB when encoded. */
+export class ProtoTooLargeError extends StrataError {
+  readonly code = 'PROTO_TOO_LARGE'
+
+  constructor() {
+    super(`cannot encode a message of more than ${encodedBytesMax} bytes; use smaller batches`)
+  }
+}
+
 /** A peer has a role that this version does not know. To treat it as another role could count its vote wrongly. */
 export class UnknownPeerRoleError extends StrataError {
   readonly code = 'PROTO_UNKNOWN_PEER_ROLE'

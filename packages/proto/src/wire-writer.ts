@@ -1,4 +1,4 @@
-import { ProtoEncodeError } from './errors.ts'
+import { encodedBytesMax, ProtoTooLargeError, ProtoEncodeError } from './errors.ts'
 
 const cell64 = new BigUint64Array(1)
 const cellSigned64 = new BigInt64Array(cell64.buffer)
@@ -273,6 +273,10 @@ export class WireWriter {
 
   /** Turns the bytes in the scratch buffer into a piece. The room in front of them stays in use. */
   #putAside(): void {
+    if (this.size > encodedBytesMax) {
+      this.reset()
+      throw new ProtoTooLargeError()
+    }
     const length = this.#end - this.#pos
     if (length === 0) return
     this.#pieces.push(this.#bytes.subarray(this.#pos, this.#end))

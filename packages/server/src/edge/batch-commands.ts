@@ -59,11 +59,34 @@ export function batchCommands(
  */
 const flushBytes = MiB(1)
 
+/** All commands of a message start together, whatever `inFlightMax` is. Clients send 128 by default. */
+const commandsPerMessageMax = 16_384
+
+/** Keeps a message counted against the server's request memory until its last command has ended. */
+class RetainedMessage {
+  readonly #release: (() => void) | undefined
+  #userCount = 1
+
+  constructor(release: (() => void) | undefined) {
+    this.#release = release
+  }
+
+  retain(): this {
+    this.#userCount++
+    return this
+  }
+
+  release(): void {
+    if (--this.#userCount === 0) this.#release?.()
+  }
+}
+
 /** A command that has not begun yet. */
 interface Waiting {
   readonly request: BatchCommandsRequest_Request
   readonly requestId: number
   readonly since: Instant
+  readonly retained: RetainedMessage
 }
 
 class BatchSession {
@@ -77,7 +100,7 @@ class BatchSession {
   /**
    * Commands that arrived while the client did not take its answers. The stream is paused then, so only messages on their way add to it.
    */
-  #waiting: Waiting[] = []
+  readonly #waiting: Waiting[] = []
   #inFlight = 0
   /** True when a flush is scheduled. */
   #isFlushing = false
@@ -99,6 +122,7 @@ class BatchSession {
     this.#stream = stream
     // Every command that waits may listen for the end of the stream. Node would warn of more than ten listeners.
     setMaxListeners(0, stream.signal)
+    stream.signal.addEventListener('abort', () => this.#dropWaiting())
   }
 
   receive(message: BatchCommandsRequest): void {
@@ -110,6 +134,12 @@ class BatchSession {
       this.#fail(new RpcStatusError(rpcStatus.invalidArgument, detail))
       return
     }
+    if (requests.length > commandsPerMessageMax) {
+      const detail = `the message has ${requests.length} commands; send at most ${commandsPerMessageMax} in one`
+      this.#fail(new RpcStatusError(rpcStatus.resourceExhausted, detail))
+      return
+    }
+    const retained = new RetainedMessage(this.#stream.retainMessage?.())
     this.#deps.requestBatchSize.observe(requests.length)
     this.#inFlight += requests.length
     const since = this.#deps.clock.now()
@@ -118,15 +148,16 @@ class BatchSession {
       if (requestId === Number.MAX_SAFE_INTEGER) {
         // The decoder reads every larger number as this one, so the client's own id is lost and cannot be answered.
         this.#fail(new RpcStatusError(rpcStatus.invalidArgument, 'a request id is 2^53 - 1 or more'))
-        return
+        break
       }
-      if (this.#isBlocked) this.#waiting.push({ request, requestId, since })
-      else this.#run(request, requestId, since)
+      if (this.#isBlocked) this.#waiting.push({ request, requestId, since, retained: retained.retain() })
+      else this.#run(request, requestId, since, retained)
     }
-    this.#regulate()
+    retained.release()
+    if (!this.#isOver) this.#regulate()
   }
 
-  #run(request: BatchCommandsRequest_Request, requestId: number, startedAt: number): void {
+  #run(request: BatchCommandsRequest_Request, requestId: number, startedAt: number, retained: RetainedMessage): void {
     const { cmd } = request
     const name = cmd?.case
     const command = name === undefined ? undefined : this.#deps.commands[name]
@@ -141,8 +172,21 @@ class BatchSession {
     }
     try {
       const answer = command.run(cmd.value as never, this.#stream)
-      if (isPromise(answer)) answer.then(finish, (error) => this.#unexpected(name, error))
-      else finish(answer)
+      if (!isPromise(answer)) {
+        finish(answer)
+        return
+      }
+      retained.retain()
+      answer.then(
+        (value) => {
+          retained.release()
+          finish(value)
+        },
+        (error) => {
+          retained.release()
+          this.#unexpected(name, error)
+        },
+      )
     } catch (error) {
       this.#unexpected(name, error)
     }
@@ -174,8 +218,12 @@ class BatchSession {
     this.#isOver = true
     this.#responses = []
     this.#requestIds = []
-    this.#waiting = []
+    this.#dropWaiting()
     this.#stream.fail(error)
+  }
+
+  #dropWaiting(): void {
+    for (const { retained } of this.#waiting.splice(0)) retained.release()
   }
 
   #answer(requestId: number, response: BatchCommandsResponse_Response): void {
@@ -234,16 +282,12 @@ class BatchSession {
 
   drained(): void {
     this.#isBlocked = false
-    const waiting = this.#waiting
-    this.#waiting = []
-    for (const [index, { request, requestId, since }] of waiting.entries()) {
-      if (this.#isOver) return
-      this.#run(request, requestId, since)
-      if (!this.#isBlocked) continue
-      this.#waiting = waiting.slice(index + 1)
-      break
+    while (!this.#isBlocked && this.#waiting.length > 0) {
+      const { request, requestId, since, retained } = this.#waiting.shift()!
+      this.#run(request, requestId, since, retained)
+      retained.release()
     }
-    this.#regulate()
+    if (!this.#isOver) this.#regulate()
   }
 
   halfClose(): void {
