@@ -382,6 +382,13 @@ describe('finding regions', () => {
       ),
     ).toEqual([2, 3])
     expect(await ids([['', '']], { limit: 1 })).toEqual([2])
+    for (const range of [
+      ['', ''],
+      ['a', 'q'],
+      ['q', 'a'],
+    ] as [string, string][]) {
+      expect((await ask([range, range])).header?.error?.message).toMatch(/must not overlap/)
+    }
     // Nobody has reported the keys around region 9 since, and a restart forgets which regions held them.
     made.pd.reportRegion(report(region(9, ['h', 'j'], { version: 9 })))
     expect(await ids([['a', 'p']])).toEqual([2, 9, 3])

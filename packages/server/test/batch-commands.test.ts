@@ -9,7 +9,9 @@ import { CommandMeter } from '../src/edge/command-meter.ts'
 /** The server's end of a stream. The test plays the client, message by message. */
 class ScriptedStream implements RpcStream<BatchCommandsRequest, BatchCommandsResponse> {
   readonly peer = 'script'
-  readonly signal = new AbortController().signal
+  readonly abort = new AbortController()
+  readonly signal = this.abort.signal
+  retainedCount = 0
   readonly sent: BatchCommandsResponse[] = []
   /** False while the client takes no answers. `write` then says that the buffer is full. */
   isReading = true
@@ -24,6 +26,10 @@ class ScriptedStream implements RpcStream<BatchCommandsRequest, BatchCommandsRes
   metadata(): undefined {}
   onMessage(receive: (message: BatchCommandsRequest) => void): void {
     this.#receive = receive
+  }
+  retainMessage(): () => void {
+    this.retainedCount++
+    return () => this.retainedCount--
   }
   onHalfClose(notify: () => void): void {
     this.#halfClose = notify
@@ -231,6 +237,27 @@ describe('BatchCommands', () => {
     expect(stream.isPaused).toBe(true)
     await stream.drain()
     expect(stream.isPaused).toBe(false)
+  })
+
+  it('rejects a message with more commands than may start together', async () => {
+    const { stream, ran } = open()
+    await stream.say(...Array(16_385).fill(1))
+    expect(stream.ended).toMatchObject({ status: rpcStatus.resourceExhausted })
+    expect(ran).toEqual([])
+  })
+
+  it.each(['drain', 'abort'])('retains a message until its last command has ended, through %s', async (event) => {
+    const { stream, finish } = open()
+    await stream.say(1, 2, 3)
+    stream.isReading = false
+    await stream.say(largeId, 4)
+    await finish(1)
+    expect(stream.retainedCount).toBe(2)
+    if (event === 'drain') await stream.drain()
+    else stream.abort.abort()
+    expect(stream.retainedCount).toBe(1)
+    await finish(3, new Error('failed'))
+    expect(stream.retainedCount).toBe(0)
   })
 
   it('ends after the last answer when the client has half-closed', async () => {

@@ -9,6 +9,7 @@ import {
   type LockWaits,
   type MaybePromise,
   type MemoryLocks,
+  MiB,
   type Modify,
   noLockWaits,
   RaftEntryTooLargeError,
@@ -33,6 +34,9 @@ import { beginLockRemoval, tellWaiting } from './lock-release.ts'
 import { type WriteTimer, writeTimers } from './raft-times.ts'
 import { type SchedulerMetrics, type SchedulerStage, schedulerMetrics } from './scheduler-metrics.ts'
 import type { WriteWaits } from './slow-writes.ts'
+
+/** A command is rejected before it runs if its estimated size exceeds a Raft entry by more than this. */
+const estimateMarginBytes = MiB(64)
 
 const defaultDeadlineMs = 24 * 60 * 60 * 1000
 
@@ -203,6 +207,12 @@ export class CommandScheduler {
     this.#metrics.priorities.add(1, priority)
     if (this.#closed) return Promise.reject(new ClosedError('scheduler'))
     if (options.signal?.aborted) return Promise.reject(new CommandCancelledError(work.name))
+    // Every lock repeats the primary key, so a small request can describe gigabytes. `writeBytes` is only an estimate: the exact check follows
+    // when the changes are built.
+    const { raftEntryMaxBytes } = this.#options
+    if (work.writeBytes > raftEntryMaxBytes + estimateMarginBytes) {
+      return Promise.reject(new RaftEntryTooLargeError(work.kv.regionId, work.writeBytes, raftEntryMaxBytes))
+    }
     const refusal = this.#admission.enter(work, priority)
     if (refusal !== undefined) return Promise.reject(refusal)
     return new Promise<R>((resolve, reject) => {

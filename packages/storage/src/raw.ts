@@ -46,9 +46,12 @@ import type { ReadTurns } from './read-turns.ts'
 import { checkBoundInRegion, checkKeyInRegion, inOrder, readSnapshot } from './region-snapshot.ts'
 import { type ReplyBudget, type ReplyLimits, withReplyBudget } from './reply-budget.ts'
 import type { RequestContext } from './request.ts'
-import { startTimeSlice, type TimeSlice } from './time-slice.ts'
+import { repeatTimes, startTimeSlice, type TimeSlice } from './time-slice.ts'
 import { unixSeconds } from './unix-seconds.ts'
 import { VersionDensity } from './version-density.ts'
+
+/** Keys that a batch get reads before it checks its reply budget and its time slice. */
+const pageKeyCount = 256
 
 export interface RawStoreDeps {
   readonly kv: Kv
@@ -108,16 +111,21 @@ export class RawStore {
     const stored = keys.map((key) => this.#deps.apiVersion.encodeRawKey(key))
     return this.#readList(context, (snapshot, budget) => {
       for (const key of stored) checkKeyInRegion(key, snapshot.region)
-      return chain(this.#records(snapshot).getMany(cf, stored), (found) => {
-        const pairs: RawPair[] = []
-        for (const [index, key] of keys.entries()) {
-          const value = this.#decode(found[index])
-          if (value === undefined) continue
-          budget.take(key, value)
-          pairs.push({ key, value })
-        }
-        return pairs
-      })
+      const pairs: RawPair[] = []
+      const readPage = (page: number) => {
+        const first = page * pageKeyCount
+        return chain(this.#records(snapshot).getMany(cf, stored.slice(first, first + pageKeyCount)), (found) => {
+          for (const [index, record] of found.entries()) {
+            const value = this.#decode(record)
+            if (value === undefined) continue
+            const key = keys[first + index]!
+            budget.take(key, value)
+            pairs.push({ key, value })
+          }
+        })
+      }
+      const pageCount = Math.ceil(keys.length / pageKeyCount)
+      return chain(repeatTimes(this.#slice('raw_batch_get', context), pageCount, readPage), () => pairs)
     })
   }
 
@@ -195,8 +203,8 @@ export class RawStore {
     if (eachLimitCount <= 0) return []
     return this.#readList(context, (snapshot, budget) => {
       const all: RawPair[] = []
-      const scanned = inOrder(closed, (range) =>
-        chain(scanRawRange(snapshot, range, { ...scan, budget }), (pairs) => {
+      const scanned = repeatTimes(scan.slice, closed.length, (index) =>
+        chain(scanRawRange(snapshot, closed[index]!, { ...scan, budget }), (pairs) => {
           for (const pair of pairs) all.push(pair)
         }),
       )
@@ -297,7 +305,8 @@ export class RawStore {
       return true
     }
     return readSnapshot(this.#deps, context, (snapshot) => {
-      const summed = inOrder(ranges, ({ start, end }) => {
+      const summed = repeatTimes(slice, ranges.length, (index) => {
+        const { start, end } = ranges[index]!
         const lowerBound = apiVersion.encodeRawKey(start)
         const upperBound = end.length === 0 ? emptyBytes : apiVersion.encodeRawKey(end)
         if (upperBound.length !== 0 && compareBytes(lowerBound, upperBound) >= 0) return

@@ -1,10 +1,11 @@
-import { type ByteQuota, isPromise, KiB, type MaybePromise, ServerIsBusyError } from '@stratakv/core'
+import { type ByteQuota, isPromise, KiB, type MaybePromise, MiB, ServerIsBusyError } from '@stratakv/core'
+import type { LockInfo } from '@stratakv/mvcc'
 import { ReplyTooLargeError } from './errors.ts'
 
 /** Counts the size of a result while it is put together. */
 export interface ReplyBudget {
-  /** Adds one pair. @throws ReplyTooLargeError, ServerIsBusyError when the results of all reads have used up their memory */
-  take(key: Uint8Array, value: Uint8Array): void
+  /** Adds one pair, and the lock that is reported with it. @throws ReplyTooLargeError, ServerIsBusyError when the results of all reads have used up their memory */
+  take(key: Uint8Array, value: Uint8Array, lock?: LockInfo): void
 }
 
 export interface ReplyLimits {
@@ -23,6 +24,14 @@ const pairOverheadBytes = 16
  */
 const smallBytesMax = KiB(64)
 
+/** Most bytes of values or locks in the response of one write command. A request can name a key with a large value many times. */
+export const commandReplyBytesMax = MiB(64)
+
+/** Estimated memory of a lock in a response. Each of its keys is an object of its own. */
+export function lockInfoBytes({ key, primary, secondaries }: LockInfo): number {
+  return secondaries.reduce((sum, secondary) => sum + secondary.length + 64, key.length + primary.length + 256)
+}
+
 /** Runs a read that puts a list together. Its memory is given back when the list is returned or the read fails. */
 export function withReplyBudget<T>(
   { replyBytesMax, quota }: ReplyLimits,
@@ -30,8 +39,8 @@ export function withReplyBudget<T>(
 ): MaybePromise<T> {
   let takenBytes = 0
   const budget: ReplyBudget = {
-    take(key, value) {
-      const pairBytes = key.length + value.length + pairOverheadBytes
+    take(key, value, lock) {
+      const pairBytes = key.length + value.length + pairOverheadBytes + (lock === undefined ? 0 : lockInfoBytes(lock))
       if (takenBytes + pairBytes > replyBytesMax) throw new ReplyTooLargeError(replyBytesMax)
       if (takenBytes + pairBytes <= smallBytesMax) quota.take(pairBytes)
       else if (!quota.tryTake(pairBytes)) {

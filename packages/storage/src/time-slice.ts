@@ -1,4 +1,4 @@
-import { type Clock, isPromise, type MaybePromise, ServerIsBusyError, sleep } from '@stratakv/core'
+import { type Clock, chain, isPromise, type MaybePromise, ServerIsBusyError, sleep } from '@stratakv/core'
 import { CommandCancelledError } from './errors.ts'
 import { deadlineOf, type ExecutionLimits } from './execution-limits.ts'
 import type { LongRead, ReadTurns } from './read-turns.ts'
@@ -60,6 +60,17 @@ export function repeat(slice: TimeSlice, step: () => MaybePromise<boolean>): May
     if (!goesOn) return
     if (slice.spent()) return repeatLater(slice, step, true)
   }
+}
+
+/** Calls `visit` with 0 to `count - 1` in order, with pauses between slices. */
+export function repeatTimes(
+  slice: TimeSlice,
+  count: number,
+  visit: (index: number) => MaybePromise<void>,
+): MaybePromise<void> {
+  if (count === 0) return
+  let index = 0
+  return repeat(slice, () => chain(visit(index), () => ++index < count))
 }
 
 /** This is a loop, because a chain of promises would grow with every step. */

@@ -334,5 +334,9 @@ function memoryLockCheck(view: ReadView): (lock: Lock, key: Uint8Array) => void 
 }
 
 function take(budget: ReplyBudget, pair: KvPair): void {
-  budget.take(pair.key, pair.value ?? emptyBytes)
+  budget.take(
+    pair.key,
+    pair.value ?? emptyBytes,
+    pair.error instanceof KeyIsLockedError ? pair.error.lockInfo : undefined,
+  )
 }

@@ -65,7 +65,14 @@ function scanRanges(
   containAll: boolean,
 ): RegionState[] {
   const found: RegionState[] = []
+  let previousEnd: Uint8Array | undefined
   for (const { startKey, endKey } of ranges) {
+    // PD rejects these too. Each repetition of a range would add all its regions to the response again.
+    const overlaps = previousEnd !== undefined && (previousEnd.length === 0 || compareBytes(startKey, previousEnd) < 0)
+    if (overlaps || (endKey.length > 0 && compareBytes(startKey, endKey) > 0)) {
+      throw new HeaderError(ErrorType.UNKNOWN, 'invalid key range: ranges must be ascending and must not overlap')
+    }
+    previousEnd = endKey
     const rest = limitCount === 0 ? 0 : limitCount - found.length
     if (limitCount > 0 && rest === 0) break
     // Only the last region of the previous range can come a second time. It does not count against the limit.
@@ -80,7 +87,7 @@ function scanRanges(
         'the regions found do not contain all the given key range',
       )
     }
-    found.push(...taken)
+    for (const state of taken) found.push(state)
   }
   return found
 }

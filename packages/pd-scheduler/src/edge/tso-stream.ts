@@ -39,6 +39,8 @@ export function tsoBinding(pd: EmbeddedPlacementDriver, clock: Clock, telemetry:
 interface WaitingRequest {
   readonly request: TsoRequest
   readonly since: Instant
+  /** Releases the request's share of the server's memory. */
+  readonly release: (() => void) | undefined
 }
 
 class TsoStream {
@@ -76,7 +78,7 @@ class TsoStream {
     })
     stream.signal.addEventListener('abort', () => {
       this.#ended = true
-      this.#waiting.length = 0
+      for (const { release } of this.#waiting.splice(0)) release?.()
     })
     try {
       checkForwarding(pd, stream)
@@ -87,7 +89,7 @@ class TsoStream {
 
   #receive(request: TsoRequest): void {
     if (this.#ended) return
-    this.#waiting.push({ request, since: this.#clock.now() })
+    this.#waiting.push({ request, since: this.#clock.now(), release: this.#stream.retainMessage?.() })
     this.#advance()
     if (this.#waiting.length >= waitingMax && !this.#paused) {
       this.#paused = true
@@ -106,7 +108,7 @@ class TsoStream {
           this.#waitFor(next)
           return
         }
-        this.#waiting.shift()
+        this.#waiting.shift()?.release?.()
         this.#answer(next, timestamp)
       }
     } catch (error) {
@@ -130,7 +132,7 @@ class TsoStream {
         // The call may have ended meanwhile. The timestamp is then lost, which does no harm.
         if (this.#ended) return
         this.#awaiting = false
-        this.#waiting.shift()
+        this.#waiting.shift()?.release?.()
         this.#answer(next, timestamp)
         this.#advance()
       },
@@ -158,7 +160,7 @@ class TsoStream {
   #fail(error: unknown): void {
     if (this.#ended) return
     this.#ended = true
-    this.#waiting.length = 0
+    for (const { release } of this.#waiting.splice(0)) release?.()
     this.#stream.fail(toStatusError(error))
   }
 }

@@ -16,6 +16,8 @@ import {
   WriteConflictError,
 } from '@stratakv/mvcc'
 import type { CommandEnv, WriteCommand } from '../command.ts'
+import { ReplyTooLargeError } from '../errors.ts'
+import { commandReplyBytesMax } from '../reply-budget.ts'
 import type { RequestContext } from '../request.ts'
 import { CommandPace } from './command-pace.ts'
 import { done, txnCommand } from './txn-command.ts'
@@ -154,6 +156,7 @@ function* lockAll(
   const properties = { ...request, minCommitTs: request.minCommitTs ?? 0n, question: request.question ?? 'nothing' }
   const locks: LockedInMemory[] = []
   const answers: LockedKeyAnswer[] = []
+  let valueBytes = 0
   const pace = new CommandPace(env.clock)
   for (const [index, key] of keys.entries()) {
     const { mustNotExist = false } = request.keys[index]!
@@ -165,6 +168,8 @@ function* lockAll(
       mustNotExist,
     )
     if (lock !== undefined) locks.push({ key, lock })
+    valueBytes += value?.length ?? 0
+    if (valueBytes > commandReplyBytesMax) throw new ReplyTooLargeError(commandReplyBytesMax)
     answers.push({ exists, value })
     if (pace.isPauseDue()) yield pace.pause()
   }

@@ -7,6 +7,7 @@ import {
   type CommitTimestamps,
   CommitTsTooLargeError,
   encodeKey,
+  hashKey,
   KeyIsLockedError,
   type KeyMutation,
   KeyTooLargeError,
@@ -24,6 +25,7 @@ import {
 } from '@stratakv/mvcc'
 import type { CommandEnv, WriteCommand, WriteResult } from '../command.ts'
 import type { KeyGuard } from '../concurrency-manager.ts'
+import { commandReplyBytesMax, lockInfoBytes } from '../reply-budget.ts'
 import type { RequestContext } from '../request.ts'
 import { CommandPace } from './command-pace.ts'
 import { txnCommand } from './txn-command.ts'
@@ -155,6 +157,8 @@ class Prewriter implements CommitTimestamps {
   private readonly env: CommandEnv
   private readonly txn: MvccTxn
   private readonly guards: KeyGuard[] = []
+  /** Hashes of the keys of `guards`. A search of the list for every key would take quadratic time. */
+  private readonly guardHashes = new Set<number>()
   private secondaries: readonly Uint8Array[] | undefined
   private triesOnePhase: boolean
   /** Greatest `minCommitTs` of the keys so far; 0 after the request has fallen back to two phases. */
@@ -197,10 +201,12 @@ class Prewriter implements CommitTimestamps {
 
   guard(key: Uint8Array, lock: Parameters<KeyGuard['setLock']>[0]): void {
     // A request may name a key twice. The second time, its guard is there already.
-    let guard = this.guards.find((candidate) => equalBytes(candidate.key, key))
+    const hash = hashKey(key)
+    let guard = this.guardHashes.has(hash) ? this.guards.find((candidate) => equalBytes(candidate.key, key)) : undefined
     if (guard === undefined) {
       guard = this.env.concurrency.lockKey(key)
       this.guards.push(guard)
+      this.guardHashes.add(hash)
     }
     guard.setLock(lock)
   }
@@ -208,6 +214,7 @@ class Prewriter implements CommitTimestamps {
   private *prewriteAll(reader: MvccReader): Steps<WriteResult<PrewriteResponse>> {
     const mode = yield* this.mode(reader)
     const locked: KeyIsLockedError[] = []
+    let lockedBytes = 0
     let failedAssertion: AssertionFailedError | undefined
     const pace = new CommandPace(this.env.clock)
     for (const [index, mutation] of this.mutations.entries()) {
@@ -219,8 +226,12 @@ class Prewriter implements CommitTimestamps {
           // This prewrite came late: its transaction is committed, and the conflict is with something newer.
           if (record.type === 'record' && record.write.kind !== 'rollback') return this.committed(record.commitTs)
         }
-        if (error instanceof KeyIsLockedError) locked.push(error)
-        else if (error instanceof AssertionFailedError) failedAssertion ??= error
+        if (error instanceof KeyIsLockedError) {
+          locked.push(error)
+          lockedBytes += lockInfoBytes(error.lockInfo)
+          // The client resolves these locks and finds the others when it retries.
+          if (lockedBytes > commandReplyBytesMax) break
+        } else if (error instanceof AssertionFailedError) failedAssertion ??= error
         else if (error instanceof CommitTsTooLargeError) this.fallBack()
         else throw error
       }

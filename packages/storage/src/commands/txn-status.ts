@@ -10,6 +10,8 @@ import {
   wait,
 } from '@stratakv/mvcc'
 import type { WriteCommand } from '../command.ts'
+import { ReplyTooLargeError } from '../errors.ts'
+import { commandReplyBytesMax, lockInfoBytes } from '../reply-budget.ts'
 import type { RequestContext } from '../request.ts'
 import { CommandPace } from './command-pace.ts'
 import { done, releasing, txnCommand } from './txn-command.ts'
@@ -85,10 +87,13 @@ export function checkSecondaryLocksCommand(
       env.concurrency.updateMaxTs(request.startTs)
       const txn = new MvccTxn(request.startTs)
       const locks: LockInfo[] = []
+      let lockBytes = 0
       const pace = new CommandPace(env.clock)
       for (const key of keys) {
         const status = yield* checkSecondaryLock(reader, txn, key)
         if (status.type !== 'locked') return releasing(txn, 0n, status)
+        lockBytes += lockInfoBytes(status.lock)
+        if (lockBytes > commandReplyBytesMax) throw new ReplyTooLargeError(commandReplyBytesMax)
         locks.push(status.lock)
         if (pace.isPauseDue()) yield pace.pause()
       }
