@@ -1,20 +1,23 @@
+import assert from 'node:assert/strict'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type Clock, sleep, systemClock } from '@stratakv/core'
+import { type Clock, systemClock } from '@stratakv/core'
 import { ProgramFailedError } from './child-program.ts'
 import type { LoadedCluster } from './cluster-load.ts'
 import { freePorts } from './free-ports.ts'
+import { poll } from './poll.ts'
 import { startMsMax } from './ready-program.ts'
 import { ClusterProcess, type RegionAnswer, voterCount } from './strata-cluster.ts'
 
-const pollMs = 50
+const requestMsMax = 5000
 const machineCount = 3
 
 /** One machine: a single `stratakv server --join`, with a store and a member of the placement driver. */
-interface Machine {
+export interface Machine {
   readonly process: ClusterProcess
   readonly pdAddress: string
+  readonly storeAddress: string
 }
 
 /** Three machines that are a whole cluster, with nothing else to install. Each is one command, as an operator would give it. */
@@ -33,6 +36,7 @@ export class MachineCluster implements LoadedCluster {
     this.pdAddress = pds[0]!
     this.machines = pds.map((pdAddress, at) => ({
       pdAddress,
+      storeAddress: stores[at]!,
       process: new ClusterProcess(`machine ${at + 1}`, [
         ...['server', '--join', pds.join(','), '--pd-addr', pdAddress],
         ...['--addr', stores[at]!, '--status-addr', ''],
@@ -43,16 +47,9 @@ export class MachineCluster implements LoadedCluster {
 
   /** @param config lines of TOML for every machine. Resolves when the first region has a voter on each. */
   static async start(config: string, clock: Clock = systemClock()): Promise<MachineCluster> {
-    const folder = await mkdtemp(join(tmpdir(), 'stratakv-machines-'))
-    const cluster = new MachineCluster(folder, await freePorts(2 * machineCount), clock)
+    const cluster = await MachineCluster.create(config, clock)
     try {
-      await writeFile(join(folder, 'machines.toml'), config)
-      await Promise.all(cluster.machines.map(({ process }) => process.start(clock)))
-      const deadline = clock.now() + startMsMax
-      while ((await cluster.#firstRegionVoterCount()) < machineCount) {
-        if (clock.now() > deadline) throw new Error(`no ${machineCount} replicas within ${startMsMax / 1000} s`)
-        await sleep(clock, pollMs)
-      }
+      await cluster.start()
       return cluster
     } catch (error) {
       await cluster.remove()
@@ -60,9 +57,26 @@ export class MachineCluster implements LoadedCluster {
     }
   }
 
+  /** Prepares the directory and the ports, and starts nothing. */
+  static async create(config: string, clock: Clock): Promise<MachineCluster> {
+    const ports = await freePorts(2 * machineCount)
+    const folder = await mkdtemp(join(tmpdir(), 'stratakv-machines-'))
+    await writeFile(join(folder, 'machines.toml'), config)
+    return new MachineCluster(folder, ports, clock)
+  }
+
+  /** Resolves when the first region has a voter on each machine. */
+  async start(): Promise<void> {
+    await Promise.all(this.machines.map(({ process }) => process.start(this.#clock)))
+    await poll(this.#clock, startMsMax, `no ${machineCount} replicas`, async () => {
+      const [first] = await this.regions()
+      assert(first && voterCount(first) >= machineCount, `the first region is ${JSON.stringify(first)}`)
+    })
+  }
+
   /** The machine whose placement driver leads. All machines must run. */
   async leading(): Promise<Machine> {
-    const leader = (await this.#ask('leader')) as { readonly client_urls: readonly string[] } | null
+    const leader = (await this.request('leader')) as { readonly client_urls: readonly string[] } | null
     const found = this.machines.find(({ pdAddress }) => leader?.client_urls[0] === `http://${pdAddress}`)
     if (found === undefined) throw new Error(`no machine leads the placement driver: ${JSON.stringify(leader)}`)
     return found
@@ -85,14 +99,17 @@ export class MachineCluster implements LoadedCluster {
     await rm(this.folder, { recursive: true, force: true })
   }
 
-  async #firstRegionVoterCount(): Promise<number> {
-    const { regions } = (await this.#ask('regions')) as { readonly regions: readonly RegionAnswer[] | null }
-    const first = regions?.[0]
-    return first === undefined ? 0 : voterCount(first)
+  async regions(machine?: Machine): Promise<readonly RegionAnswer[]> {
+    const { regions } = (await this.request('regions', machine)) as { readonly regions: readonly RegionAnswer[] | null }
+    return regions ?? []
   }
 
-  async #ask(path: string): Promise<unknown> {
-    const answer = await fetch(`http://${this.machines[0]!.pdAddress}/pd/api/v1/${path}`)
+  /** Calls PD's HTTP API on a machine: a GET, or a POST of `body`. */
+  async request(path: string, machine: Machine = this.machines[0]!, body?: object): Promise<unknown> {
+    const answer = await fetch(`http://${machine.pdAddress}/pd/api/v1/${path}`, {
+      signal: AbortSignal.timeout(requestMsMax),
+      ...(body && { method: 'POST', body: JSON.stringify(body) }),
+    })
     if (!answer.ok) throw new Error(`${path}: ${answer.status} ${await answer.text()}`)
     return answer.json()
   }

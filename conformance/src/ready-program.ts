@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type Clock, systemClock } from '@stratakv/core'
-import { ChildProgram, ProgramFailedError } from './child-program.ts'
+import { ChildProgram, ProgramFailedError, type ProgramOptions } from './child-program.ts'
 
 /** A process is up in well under a second; a slow machine and a long recovery fit in. */
 export const startMsMax = 60_000
@@ -11,6 +11,11 @@ export const stopMsMax = 30_000
 /** The built command, found as an installed package would be. */
 export function commandPath(): string {
   return join(dirname(fileURLToPath(import.meta.resolve('stratakv/package.json'))), 'dist', 'main.js')
+}
+
+export interface ReadyOptions extends ProgramOptions {
+  /** Gets the program before it is ready. */
+  readonly onSpawn?: (program: ChildProgram) => void
 }
 
 /**
@@ -23,17 +28,21 @@ export async function startReady(
   args: readonly string[],
   log: LastLines,
   clock: Clock = systemClock(),
+  options: ReadyOptions = {},
 ): Promise<ChildProgram> {
   let ready = (): void => {}
   const serving = new Promise<void>((resolve) => {
     ready = resolve
   })
   const program = new ChildProgram(process.execPath, args, {
+    ...options,
     onLine: (line) => {
+      options.onLine?.(line)
       log.take(line)
       if (/\bready\b/.test(line)) ready()
     },
   })
+  options.onSpawn?.(program)
   const late = clock.after(startMsMax, () => program.signal('SIGKILL'))
   const ended = program.ended.then((end) => {
     throw new ProgramFailedError(name, `ended (${end.signal ?? end.code}) before it was ready\n${log.text}`)

@@ -2,29 +2,56 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Clock, sleep, systemClock } from '@stratakv/core'
-import { type ChildProgram, ProgramFailedError } from './child-program.ts'
+import { type ChildProgram, ProgramFailedError, type ProgramOptions } from './child-program.ts'
 import { freePorts } from './free-ports.ts'
 import { commandPath, LastLines, startMsMax, startReady, stopMsMax } from './ready-program.ts'
 
 const pollMs = 50
 
+export interface ClusterProcessOptions extends ProgramOptions {
+  /** Arguments for Node itself. */
+  readonly nodeArgs?: readonly string[]
+  /** Called when a process that was ready exits without a call of `end`. */
+  readonly onUnexpectedExit?: (error: ProgramFailedError) => void
+}
+
 /** One of a cluster's processes, on ports and a folder that it keeps over restarts. */
 export class ClusterProcess {
   readonly name: string
   readonly #args: readonly string[]
+  /** Read at each start. */
+  options: ClusterProcessOptions = {}
   #program: ChildProgram | undefined
+  #stopped: ChildProgram | undefined
 
   constructor(name: string, args: readonly string[]) {
     this.name = name
     this.#args = args
   }
 
+  /** The process that was started last. */
+  get program(): ChildProgram | undefined {
+    return this.#program
+  }
+
   async start(clock: Clock): Promise<void> {
-    this.#program = await startReady(this.name, [commandPath(), ...this.#args], new LastLines(), clock)
+    const { nodeArgs = [], onUnexpectedExit, ...options } = this.options
+    const log = new LastLines()
+    const program = await startReady(this.name, [...nodeArgs, commandPath(), ...this.#args], log, clock, {
+      ...options,
+      onSpawn: (spawned) => {
+        this.#program = spawned
+      },
+    })
+    void program.ended.then(({ code, signal }) => {
+      if (this.#stopped === program) return
+      onUnexpectedExit?.(new ProgramFailedError(this.name, `exited by itself (${signal ?? code})\n${log.text}`))
+    })
   }
 
   /** @returns what it ended with */
   async end(signal: 'SIGTERM' | 'SIGKILL'): Promise<string> {
+    this.#stopped = this.#program
     const end = await this.#program?.stop(signal, stopMsMax)
     return String(end?.signal ?? end?.code ?? 'not started')
   }
@@ -32,6 +59,10 @@ export class ClusterProcess {
 
 /** Of PD's answer. */
 export interface RegionAnswer {
+  readonly id: number
+  /** Upper-case hex; empty is unbounded. */
+  readonly start_key: string
+  readonly end_key: string
   readonly peers: readonly { readonly role_name: string }[]
   readonly pending_peers?: readonly unknown[]
   readonly leader: { readonly store_id: number }

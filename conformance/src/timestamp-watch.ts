@@ -3,7 +3,6 @@ import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient, PdUnavailableError } from '@stratakv/grpc/pd-client'
 
 const clientCount = 4
-const pauseMs = 5
 
 /**
  * Asks a placement driver for timestamps all the time, through several clients, and checks them. Each timestamp must be greater than all that
@@ -20,7 +19,7 @@ export class TimestampWatch {
   #longestGapMs = 0
   #isOver = false
 
-  constructor(endpoints: readonly string[], clock: Clock) {
+  constructor(endpoints: readonly string[], clock: Clock, pauseMs = 5) {
     this.#clock = clock
     this.#answeredAt = clock.now()
     const random = systemRandom()
@@ -28,7 +27,7 @@ export class TimestampWatch {
       const rpc = grpcRpc({ clock, random })
       return { rpc, client: new PdClient({ rpc, clock, random }, { endpoints }) }
     })
-    this.#done = Promise.all(this.#clients.map(({ client }) => this.#ask(client)))
+    this.#done = Promise.all(this.#clients.map(({ client }) => this.#ask(client, pauseMs)))
   }
 
   get count(): number {
@@ -54,7 +53,7 @@ export class TimestampWatch {
     }
   }
 
-  async #ask(client: PdClient): Promise<void> {
+  async #ask(client: PdClient, pauseMs: number): Promise<void> {
     while (!this.#isOver) {
       const greatestBefore = this.#greatest
       try {

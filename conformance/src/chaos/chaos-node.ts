@@ -1,0 +1,87 @@
+import { appendFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { type Clock, sleep } from '@stratakv/core'
+import type { Machine } from '../machine-cluster.ts'
+import { LinkProxy } from './link-proxy.ts'
+
+/** A machine with the means to inject faults. Create it and call `route` before the machine starts. */
+export class ChaosNode {
+  readonly machine: Machine
+  /** The proxies of this node's connections to each other node: one for the store and one for PD. */
+  readonly links = new Map<ChaosNode, LinkProxy[]>()
+  readonly #clock: Clock
+  readonly #env = { CHAOS_CLOCK_OFFSET_MS: '0', CHAOS_ROUTES: '{}' }
+  #confirmedOffsetMs: number | undefined
+
+  /** @param fail called when the process exits by itself */
+  constructor(machine: Machine, directory: string, clock: Clock, fail: (error: Error) => void) {
+    this.machine = machine
+    this.#clock = clock
+    const log = join(directory, `${this.name.replace(' ', '-')}.log`)
+    machine.process.options = {
+      nodeArgs: ['--import', new URL('preload.js', import.meta.url).href],
+      env: this.#env,
+      takesLines: true,
+      onUnexpectedExit: fail,
+      onLine: (line) => {
+        // The node's own timestamps jump with its clock.
+        appendFileSync(log, `${(clock.now() / 1000).toFixed(3)} ${line}\n`)
+        const confirmed = /^chaos: clock offset (.+)/.exec(line)
+        if (confirmed) this.#confirmedOffsetMs = Number(confirmed[1])
+      },
+    }
+  }
+
+  get name(): string {
+    return this.machine.process.name
+  }
+
+  async route(nodes: readonly ChaosNode[]): Promise<void> {
+    const routes: Record<number, number> = {}
+    for (const node of nodes.filter((other) => other !== this)) {
+      const proxies: LinkProxy[] = []
+      this.links.set(node, proxies)
+      for (const address of [node.machine.storeAddress, node.machine.pdAddress]) {
+        const port = Number(address.split(':')[1])
+        const proxy = new LinkProxy(port)
+        proxies.push(proxy)
+        routes[port] = await proxy.listen()
+      }
+    }
+    this.#env.CHAOS_ROUTES = JSON.stringify(routes)
+  }
+
+  /** Kills the process and restarts it. @returns whether it died of the signal. @throws ProgramFailedError if it does not come back */
+  async kill(durationMs: number): Promise<boolean> {
+    const end = await this.machine.process.end('SIGKILL')
+    await sleep(this.#clock, durationMs)
+    await this.machine.process.start(this.#clock)
+    return end === 'SIGKILL'
+  }
+
+  /** @returns whether the process was unresponsive during the pause */
+  async pause(durationMs: number): Promise<boolean> {
+    const { program } = this.machine.process
+    program?.signal('SIGSTOP')
+    await sleep(this.#clock, durationMs / 2)
+    this.#setOffset(Number(this.#env.CHAOS_CLOCK_OFFSET_MS))
+    await sleep(this.#clock, durationMs / 2)
+    program?.signal('SIGCONT')
+    return this.#confirmedOffsetMs === undefined
+  }
+
+  /** Shifts the wall clock, also across restarts, and then sets it right. @returns whether the process confirmed the jump */
+  async jumpClock(offsetMs: number, durationMs: number): Promise<boolean> {
+    this.#setOffset(offsetMs)
+    await sleep(this.#clock, durationMs)
+    const isConfirmed = this.#confirmedOffsetMs === offsetMs
+    this.#setOffset(0)
+    return isConfirmed
+  }
+
+  #setOffset(offsetMs: number): void {
+    this.#confirmedOffsetMs = undefined
+    this.#env.CHAOS_CLOCK_OFFSET_MS = String(offsetMs)
+    this.machine.process.program?.tell(String(offsetMs))
+  }
+}

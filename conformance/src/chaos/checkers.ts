@@ -1,0 +1,133 @@
+import { join } from 'node:path'
+import type { Timestamp } from '@stratakv/core'
+import { snapshotIsolationAnomalies } from '@stratakv/testkit'
+import { runProgram } from '../child-program.ts'
+import { buildGo } from '../go-toolchain.ts'
+import {
+  type ChaosHistory,
+  type FinalState,
+  generationOf,
+  type RecordedTxn,
+  type RegisterOperation,
+  writeRecords,
+} from './history.ts'
+
+// Each checker returns its anomalies as text. A history that proves nothing is an anomaly too.
+
+const porcupineMsMax = 600_000
+
+/** @returns the path of the program. @throws ProgramFailedError, also when Go is missing */
+export function buildPorcupine(): Promise<string> {
+  const root = join(import.meta.dirname, '..', '..')
+  return buildGo(join(root, 'porcupine'), '.', join(root, '.bin', 'porcupine'))
+}
+
+/** Checks linearizability. Leaves the history in `directory`, with a drawing of the first key that fails. */
+export async function registerAnomalies(
+  porcupine: string,
+  directory: string,
+  operations: readonly RegisterOperation[],
+  keyTimeoutMs = 60_000,
+): Promise<string[]> {
+  const path = join(directory, 'registers.jsonl')
+  await writeRecords(path, operations)
+  const { code, signal, lines } = await runProgram(porcupine, [path, `${keyTimeoutMs}ms`], porcupineMsMax)
+  if (code !== 0) return [`inconclusive: Porcupine ended with ${signal ?? code}: ${lines.at(-1)}`]
+  const verdicts = new Set(lines)
+  const anomalies = [...new Set(operations.map(({ key }) => key))]
+    .filter((key) => !verdicts.has(`Ok ${key}`))
+    .map((key) =>
+      verdicts.has(`Illegal ${key}`) ? `${key} is not linearizable` : `inconclusive: no verdict on ${key}`,
+    )
+  if (!operations.some(({ outcome }) => outcome === 'swapped')) anomalies.push('no progress: no swap succeeded')
+  return anomalies
+}
+
+/** Checks snapshot isolation, and that no transaction starts before a commit that was already acknowledged. */
+export function* txnAnomalies(txns: readonly RecordedTxn[], lists: FinalState['lists']): Iterable<string> {
+  const txnGroups = groupBy(txns, ({ reads, appends }) => generationOf([...reads.keys(), ...appends.keys()][0] ?? ''))
+  const listGroups = groupBy(lists, ([key]) => generationOf(key))
+  for (const generation of new Set([...txnGroups.keys(), ...listGroups.keys()])) {
+    const history = { txns: txnGroups.get(generation) ?? [], finalLists: new Map(listGroups.get(generation)) }
+    for (const { type, key, txns: ids, detail } of snapshotIsolationAnomalies(history)) {
+      yield `${type} on ${key ?? 'several keys'}, transactions ${ids.join(', ')}: ${detail}`
+    }
+  }
+  for (const { id, startTs, startTsMin } of txns) {
+    if (startTs < startTsMin) yield `transaction ${id} started at ${startTs}, after a commit at ${startTsMin}`
+  }
+  if (!txns.some(({ commitTs }) => commitTs !== undefined)) yield 'no progress: no transaction committed'
+}
+
+/** Checks that the stream has exactly the versions that led to the final state: each once, in commit order and before its checkpoint. */
+export function* changeAnomalies(history: ChaosHistory, final: FinalState): Iterable<string> {
+  let earliest = 0n
+  for (const { changes, checkpoint } of history.batches) {
+    for (const { key, timestamp } of changes) {
+      if (timestamp < earliest || timestamp > checkpoint) {
+        yield `${key} at ${timestamp} is out of order: expected ${earliest} to ${checkpoint}`
+      } else earliest = timestamp
+    }
+    if (checkpoint + 1n < earliest) yield `the checkpoint went back to ${checkpoint}`
+    earliest = checkpoint + 1n
+  }
+  if (earliest <= final.timestamp) yield `inconclusive: the stream did not reach ${final.timestamp}`
+
+  // A swap that timed out may be applied after the final read, with a timestamp that its store had fetched before.
+  const late = new Set(
+    history.registers
+      .filter(({ key, outcome, found }) => outcome === 'unknown' && found === final.registers.get(key))
+      .map(({ written }) => written),
+  )
+  const changes = history.batches
+    .flatMap((batch) => batch.changes)
+    .filter(({ value, timestamp }) => timestamp <= final.timestamp && !late.has(value))
+  if (changes.length === 0) yield 'no progress: no change was delivered'
+  const delivered = groupBy(changes, ({ key }) => key)
+  const expected = versionsOf(history, final)
+  for (const key of new Set([...expected.keys(), ...delivered.keys()])) {
+    const [wanted, got] = [expected.get(key) ?? [], delivered.get(key) ?? []]
+    for (let at = 0; at < Math.max(wanted.length, got.length); at++) {
+      if (wanted[at] === got[at]?.value) continue
+      yield `version ${at + 1} of ${key}: expected ${wanted[at] ?? 'nothing'}, got ${got[at]?.value ?? 'nothing'}`
+      break
+    }
+  }
+
+  const commits = new Map<number, Timestamp | undefined>(history.txns.map(({ id, commitTs }) => [id, commitTs]))
+  for (const { key, value, timestamp } of changes) {
+    if (!final.lists.has(key)) continue
+    const id = Number(value.split(',').at(-1))
+    // Without an acknowledged timestamp, the changes of a transaction must still agree with each other.
+    const commitTs = commits.get(id) ?? timestamp
+    commits.set(id, commitTs)
+    if (timestamp !== commitTs) yield `${key} changed at ${timestamp}, but transaction ${id} committed at ${commitTs}`
+  }
+}
+
+/** All values that each key has had, the oldest first: the prefixes of a list, or the chain of swaps that ends in a register's value. */
+function versionsOf({ registers }: ChaosHistory, final: FinalState): Map<string, string[]> {
+  const versions = new Map<string, string[]>()
+  for (const [key, list] of final.lists)
+    versions.set(
+      key,
+      list.map((_, at) => list.slice(0, at + 1).join()),
+    )
+  const replaced = new Map(registers.map(({ written, found }) => [written, found]))
+  for (const [key, last] of final.registers) {
+    const values: string[] = []
+    for (let value = last; value !== ''; value = replaced.get(value) ?? '') values.unshift(value)
+    versions.set(key, values)
+  }
+  return versions
+}
+
+function groupBy<T>(items: Iterable<T>, nameOf: (item: T) => string): Map<string, T[]> {
+  const groups = new Map<string, T[]>()
+  for (const item of items) {
+    const name = nameOf(item)
+    if (!groups.has(name)) groups.set(name, [])
+    groups.get(name)!.push(item)
+  }
+  return groups
+}

@@ -1,0 +1,69 @@
+import { once } from 'node:events'
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
+
+/** `stall` holds bytes back and delivers them late, as TCP does after packet loss. `reset` breaks connections and loses their bytes. */
+export type LinkState = 'open' | 'stall' | 'reset'
+
+/** Carries the connections that one node opens to one loopback port of another. Connections in the other direction have their own proxy. */
+export class LinkProxy {
+  readonly #server = createServer({ noDelay: true }, (socket) => this.#accept(socket))
+  readonly #targetPort: number
+  readonly #sockets = new Set<Socket>()
+  readonly #stalled: (() => void)[] = []
+  #state: LinkState = 'open'
+  #blockedCount = 0
+
+  constructor(targetPort: number) {
+    this.#targetPort = targetPort
+  }
+
+  /** Chunks that were held back or lost so far. */
+  get blockedCount(): number {
+    return this.#blockedCount
+  }
+
+  /** @returns the port to connect to */
+  async listen(): Promise<number> {
+    await once(this.#server.listen(0, '127.0.0.1'), 'listening')
+    return (this.#server.address() as AddressInfo).port
+  }
+
+  set(state: LinkState): void {
+    this.#state = state
+    for (const resume of this.#stalled.splice(0)) resume()
+  }
+
+  close(): void {
+    this.#server.close()
+    for (const socket of this.#sockets) socket.destroy()
+  }
+
+  #accept(source: Socket): void {
+    const target = connect({ host: '127.0.0.1', port: this.#targetPort, noDelay: true })
+    for (const [socket, other] of [
+      [source, target],
+      [target, source],
+    ] as const) {
+      this.#sockets.add(socket)
+      socket.on('error', () => {})
+      socket.on('close', () => {
+        this.#sockets.delete(socket)
+        other.destroySoon()
+      })
+    }
+    target.pipe(source)
+    target.on('drain', () => source.resume())
+    source.on('data', (chunk) => {
+      if (this.#state === 'open') {
+        if (!target.write(chunk)) source.pause()
+        return
+      }
+      this.#blockedCount++
+      if (this.#state === 'reset') source.destroy()
+      else {
+        source.pause().unshift(chunk)
+        this.#stalled.push(() => source.resume())
+      }
+    })
+  }
+}

@@ -1,0 +1,172 @@
+import assert from 'node:assert/strict'
+import { appendFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { parseArgs } from 'node:util'
+import { connect } from '@stratakv/client/grpc'
+import { below, seededRandom, systemClock, systemRandom } from '@stratakv/core'
+import { serverConfig } from '../api-space.ts'
+import { quickElections } from '../cluster-load.ts'
+import { findGo } from '../go-toolchain.ts'
+import { MachineCluster } from '../machine-cluster.ts'
+import { poll, within } from '../poll.ts'
+import { voterCount } from '../strata-cluster.ts'
+import { Tally } from '../tally.ts'
+import { TimestampWatch } from '../timestamp-watch.ts'
+import { ChaosNode } from './chaos-node.ts'
+import { buildPorcupine, changeAnomalies, registerAnomalies, txnAnomalies } from './checkers.ts'
+import { type FinalState, writeRecords } from './history.ts'
+import { Nemesis } from './nemesis.ts'
+import { Workloads } from './workloads.ts'
+
+const clientCount = 4
+/** Generous, because this detects a cluster that stays down and must not fire on a busy machine. */
+const recoveryMsMax = 120_000
+/** A short Raft log makes restarted nodes catch up by snapshot. */
+const config = `${quickElections}raft-log-gc-count-limit = 100
+[resolved-ts]
+advance-ts-interval = "1s"
+[continuous-profiling]
+enable = false
+${serverConfig({ version: 'v2' })}`
+
+const { seconds, seed } = readOptions()
+const go = await findGo()
+if ('missing' in go) exitWith(`${go.missing}: install Go 1.26, which the linearizability checker needs`)
+const porcupine = await buildPorcupine()
+const clock = systemClock()
+const random = seededRandom(seed)
+const cluster = await MachineCluster.create(config, clock)
+console.log(`chaos: ${seconds} s with seed ${seed} in ${cluster.folder}`)
+
+let fail: (error: unknown) => void = () => {}
+const failure = new Promise<never>((_, reject) => {
+  fail = reject
+})
+// A crash inside the client is an anomaly too, and must leave the history behind.
+process.on('uncaughtException', (error) => fail(error.stack ?? error))
+const nodes = cluster.machines.map((machine) => new ChaosNode(machine, cluster.folder, clock, fail))
+const workloads = new Workloads(clock, random)
+const nemesis = new Nemesis({ cluster, nodes, clock, random, log, recovered })
+const tally = new Tally(console.log)
+let longestRecoveryMs = 0
+let final: FinalState | undefined
+
+try {
+  await Promise.race([run(), failure])
+  tally.pass('cluster', `longest recovery ${(longestRecoveryMs / 1000).toFixed(1)} s`)
+} catch (error) {
+  tally.fail('cluster', String(error))
+  await writeRecords(join(cluster.folder, 'regions.jsonl'), await cluster.regions().catch(() => []))
+}
+await check()
+if (tally.exitCode === 0) await cluster.remove()
+console.log(tally.summary())
+if (tally.exitCode !== 0) console.log(`seed ${seed}: logs, history and data are kept in ${cluster.folder}`)
+// After a failure, calls and faults are still in flight. Exiting kills all child processes.
+process.exit(tally.exitCode)
+
+async function run(): Promise<void> {
+  for (const node of nodes) await node.route(nodes)
+  await cluster.start()
+  const pd = cluster.machines.map(({ pdAddress }) => pdAddress)
+  const open = () => poll(clock, recoveryMsMax, 'no client connected', () => connect({ pd, keyspace: 'DEFAULT' }))
+  workloads.follow(await open()).catch(fail)
+  await poll(clock, recoveryMsMax, 'the change stream did not start', () => workloads.assertDelivered(0n))
+  workloads.start(await Promise.all(Array.from({ length: clientCount }, open)))
+  const timestamps = new TimestampWatch(pd, clock, 100)
+  await replicated()
+  await recovered()
+  await nemesis.run(seconds * 1000)
+  await recovered()
+  await within(clock, recoveryMsMax, 'calls did not return', Promise.all([workloads.stop(), timestamps.stop()]))
+  report('timestamps', String(timestamps.count), timestamps.count > 0 ? timestamps.faults : ['no progress'])
+  final = await within(clock, recoveryMsMax, 'the final scan did not end', workloads.readFinalState(await open()))
+  const { timestamp } = final
+  await poll(clock, recoveryMsMax, 'the change stream did not catch up', () => workloads.assertDelivered(timestamp))
+  await replicated()
+}
+
+async function recovered(): Promise<void> {
+  const [since, { lastCommitTs }] = [clock.now(), workloads]
+  await poll(clock, recoveryMsMax, 'the cluster did not recover', () => {
+    workloads.assertWritten(since)
+    workloads.assertDelivered(lastCommitTs)
+  })
+  longestRecoveryMs = Math.max(longestRecoveryMs, clock.now() - since)
+  log(`recovered after ${Math.round(clock.now() - since)} ms`)
+}
+
+/** Two nodes can serve all requests, so only this notices a third that never catches up. */
+function replicated(): Promise<void> {
+  return poll(clock, recoveryMsMax, 'the replicas did not catch up', async () => {
+    for (const machine of cluster.machines) {
+      const regions = await cluster.regions(machine)
+      assert(regions.length > 0, 'PD knows no region')
+      for (const region of regions) assert(voterCount(region) === nodes.length, JSON.stringify(region))
+    }
+  })
+}
+
+async function check(): Promise<void> {
+  // A swap in flight is not in the history yet, although others may have read its value.
+  await within(clock, recoveryMsMax, 'calls did not return', workloads.stop()).catch((error) =>
+    tally.fail('workloads', String(error)),
+  )
+  const { history, unexpectedErrors } = workloads
+  const { registers, txns, batches } = history
+  report(
+    'faults',
+    countsText(nemesis.counts),
+    nemesis.missingKinds.map((kind) => `no ${kind} took effect`),
+  )
+  report('errors', `${unexpectedErrors.length} unexpected`, unexpectedErrors)
+  report('registers', outcomesText(registers), await registerAnomalies(porcupine, cluster.folder, registers))
+  const inconclusive = ['inconclusive: the final state was not read']
+  report('transactions', outcomesText(txns), final ? txnAnomalies(txns, final.lists) : inconclusive)
+  const changeCount = batches.reduce((sum, { changes }) => sum + changes.length, 0)
+  report('changes', `${changeCount} delivered`, final ? changeAnomalies(history, final) : inconclusive)
+  if (tally.exitCode === 0) return
+  for (const [name, records] of Object.entries({ transactions: txns, changes: batches, final: final ? [final] : [] })) {
+    await writeRecords(join(cluster.folder, `${name}.jsonl`), records)
+  }
+}
+
+function report(name: string, counts: string, found: Iterable<string>): void {
+  const anomalies = [...found]
+  for (const anomaly of anomalies) log(`anomaly in ${name}: ${anomaly}`)
+  if (anomalies.length === 0) tally.pass(name, counts)
+  else tally.fail(name, `${counts}; ${anomalies.length} anomalies, the first: ${anomalies[0]}`)
+}
+
+function log(line: string): void {
+  appendFileSync(join(cluster.folder, 'chaos.log'), `${(clock.now() / 1000).toFixed(3)} ${line}\n`)
+}
+
+function outcomesText(operations: readonly { readonly outcome: string }[]): string {
+  const counts: Record<string, number> = {}
+  for (const { outcome } of operations) counts[outcome] = (counts[outcome] ?? 0) + 1
+  return countsText(counts)
+}
+
+function countsText(counts: Readonly<Record<string, number>>): string {
+  return Object.entries(counts)
+    .map(([name, count]) => `${count} ${name}`)
+    .join(', ')
+}
+
+function readOptions(): { readonly seconds: number; readonly seed: number } {
+  try {
+    const { values } = parseArgs({ options: { seconds: { type: 'string' }, seed: { type: 'string' } } })
+    for (const [name, text] of Object.entries(values)) {
+      assert(/^\d{1,15}$/.test(text), `--${name} must be a whole number, got '${text}'`)
+    }
+    return { seconds: Number(values.seconds ?? 60), seed: Number(values.seed ?? below(systemRandom(), 2 ** 31)) }
+  } catch (error) {
+    return exitWith(`${(error as Error).message}\nusage: npm run chaos -- [--seconds N] [--seed N]`)
+  }
+}
+
+function exitWith(message: string): never {
+  console.error(message)
+  process.exit(2)
+}

@@ -1,0 +1,160 @@
+import assert from 'node:assert/strict'
+import { below, type Clock, type Random, type SeededRandom, sleep, toHex } from '@stratakv/core'
+import { regionKey } from '../api-space.ts'
+import type { MachineCluster } from '../machine-cluster.ts'
+import { poll } from '../poll.ts'
+import type { ChaosNode } from './chaos-node.ts'
+import { keyOf, slotCount } from './history.ts'
+
+const outageKinds = ['kill', 'kill-all', 'pause', 'partition'] as const
+type OutageKind = (typeof outageKinds)[number]
+type FaultKind = OutageKind | 'clock-jump' | 'split' | 'merge'
+
+/** Time that rare kinds of faults get after the end of a short run. */
+const overtimeMsMax = 180_000
+const operatorMsMax = 10_000
+
+export interface NemesisDeps {
+  readonly cluster: MachineCluster
+  readonly nodes: readonly ChaosNode[]
+  readonly clock: Clock
+  readonly random: SeededRandom
+  readonly log: (line: string) => void
+  /** Resolves when the cluster serves again, and rejects if it does not. */
+  readonly recovered: () => Promise<void>
+}
+
+/** Injects outages, clock jumps and region changes, in three independent sequences that overlap. */
+export class Nemesis {
+  /** Faults whose effect was observed. */
+  readonly counts: Record<FaultKind, number> = {
+    kill: 0,
+    'kill-all': 0,
+    pause: 0,
+    partition: 0,
+    'clock-jump': 0,
+    split: 0,
+    merge: 0,
+  }
+  readonly #deps: NemesisDeps
+  /** Outages are drawn without replacement, so that a short run has every kind. */
+  #deck: OutageKind[] = [...outageKinds]
+
+  constructor(deps: NemesisDeps) {
+    this.#deps = deps
+  }
+
+  get missingKinds(): string[] {
+    return Object.entries(this.counts).flatMap(([kind, count]) => (count === 0 ? [kind] : []))
+  }
+
+  /** Runs for `durationMs`, and longer while a kind of fault is missing. All faults are healed when it resolves. */
+  async run(durationMs: number): Promise<void> {
+    const { clock } = this.#deps
+    const end = clock.now() + durationMs
+    const repeat = async (name: string, step: (random: Random) => Promise<void>) => {
+      const random = this.#deps.random.fork(name)
+      while (clock.now() < end + (this.missingKinds.length > 0 ? overtimeMsMax : 0)) {
+        await sleep(clock, 500 + below(random, 3000))
+        await step(random)
+      }
+    }
+    await Promise.all([
+      repeat('outages', (random) => this.#outage(random)),
+      repeat('clocks', (random) => this.#jumpClock(random)),
+      repeat('regions', (random) => this.#changeRegion(random)),
+    ])
+  }
+
+  async #inject(kind: FaultKind, detail: string, fault: () => Promise<boolean>): Promise<void> {
+    this.#deps.log(`${kind} ${detail}`)
+    const tookEffect = await fault()
+    if (tookEffect) this.counts[kind]++
+    this.#deps.log(`${kind} ${detail}: ${tookEffect ? 'done' : 'no effect observed'}`)
+  }
+
+  async #outage(random: Random): Promise<void> {
+    const { nodes, recovered } = this.#deps
+    if (this.#deck.length === 0)
+      this.#deck = [...outageKinds, 'kill', 'kill', 'pause', 'pause', 'partition', 'partition']
+    const kind = this.#deck.splice(below(random, this.#deck.length), 1)[0]!
+    const node = pick(random, nodes)
+    const durationMs = 500 + below(random, 6000)
+    const killAll = async () => (await Promise.all(nodes.map((each) => each.kill(durationMs / 4)))).every(Boolean)
+    await Promise.all([
+      kind === 'kill-all' && this.#inject(kind, 'machines', killAll),
+      (kind === 'kill' || kind === 'pause') && this.#inject(kind, node.name, () => node[kind](durationMs)),
+      (kind === 'partition' || below(random, 4) === 0) && this.#partition(random),
+    ])
+    // Now and then the next outage hits a cluster that is still recovering.
+    if (below(random, 4) !== 0) await recovered()
+  }
+
+  #partition(random: Random): Promise<void> {
+    const node = pick(random, this.#deps.nodes)
+    const outbound = [...node.links.keys()].map((other) => [node, other] as const)
+    const inbound = outbound.map(([, other]) => [other, node] as const)
+    const pairs = pick(random, [outbound, inbound, [pick(random, outbound)], [...outbound, ...inbound]])
+    const state = pick(random, ['stall', 'reset'] as const)
+    const durationMs = 2000 + below(random, 6000)
+    const proxies = pairs.flatMap(([from, to]) => from.links.get(to)!)
+    const blockedCount = () => proxies.reduce((sum, proxy) => sum + proxy.blockedCount, 0)
+    const detail = `(${state}) ${pairs.map(([from, to]) => `${from.name} -> ${to.name}`).join(', ')}`
+    return this.#inject('partition', detail, async () => {
+      const before = blockedCount()
+      for (const proxy of proxies) proxy.set(state)
+      await sleep(this.#deps.clock, durationMs)
+      for (const proxy of proxies) proxy.set('open')
+      return blockedCount() > before
+    })
+  }
+
+  #jumpClock(random: Random): Promise<void> {
+    const node = pick(random, this.#deps.nodes)
+    // Timestamps never go back, so after a jump forward no lock expires until real time has caught up. That limits these jumps.
+    const offsetMs = pick(random, [-3_600_000, -20_000, -2000, 500, 4000, 15_000])
+    const durationMs = 2000 + below(random, 8000)
+    return this.#inject('clock-jump', `${node.name} by ${offsetMs} ms`, () => node.jumpClock(offsetMs, durationMs))
+  }
+
+  /** Picks a boundary between two slots. Merges the regions there if it exists, and splits there otherwise. */
+  async #changeRegion(random: Random): Promise<void> {
+    const { cluster, clock, log } = this.#deps
+    const machine = pick(random, cluster.machines)
+    const mode = pick(random, ['raw', 'txn'] as const)
+    const key = keyOf(mode, 1 + below(random, slotCount - 1), 0)
+    const mergesLeft = below(random, 2) === 0
+    const boundary = toHex(regionKey({ version: 'v2' }, mode, 0, key)).toUpperCase()
+    const locate = async () => {
+      const regions = await cluster.regions(machine)
+      const left = regions.find(
+        ({ start_key, end_key }) => start_key < boundary && (end_key === '' || boundary <= end_key),
+      )
+      const right = regions.find(({ start_key }) => start_key === boundary)
+      assert(left && (left.end_key === boundary) === (right !== undefined), 'PD has a gap in its regions')
+      return { left: left.id, right: right?.id }
+    }
+    try {
+      const { left, right } = await locate()
+      const isSplit = right === undefined
+      const [source, target] = mergesLeft ? [right, left] : [left, right]
+      const operator = isSplit
+        ? { name: 'split-region', region_id: left, policy: 'usekey', keys: [boundary] }
+        : { name: 'merge-region', source_region_id: source, target_region_id: target }
+      await this.#inject(isSplit ? 'split' : 'merge', `at ${key}`, async () => {
+        await cluster.request('operators', machine, operator)
+        return poll(clock, operatorMsMax, 'the operator did not finish', async () => {
+          assert(((await locate()).right !== undefined) === isSplit, 'the boundary is unchanged')
+          return true
+        })
+      })
+    } catch (error) {
+      // This is expected during outages. A run in which it never works fails through `missingKinds`.
+      log(`no split or merge at ${key}: ${String(error).trim()}`)
+    }
+  }
+}
+
+function pick<T>(random: Random, items: readonly T[]): T {
+  return items[below(random, items.length)]!
+}

@@ -1,0 +1,29 @@
+/*
+ * Loaded into each node with `node --import`, so that faults need neither root nor hooks in the server. It shifts the wall clock, and routes
+ * connections to other nodes through the runner's proxies.
+ */
+import { createRequire, syncBuiltinESMExports } from 'node:module'
+import type { TcpNetConnectOpts } from 'node:net'
+import { createInterface } from 'node:readline'
+import { isMainThread } from 'node:worker_threads'
+
+if (isMainThread) {
+  const realNow = Date.now
+  let offsetMs = Number(process.env.CHAOS_CLOCK_OFFSET_MS)
+  Date.now = () => realNow() + offsetMs
+  createInterface({ input: process.stdin })
+    .on('line', (line) => {
+      offsetMs = Number(line)
+      console.log(`chaos: clock offset ${offsetMs}`)
+    })
+    // The runner was killed and could not clean up.
+    .on('close', () => process.kill(process.pid, 'SIGKILL'))
+  process.stdin.unref()
+
+  const routes = JSON.parse(process.env.CHAOS_ROUTES!) as Record<number, number>
+  const net = createRequire(import.meta.url)('node:net')
+  const { connect } = net
+  net.connect = (options: TcpNetConnectOpts, ...rest: unknown[]) =>
+    connect(options.port in routes ? { ...options, port: routes[options.port] } : options, ...rest)
+  syncBuiltinESMExports()
+}

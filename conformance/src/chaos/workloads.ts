@@ -1,0 +1,243 @@
+import assert from 'node:assert/strict'
+import {
+  BackoffExhaustedError,
+  CallAbortedError,
+  DeadlockError,
+  KeyLockedError,
+  type TikvClient,
+  TransactionRolledBackError,
+  UndeterminedCommitError,
+  UndeterminedError,
+  WriteConflictError,
+} from '@stratakv/client'
+import { below, type Clock, KiB, MiB, type Random, type SeededRandom, sleep, type Timestamp } from '@stratakv/core'
+import {
+  type ChaosHistory,
+  type FinalState,
+  keyOf,
+  type RecordedTxn,
+  type RegisterOperation,
+  slotCount,
+} from './history.ts'
+
+const operationsPerGeneration = 1200
+const txnsPerGeneration = 120
+/** Callers wait up to this long between operations, which keeps a run at about one core. */
+const thinkMsMax = { register: 50, txn: 150 }
+const timeoutMs = 8000
+
+/** Errors that faults and contention explain. Any other is an anomaly. */
+const expectedErrors = [
+  BackoffExhaustedError,
+  CallAbortedError,
+  DeadlockError,
+  KeyLockedError,
+  TransactionRolledBackError,
+  UndeterminedCommitError,
+  UndeterminedError,
+  WriteConflictError,
+]
+
+const textOf = (bytes: Uint8Array | undefined) => Buffer.from(bytes ?? []).toString()
+const listOf = (bytes: Uint8Array | undefined) => (bytes === undefined ? [] : textOf(bytes).split(',').map(Number))
+
+/** Runs registers, list-append transactions and a change stream on the real client, and records what they observe. */
+export class Workloads {
+  readonly history: ChaosHistory = { registers: [], txns: [], batches: [] }
+  readonly unexpectedErrors: string[] = []
+  readonly #clock: Clock
+  readonly #random: SeededRandom
+  /** When the latest acknowledged write to each slot began, by the slot's first key. */
+  readonly #writtenAt = new Map<string, number>()
+  /** The value that any caller saw last in each register. Swaps expect it. */
+  readonly #lastSeen = new Map<string, string>()
+  #operationCount = 0
+  #txnCount = 0
+  #lastCommitTs: Timestamp = 0n
+  #isStopped = false
+  #running: Promise<unknown> | undefined
+
+  constructor(clock: Clock, random: SeededRandom) {
+    this.#clock = clock
+    this.#random = random
+  }
+
+  get lastCommitTs(): Timestamp {
+    return this.#lastCommitTs
+  }
+
+  /** Starts one caller of each workload on each client. */
+  start(clients: readonly TikvClient[]): void {
+    this.#running = Promise.all(
+      clients.flatMap((client, index) => [
+        this.#repeat('register', index, (random, signal) => this.#register(client, index, random, signal)),
+        this.#repeat('txn', index, (random, signal) =>
+          below(random, 5) === 0 ? this.#snapshot(client, random, signal) : this.#txn(client, random, signal),
+        ),
+      ]),
+    )
+  }
+
+  /** Resolves when no call is in flight. */
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    await this.#running
+  }
+
+  /** Records the change stream. It never ends, so this can only reject. */
+  async follow(client: TikvClient): Promise<never> {
+    const bufferBytesMax = below(this.#random.fork('changes'), 2) === 0 ? KiB(32) : MiB(64)
+    for await (const { changes, checkpoint } of client.changes({ bufferBytesMax }).batches()) {
+      const recorded = changes.map(({ key, value, timestamp }) => ({
+        key: textOf(key),
+        value: textOf(value),
+        timestamp,
+      }))
+      this.history.batches.push({ changes: recorded, checkpoint })
+    }
+    throw new Error('the change stream ended')
+  }
+
+  /** @throws unless every slot of both workloads has taken a write that began at `since` or later */
+  assertWritten(since: number): void {
+    for (const mode of ['raw', 'txn'] as const) {
+      for (let slot = 0; slot < slotCount; slot++) {
+        assert((this.#writtenAt.get(keyOf(mode, slot, 0)) ?? -1) >= since, `no write to ${mode}${slot}/ succeeded`)
+      }
+    }
+  }
+
+  /** @throws unless the change stream has reached `timestamp` */
+  assertDelivered(timestamp: Timestamp): void {
+    const checkpoint = this.history.batches.at(-1)?.checkpoint ?? -1n
+    assert(checkpoint >= timestamp, `the change stream is at ${checkpoint}, before ${timestamp}`)
+  }
+
+  /** Scans all keys. The reads of the registers join the history, so that the loss of a last write is not linearizable. */
+  async readFinalState(client: TikvClient): Promise<FinalState> {
+    const invokedUs = this.#nowUs()
+    const registers = new Map(this.history.registers.map(({ key }) => [key, '']))
+    for await (const { key, value } of client.raw.scan({ prefix: 'raw' })) registers.set(textOf(key), textOf(value))
+    for (const [key, found] of registers) {
+      this.history.registers.push({ client: 0, key, outcome: 'read', found, invokedUs, returnedUs: this.#nowUs() })
+    }
+    const snapshot = await client.snapshot()
+    const lists = new Map<string, number[]>()
+    for await (const { key, value } of snapshot.scan({ prefix: 'txn' })) lists.set(textOf(key), listOf(value))
+    return { timestamp: snapshot.timestamp, registers, lists }
+  }
+
+  async #repeat(
+    name: keyof typeof thinkMsMax,
+    index: number,
+    operation: (random: Random, signal: AbortSignal) => Promise<void>,
+  ): Promise<void> {
+    const random = this.#random.fork(`${name} ${index}`)
+    while (!this.#isStopped) {
+      const abort = new AbortController()
+      // Some calls are abandoned halfway, and some give up early so that callers go on to other regions during an outage.
+      const limitMs =
+        below(random, 50) === 0 ? below(random, 20) : 300 + below(random, index % 2 === 0 ? timeoutMs : 700)
+      const timer = this.#clock.after(limitMs, () => abort.abort())
+      try {
+        await operation(random, abort.signal)
+      } catch (error) {
+        if (!expectedErrors.some((kind) => error instanceof kind)) {
+          this.unexpectedErrors.push(`${name} at ${(this.#clock.now() / 1000).toFixed(3)} s: ${error}`)
+        }
+      }
+      timer.cancel()
+      await sleep(this.#clock, below(random, thinkMsMax[name]))
+    }
+  }
+
+  /** Writes are swaps of unique values: the client may execute a plain put twice, which is documented and not linearizable. */
+  async #register({ raw }: TikvClient, client: number, random: Random, signal: AbortSignal): Promise<void> {
+    const id = ++this.#operationCount
+    const slot = below(random, slotCount)
+    const key = keyOf('raw', slot, Math.floor(id / operationsPerGeneration))
+    const invokedUs = this.#nowUs()
+    const record = (result: Pick<RegisterOperation, 'outcome' | 'found' | 'written'>) => {
+      this.history.registers.push({ client, key, ...result, invokedUs, returnedUs: this.#nowUs() })
+      if (result.outcome !== 'unknown') this.#lastSeen.set(key, result.written ?? result.found)
+    }
+    if (below(random, 3) !== 0) {
+      const readFrom = below(random, 3) === 0 ? 'follower' : 'leader'
+      return record({ outcome: 'read', found: textOf(await raw.get(key, { readFrom, signal })) })
+    }
+    const [found, written] = [this.#lastSeen.get(key) ?? '', `v${id}`]
+    try {
+      const result = await raw.compareAndSwap(key, { previous: found || undefined, value: written }, { signal })
+      if (!result.swapped) return record({ outcome: 'read', found: textOf(result.previous) })
+      record({ outcome: 'swapped', found, written })
+      this.#writtenAt.set(keyOf('raw', slot, 0), invokedUs / 1000)
+    } catch (error) {
+      if (error instanceof UndeterminedError) record({ outcome: 'unknown', found, written })
+      throw error
+    }
+  }
+
+  /** Reads all lists of a generation from followers, half of the time as a stale read. */
+  async #snapshot(client: TikvClient, random: Random, signal: AbortSignal): Promise<void> {
+    const { id, keys } = this.#nextTxn()
+    const isStale = below(random, 2) === 0
+    const startTsMin = isStale ? 0n : this.#lastCommitTs
+    const snapshot = await client.snapshot({ readFrom: 'follower', signal, ...(isStale && { ageMs: 1500 }) })
+    const values = await snapshot.batchGet(keys, { signal })
+    const reads = new Map(keys.map((key, at) => [key, listOf(values[at])]))
+    this.history.txns.push({
+      id,
+      startTs: snapshot.timestamp,
+      startTsMin,
+      outcome: 'committed',
+      reads,
+      appends: new Map(),
+    })
+  }
+
+  async #txn(client: TikvClient, random: Random, signal: AbortSignal): Promise<void> {
+    const { id, keys } = this.#nextTxn()
+    const slots = new Set(Array.from({ length: 1 + below(random, 3) }, () => below(random, slotCount)))
+    const [startedAt, startTsMin] = [this.#clock.now(), this.#lastCommitTs]
+    const mode = below(random, 3) === 0 ? 'pessimistic' : 'optimistic'
+    const txn = await client.begin({
+      mode,
+      asyncCommit: below(random, 2) === 0,
+      onePhaseCommit: below(random, 2) === 0,
+      signal,
+    })
+    const [reads, appends] = [new Map<string, number[]>(), new Map<string, number>()]
+    const record = (result: Pick<RecordedTxn, 'outcome' | 'commitTs'>) =>
+      this.history.txns.push({ id, startTs: txn.startTs, startTsMin, reads, appends, ...result })
+    try {
+      // Locking reads see newer data than the snapshot, so pessimistic transactions are judged by their writes alone.
+      if (mode === 'optimistic') {
+        for (const [at, value] of (await txn.batchGet(keys, { signal })).entries()) reads.set(keys[at]!, listOf(value))
+      }
+      for (const slot of slots) {
+        const key = keys[slot]!
+        const list = 'getForUpdate' in txn ? listOf(await txn.getForUpdate(key, { signal })) : reads.get(key)!
+        txn.put(key, [...list, id].join())
+        appends.set(key, 1)
+      }
+      const commitTs = (await txn.commit({ signal }))!
+      record({ outcome: 'committed', commitTs })
+      if (commitTs > this.#lastCommitTs) this.#lastCommitTs = commitTs
+      for (const slot of slots) this.#writtenAt.set(keyOf('txn', slot, 0), startedAt)
+    } catch (error) {
+      record({ outcome: error instanceof UndeterminedCommitError ? 'unknown' : 'aborted' })
+      if (txn.state === 'active') await txn.rollback()
+      throw error
+    }
+  }
+
+  #nextTxn(): { readonly id: number; readonly keys: readonly string[] } {
+    const id = ++this.#txnCount
+    const generation = Math.floor(id / txnsPerGeneration)
+    return { id, keys: Array.from({ length: slotCount }, (_, slot) => keyOf('txn', slot, generation)) }
+  }
+
+  #nowUs(): number {
+    return Math.round(this.#clock.now() * 1000)
+  }
+}
