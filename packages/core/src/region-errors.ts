@@ -31,7 +31,7 @@ export class StoreNotMatchError extends RegionError {
   }
 }
 
-/** The request is for another peer of the region than the one on this store. errorpb.Error has no field for this, only a message. */
+/** The request is for another peer of the region than the one on this store. */
 export class PeerMismatchError extends RegionError {
   readonly code = 'REGION_PEER_MISMATCH'
   readonly requestPeerId: PeerId

@@ -198,3 +198,56 @@ it('warns of a store that does not listen at the second try: a new one may be a 
   }
   expect(heard.heard).toEqual(['unreachable 2'])
 })
+
+it('reaches a store that PD did not know at first', async () => {
+  const [one, two] = [await network.connect(1), listener()]
+  const reports = listener()
+  one.start(reports)
+  for (let attempt = 0; attempt < 3; attempt++) {
+    one.send(2, 5, bytes('lost'))
+    await network.clock.advance(5000)
+  }
+  expect(reports.heard).toContain('unreachable 2')
+  const late = await network.connect(2)
+  await new Promise((resolve) => {
+    late.start({ ...two, onMessage: resolve })
+    one.send(2, 5, bytes('x'))
+  })
+})
+
+it('gives up a snapshot that makes no progress', async () => {
+  const [one, two] = [await network.connect(1), await network.connect(2)]
+  one.start(listener())
+  let release = () => {}
+  const begun = new Promise<void>((resolve) => {
+    two.start({
+      ...listener(),
+      onSnapshot: () =>
+        new Promise<void>((done) => {
+          release = done
+          resolve()
+        }),
+    })
+  })
+  let outcome: string | undefined
+  const content = {
+    async *open() {
+      yield bytes('chunk')
+    },
+  }
+  void one.sendSnapshot(2, 5, bytes('header'), content).then((result) => {
+    outcome = result
+  })
+  await begun
+  // Small steps let the connection respond to keepalive pings, so only the snapshot is stuck.
+  const pass = async (seconds: number) => {
+    for (let step = 0; step < seconds * 4; step++) {
+      await network.clock.advance(250)
+      await new Promise(setImmediate)
+    }
+    return outcome
+  }
+  const outcomes = [await pass(590), await pass(20)]
+  release()
+  expect(outcomes).toEqual([undefined, 'unreachable'])
+})

@@ -191,7 +191,8 @@ export class LogPipe {
     const ahead = Math.min(allocateBytesMax, this.#options.targetFileSize - this.#allocatedBytes)
     const end = Math.max(neededBytes, this.#allocatedBytes + ahead)
     const started = this.#deps.clock.now()
-    await file.handle.allocate(this.#allocatedBytes, end - this.#allocatedBytes)
+    // Preallocation only makes syncs faster. The write may still fit, and reports its own error if it does not.
+    await file.handle.allocate(this.#allocatedBytes, end - this.#allocatedBytes).catch(() => {})
     this.#allocatedBytes = end
     this.#deps.metrics.allocated(this.#deps.clock.now() - started)
   }

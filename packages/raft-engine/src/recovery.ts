@@ -121,7 +121,11 @@ async function recoverFile(
       }
       file.endOffset = batch.offset + batch.header.totalBytes
     }
-    if (fault === undefined) return file
+    if (fault === undefined) {
+      // After a process crash the last writes may be in the page cache only. Callers treat whatever is recovered as durable.
+      if (isLast) await handle.sync('all')
+      return file
+    }
     const isTolerated =
       recoveryMode === 'tolerate-any-corruption' || (isLast && recoveryMode === 'tolerate-tail-corruption')
     if (!isTolerated) throw new RaftLogCorruptionError(path, fault.offset, fault.detail)

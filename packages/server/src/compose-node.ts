@@ -271,6 +271,7 @@ async function compose(
   const heartbeats = new Heartbeats(
     {
       ...{ clock, telemetry, placementDriver, store: raftStore, kv: raftKv, engine, diskSpaceGate, diskSpace },
+      logAvailableBytes: parts.logAvailableBytes,
       ...{ logger, news },
       openLoopDelay: parts.openLoopDelay,
     },

@@ -16,6 +16,8 @@ export interface HeartbeatDeps {
   readonly diskSpaceGate: DiskSpaceGate
   /** Absent: the free space is unknown, and heartbeats report a disk of 0 bytes. */
   readonly diskSpace: (() => Promise<DiskSpace>) | undefined
+  /** See `NodeParts.logAvailableBytes`. */
+  readonly logAvailableBytes?: (() => Promise<number>) | undefined
   /** Absent: the event loop is not measured. */
   readonly openLoopDelay: (() => LoopDelay) | undefined
   readonly logger: Logger
@@ -111,15 +113,18 @@ export class Heartbeats {
   }
 
   async #lookAtDisk(): Promise<void> {
-    const { diskSpace, diskSpaceGate, logger, store } = this.#deps
+    const { diskSpace, diskSpaceGate, logAvailableBytes, logger, store } = this.#deps
     if (diskSpace === undefined) return
     const wasLow = diskSpaceGate.isLow
     this.#space = await this.#run(diskSpace())
+    let { availableBytes } = this.#space
+    if (logAvailableBytes !== undefined && !this.#isClosed)
+      availableBytes = Math.min(availableBytes, await this.#run(logAvailableBytes()))
     if (this.#isClosed) return
-    diskSpaceGate.report(this.#space.availableBytes)
+    diskSpaceGate.report(availableBytes)
     if (diskSpaceGate.isLow && store.failure === undefined) this.#relieve()
     if (diskSpaceGate.isLow === wasLow) return
-    const fields = { availableBytes: this.#space.availableBytes }
+    const fields = { availableBytes }
     if (wasLow) logger.info('disk space is back above storage.reserve-space: new data is taken again', fields)
     else logger.warn('disk space is below storage.reserve-space: new data is refused', fields)
   }

@@ -91,6 +91,8 @@ export interface NodeParts {
    * effect.
    */
   readonly diskSpace?: () => Promise<DiskSpace>
+  /** Free bytes for the Raft log, if it may be on another disk. `storage.reserve-space` applies to it too. Needs `diskSpace`. */
+  readonly logAvailableBytes?: (() => Promise<number>) | undefined
   /** Measures the event loop, for the store's heartbeats. The node closes it. Default: the event loop is not measured. */
   readonly openLoopDelay?: () => LoopDelay
   /** Keeps changes that are made while the node runs. Default: they are lost at a restart. */

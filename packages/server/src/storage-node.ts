@@ -189,6 +189,7 @@ export class StorageNode implements AsyncDisposable {
             ? {}
             : { saveConfig: savingTo(options.configFile), loadConfig: loadingFrom(options.configFile) }),
           ...(directory === undefined ? {} : { diskSpace: () => fs.diskSpace(directory.path) }),
+          logAvailableBytes: directory && logAvailableBytes(fs, config),
         },
         config,
       )
@@ -409,4 +410,10 @@ async function openEngines(
     await engine.close()
     throw error
   }
+}
+
+/** See `NodeParts.logAvailableBytes`. */
+function logAvailableBytes(fs: RaftLogDeps['fs'], config: Config): (() => Promise<number>) | undefined {
+  if (!config['raft-engine.enable'] || !config['raft-engine.dir']) return undefined
+  return async () => (await fs.diskSpace(config['raft-engine.dir'])).availableBytes
 }

@@ -235,6 +235,10 @@ describe('a request for somewhere else', () => {
 
   it('names both peers when it is for another one', async () => {
     const peer = { ...served.route.context.peer!, id: 88 }
+    expect((await putWith({ peer })).regionError?.mismatchPeerId).toEqual({
+      requestPeerId: 88,
+      storePeerId: served.route.context.peer!.id,
+    })
     expect((await putWith({ peer })).regionError?.message).toBe(
       `mismatch peer id 88 != ${served.route.context.peer!.id}`,
     )

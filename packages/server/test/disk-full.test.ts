@@ -49,6 +49,25 @@ async function countIntact({ store, route }: ServedTestNode, count: number): Pro
 describe('a full disk', () => {
   const whyNot = whyNoMount()
 
+  it.skipIf(whyNot)('of the Raft log alone makes the store reject new data', async () => {
+    const dataDir = await mkdtemp(join(tmpdir(), 'stratakv-full-'))
+    const logDir = await mkdtemp(join(tmpdir(), 'stratakv-full-'))
+    run('mount', '-t', 'tmpfs', '-o', 'size=24m', 'none', logDir)
+    try {
+      await using served = await serveTestNode({ 'raft-engine.dir': join(logDir, 'log') }, { dataDir })
+      const request = kvrpcpb.RawPutRequest.create({
+        context: served.route.context,
+        key: bytes('k'),
+        value: bytes('v'),
+      })
+      const { regionError } = await served.store.call(tikvMethods.rawPut, request)
+      expect(regionError?.diskFull?.reason).toContain('storage.reserve-space')
+    } finally {
+      run('umount', '-l', logDir)
+      for (const path of [dataDir, logDir]) await rm(path, { recursive: true })
+    }
+  })
+
   it.skipIf(whyNot)(
     `has room again when data is deleted${whyNot ? ` (skipped: ${whyNot})` : ''}`,
     { tags: 'long' },

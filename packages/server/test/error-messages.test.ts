@@ -64,7 +64,10 @@ const regionErrors: Record<string, [error: core.RegionError, fields: Record<stri
       notLeader: { regionId: 2, leader: undefined },
     },
   ],
-  PeerMismatchError: [new core.PeerMismatchError(8, 9), { message: 'mismatch peer id 8 != 9' }],
+  PeerMismatchError: [
+    new core.PeerMismatchError(8, 9),
+    { message: 'mismatch peer id 8 != 9', mismatchPeerId: { requestPeerId: 8, storePeerId: 9 } },
+  ],
   RaftEntryTooLargeError: [
     new core.RaftEntryTooLargeError(2, 100, 50),
     {

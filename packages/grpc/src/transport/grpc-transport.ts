@@ -160,7 +160,7 @@ export class GrpcTransport implements Transport {
       await introduce(rpc, address, introduction)
       if (this.#isClosed) return 'closed'
       const { signal } = this.#closing
-      return await sendSnapshot(rpc, this.#rate, { address, introduction, header, content, signal })
+      return await sendSnapshot(this.#deps, this.#rate, { address, introduction, header, content, signal })
     } catch (error) {
       if (this.#isClosed) return 'closed'
       this.#tellTrouble(to, error as Error)

@@ -1,7 +1,17 @@
-import { type Rpc, type RpcStatusError, rpcStatus, type SnapshotChunks, type SnapshotOutcome } from '@stratakv/core'
+import {
+  type Clock,
+  type Rpc,
+  type RpcStatusError,
+  rpcStatus,
+  type SnapshotChunks,
+  type SnapshotOutcome,
+} from '@stratakv/core'
 import type { ByteRate } from './byte-rate.ts'
 import { type Introduction, introductionHeaders } from './introduction.ts'
 import { endOfSnapshot, snapshotMethod } from './raw-messages.ts'
+
+/** A transfer without progress for this long is cancelled. Until then it holds a sending slot, and Raft sends nothing to the peer. */
+const stallMsMax = 600_000
 
 export interface SnapshotToSend {
   readonly address: string
@@ -16,7 +26,11 @@ export interface SnapshotToSend {
  * Sends one snapshot in one call, as fast as the receiver takes it and `rate` allows. Resolves to `taken` when the receiver has confirmed
  * the whole snapshot, otherwise to what went wrong.
  */
-export function sendSnapshot(rpc: Rpc, rate: ByteRate, snapshot: SnapshotToSend): Promise<SnapshotOutcome> {
+export function sendSnapshot(
+  { rpc, clock }: { readonly rpc: Rpc; readonly clock: Clock },
+  rate: ByteRate,
+  snapshot: SnapshotToSend,
+): Promise<SnapshotOutcome> {
   const { address, introduction, header, content, signal } = snapshot
   return new Promise((resolve) => {
     const stream = rpc.stream(address, snapshotMethod, { metadata: introductionHeaders(introduction) })
@@ -27,6 +41,7 @@ export function sendSnapshot(rpc: Rpc, rate: ByteRate, snapshot: SnapshotToSend)
     const finish = (outcome: SnapshotOutcome): void => {
       if (isOver) return
       isOver = true
+      stall.cancel()
       signal.removeEventListener('abort', abort)
       onRoom()
       if (outcome !== 'taken') stream.cancel()
@@ -34,6 +49,8 @@ export function sendSnapshot(rpc: Rpc, rate: ByteRate, snapshot: SnapshotToSend)
       chunks.return?.().catch(() => {})
       resolve(outcome)
     }
+    const armStall = () => clock.after(stallMsMax, () => finish('unreachable'))
+    let stall = armStall()
     const abort = (): void => finish('closed')
     signal.addEventListener('abort', abort)
     stream.onDrain(() => onRoom())
@@ -53,8 +70,10 @@ export function sendSnapshot(rpc: Rpc, rate: ByteRate, snapshot: SnapshotToSend)
         if (isOver) return
         const next = await chunks.next()
         if (isOver || next.done === true) break
+        stall.cancel()
         await rate.take(next.value.length)
         if (isOver) return
+        stall = armStall()
         hasRoom = stream.write({ data: next.value })
       }
       stream.write(endOfSnapshot)

@@ -1,4 +1,4 @@
-import { FileExistsError, RaftLogCorruptionError } from '@stratakv/core'
+import { FileExistsError, FileIoError, type FileLock, RaftLogCorruptionError } from '@stratakv/core'
 import { batchSignature } from '../format/batch-writer.ts'
 import { encodeFileHeader, type FormatVersion } from '../format/file-header.ts'
 import { logFileName } from '../format/file-name.ts'
@@ -37,11 +37,31 @@ export interface ConvertReport {
  * Readers of version 1, such as TiKV 6.1, do not know atomic groups and would take their marks for values of a region. So version
  * 1 is written without these marks, and without groups that are not complete.
  *
- * @throws FileExistsError for the target, RaftLogCorruptionError for a source that must be repaired first,
+ * @throws FileLockedError while an engine has the source open,
+ * FileExistsError for the target, RaftLogCorruptionError for a source that must be repaired first,
  * RaftLogConversionError, RaftLogNotFoundError, FileNotFoundError, FileIoError, NoSpaceError
  */
 export async function convertLog(deps: LogToolDeps, options: ConvertOptions): Promise<ConvertReport> {
   const parts = partsOf(deps)
+  const locks: FileLock[] = []
+  try {
+    const { files } = await listLog(parts.fs, options.paths)
+    for (const folder of new Set(files.map(({ path }) => folderOf(path)))) {
+      try {
+        // An engine creates the lock file, so a directory without one is not in use.
+        if ((await parts.fs.stat(`${folder}/LOCK`)) !== undefined) locks.push(await parts.fs.lock(`${folder}/LOCK`))
+      } catch (error) {
+        // A backup on a read-only mount cannot be locked.
+        if (!(error instanceof FileIoError && error.errno === 'EROFS')) throw error
+      }
+    }
+    return await convertLocked(parts, options)
+  } finally {
+    for (const lock of locks) await lock.release()
+  }
+}
+
+async function convertLocked(parts: LogToolParts, options: ConvertOptions): Promise<ConvertReport> {
   const { fs } = parts
   const { target, version } = options
   if ((await fs.stat(target)) !== undefined) throw new FileExistsError(target)

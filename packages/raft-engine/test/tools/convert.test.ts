@@ -33,6 +33,17 @@ async function convert(fileSystem: FileSystem, version: 1 | 2) {
 }
 
 describe('a conversion', () => {
+  it('is refused while the source is locked', async () => {
+    const disk = await diskWith(...log)
+    await writeFile(disk, `${folder}/LOCK`, new Uint8Array(0))
+    const lock = await disk.lock(`${folder}/LOCK`)
+    await expect(convert(disk, 1)).rejects.toMatchObject({ code: 'FS_LOCKED' })
+    expect(await disk.stat(`${target}.part`)).toBeUndefined()
+    await lock.release()
+    await convert(disk, 1)
+    await disk.lock(`${folder}/LOCK`)
+  })
+
   it.each([
     [1, 2],
     [2, 1],

@@ -2,9 +2,9 @@ import { type Peer, RegionNotFoundError } from '@stratakv/core'
 import { newMessage } from '@stratakv/raft'
 import { describe, expect, it } from 'vitest'
 import { StalePeers } from '../../src/agent/stale-peers.ts'
-import { regionStateKey } from '../../src/keys.ts'
+import { applyStateKey, regionStateKey } from '../../src/keys.ts'
 import { stamped } from '../../src/replica/outgoing-message.ts'
-import { decodeRegionRecord } from '../../src/state-records.ts'
+import { decodeApplyState, decodeRegionRecord } from '../../src/state-records.ts'
 import { electionMs, learner, Scenario } from './scenario.ts'
 
 /** Log GC would turn the appends that these tests wait for into snapshots. */
@@ -42,7 +42,7 @@ describe('a restart', () => {
     await s.end()
   })
 
-  it('finishes a removal that was applied before its tombstone was written', async () => {
+  it('finishes destroying a peer, which records the applied index of its own removal before its tombstone', async () => {
     const s = await Scenario.start({ options })
     await s.put('a')
     await s.add(learner(104))
@@ -55,6 +55,8 @@ describe('a restart', () => {
     await s.until(() => s.replica(4)!.applying.state.region.peers.length === 3)
     await s.cluster.clock.settle(s.on(4).store.close(), electionMs)
     expect(await stateOn4(s)).toBe('normal')
+    const applyState = await s.on(4).engines.engine.get('raft', applyStateKey(1))
+    expect(decodeApplyState(applyStateKey(1), applyState!).applied).toEqual(s.leader().progress.applied)
     await s.restart(4)
     await s.run()
     expect([await stateOn4(s), await s.value(4, 'a')]).toEqual(['tombstone', undefined])
@@ -151,6 +153,18 @@ describe('a snapshot', () => {
       expect(s.replica(1)!.node.lastIndex).toBe(s.leader().node.lastIndex)
       await s.end()
     }
+  })
+
+  it('is durable before its file is deleted', async () => {
+    const s = await Scenario.start({ options })
+    await s.put('a')
+    await s.add(learner(104))
+    await s.until(() => s.replica(4)?.hasData)
+    await s.cluster.diskOf(4).syncDirectory('/snapshots')
+    expect(await s.cluster.diskOf(4).list('/snapshots')).toEqual([])
+    await s.restart(4)
+    expect(await s.value(4, 'a')).toBe('a')
+    await s.end()
   })
 
   it('leaves no file when its peer is destroyed during the transfer', async () => {

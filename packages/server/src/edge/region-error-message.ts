@@ -5,6 +5,7 @@ import {
   MaxTimestampNotSyncedError,
   MergingModeError,
   NotLeaderError,
+  PeerMismatchError,
   RaftEntryTooLargeError,
   ReadIndexNotReadyError,
   type RegionError,
@@ -36,6 +37,10 @@ export function regionErrorToMessage(error: RegionError): errorpb.Error {
   }
   if (error instanceof RegionNotFoundError) {
     return errorpb.Error.create({ message, regionNotFound: { regionId: error.regionId } })
+  }
+  if (error instanceof PeerMismatchError) {
+    const mismatchPeerId = { requestPeerId: error.requestPeerId, storePeerId: error.actualPeerId }
+    return errorpb.Error.create({ message, mismatchPeerId })
   }
   if (error instanceof NotLeaderError) {
     const leader = error.leader === undefined ? undefined : peerToMessage(error.leader)
