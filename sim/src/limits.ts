@@ -1,16 +1,27 @@
+import type { RaftEngineOptions } from '@stratakv/raft-engine'
 import type { Config } from '@stratakv/server'
 
 const counts = [1, 2, 5]
 const bytes = [1, 200, 2000]
 
-/** Tiny values for the limits that have a configuration key. */
+/** Tiny values for the limits that have a configuration key. Some are below what a user may set. */
 export const tinyConfig = {
-  'raftstore.raft-max-size-per-msg': [1024],
+  'raftstore.raft-max-size-per-msg': [64, 1024],
   'raftstore.raft-max-inflight-msgs': [2, 8],
   'storage.scheduler-concurrency': [2, 16],
   'storage.scheduler-pending-write-threshold': [1024, 4096],
   'cdc.incremental-scan-concurrency': [1, 2],
+  'cdc.incremental-scan-concurrency-limit': [2, 5],
+  'cdc.sink-memory-quota': [16_384, 65_536],
+  'causal-ts.renew-batch-min-size': counts,
 } satisfies { [Key in keyof Config]?: readonly number[] }
+
+export const tinyLogEngine = {
+  targetFileSize: [4096, 16_384],
+  purgeThreshold: [65_536],
+  batchCompressionThreshold: [1, 200],
+  readCacheSize: [1, 2000],
+} satisfies { [Key in keyof RaftEngineOptions]?: readonly number[] }
 
 /**
  * Tiny values for internal limits, by source file below `packages/` and by name. A limit is a top-level constant, or a property of a
@@ -55,7 +66,7 @@ export const tinyLimits: Readonly<Record<string, Readonly<Record<string, readonl
   'pd-scheduler/src/placement-driver.ts': { rewriteAfterBytesDefault: [200, 2000] },
   'pd-scheduler/src/region-saver.ts': { batchCount: counts, commitCount: counts, commitBytesMax: bytes },
   'pd-scheduler/src/region-tree.ts': { leafCountMax: [4] },
-  'pessimistic-lock/src/lock-table.ts': { handOverWriteBytesMax: bytes },
+  'pessimistic-lock/src/lock-table.ts': { handOverWriteBytesMax: bytes, regionBytesMaxDefault: [100, 300] },
   'pessimistic-lock/src/lock-waits.ts': { waitCountMax: counts },
   'raft-engine/src/rewriter.ts': { copyRegionsMax: counts, marksMax: counts },
   'raft/src/election.ts': { scanPageBytes: bytes },

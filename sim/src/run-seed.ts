@@ -265,7 +265,7 @@ const fastStore = {
   'raftstore.pd-heartbeat-tick-interval': 1000,
   'raftstore.pd-store-heartbeat-tick-interval': 1000,
   'raftstore.split-region-check-tick-interval': 1000,
-  'raftstore.merge-check-tick-interval': 500,
+  'raftstore.merge-check-tick-interval': 200,
   'raftstore.peer-stale-state-check-interval': 5000,
   'raftstore.max-leader-missing-duration': 20_000,
   'raftstore.consistency-check-interval': 2000,

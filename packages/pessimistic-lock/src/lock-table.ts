@@ -63,10 +63,11 @@ export interface LockTable extends MemoryLockTable {
 
 /** Size limit of one write before a hand-over, in keys and values. Half of the smallest `raftstore.raft-entry-max-size` that is in use. */
 const handOverWriteBytesMax = 512 * 1024
+const regionBytesMaxDefault = 512 * 1024
 
 /** Creates the pessimistic locks in memory of one store. Its `observer` has to be registered with the store before the first snapshot. */
 export function createLockTable({ telemetry }: LockTableDeps, options: LockTableOptions = {}): LockTable {
-  const { regionBytesMax = 512 * 1024, totalBytesMax = 100 * 1024 * 1024 } = options
+  const { regionBytesMax = regionBytesMaxDefault, totalBytesMax = 100 * 1024 * 1024 } = options
   const acquired = telemetry.counter({
     name: 'tikv_in_memory_pessimistic_locking',
     help: 'Requests for pessimistic locks in memory: success, or full when there was no room.',

@@ -20,6 +20,43 @@ export interface PlantedBug extends CodeChange {
 
 export const plantedBugs: readonly PlantedBug[] = [
   {
+    name: 'apply-loop-spins',
+    summary: 'ApplyLoop.applied() waits in a loop of microtasks for tasks that nobody has started',
+    file: 'raftstore/src/store/apply-loop.ts',
+    find: 'const count = this.#decidedCount\n    this.start()',
+    replacement: 'this.start(); const count = this.#decidedCount',
+    more: [{ find: 'assert(this.#isRunning,', replacement: 'assert(true,' }],
+  },
+  {
+    name: 'changes-lose-key-after-merge',
+    summary: "a merged region keeps the target's resolved timestamp, which is above a lock of the source",
+    file: 'change-feed/src/resolved-timestamps.ts',
+    find: 'return this.#led.get(regionId)?.latest?.resolvedTs',
+    replacement: 'return this.#led.has(regionId) ? this.published?.[regionId] : undefined',
+    more: [
+      {
+        find: 'moved.push(led.latest)',
+        replacement: `if (resolvedTs <= ((this.published ??= {})[region.id] ?? 0n)) return
+          this.published[region.id] = resolvedTs
+          moved.push(led.latest)`,
+      },
+    ],
+  },
+  {
+    name: 'changes-lose-range',
+    summary: 'after a merge and a split, the client subscribes to keys that the region no longer has',
+    file: 'client/src/changes/change-feed.ts',
+    find: 'isWithinRegion(other.keys, route)',
+    replacement: 'true',
+  },
+  {
+    name: 'changes-lose-commit-on-overflow',
+    summary: 'the client does not reread dropped changes that an earlier subscription had delivered',
+    file: 'client/src/changes/region-follower.ts',
+    find: 'this.#newest = resolved',
+    replacement: 'this.#newest = 0n',
+  },
+  {
     name: 'skip-fsync',
     summary: 'the Raft log is written and not synced before it is answered for',
     file: 'raftstore/src/store/log-writer.ts',

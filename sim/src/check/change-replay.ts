@@ -1,15 +1,18 @@
-import type { ChangeBatch, ChangeKind, TikvClient } from '@stratakv/client'
+import type { ChangeBatch, ChangeKind, KeyVersion, TikvClient } from '@stratakv/client'
 import type { Timestamp } from '@stratakv/core'
 import { textOf } from '../workload/workload.ts'
 
 export interface FollowedKeys {
   readonly prefix: string
   readonly kind: ChangeKind
+  readonly bufferBytesMax?: number | undefined
 }
 
 /** Replays a stream of changes into a map. When the stream has missed nothing, the map is the store as it was at the checkpoint. */
 export class ChangeReplay {
   readonly values = new Map<string, string>()
+  /** All changes of each key. */
+  readonly history = new Map<string, string[]>()
   /** What was wrong with the stream itself, for people. */
   readonly broken: string[] = []
   readonly #keys: FollowedKeys
@@ -44,6 +47,7 @@ export class ChangeReplay {
         this.broken.push(`a change of ${name} at ${timestamp} came after the checkpoint ${this.#checkpoint}`)
       else if (timestamp < last) this.broken.push(`a change of ${name} at ${timestamp} came after one at ${last}`)
       last = timestamp
+      this.history.set(name, [...(this.history.get(name) ?? []), describeChange(timestamp, value)])
       if (value === undefined) this.values.delete(name)
       else this.values.set(name, textOf(value))
     }
@@ -58,6 +62,22 @@ export class ChangeReplay {
     await batches?.return?.()
   }
 
+  /** Compares a key's changes with its stored versions, because a later write hides a lost change from a snapshot. */
+  checkHistory(key: string, versions: readonly KeyVersion[]): void {
+    const delivered = this.history.get(key) ?? []
+    const committed = versions
+      .filter(({ kind, commitTs }) => (kind === 'put' || kind === 'delete') && commitTs <= this.#checkpoint)
+      .map(({ commitTs, value }) => describeChange(commitTs, value))
+    for (const change of committed) {
+      const count = delivered.filter((each) => each === change).length
+      if (count !== 1) this.broken.push(`the feed delivered a commit of ${key} ${count} times: ${change.slice(0, 40)}`)
+    }
+    for (const change of delivered) {
+      if (!committed.includes(change))
+        this.broken.push(`the feed delivered a change of ${key} that is not stored: ${change.slice(0, 40)}`)
+    }
+  }
+
   /** The keys whose value differs from what the store has, for people. */
   differences(stored: ReadonlyMap<string, string>): string[] {
     const keys = new Set([...stored.keys(), ...this.values.keys()])
@@ -68,4 +88,8 @@ export class ChangeReplay {
         return `at ${this.#checkpoint} the changes of ${key} end with ${told}, and the store has ${found}`
       })
   }
+}
+
+function describeChange(timestamp: Timestamp, value: Uint8Array | undefined): string {
+  return `${timestamp} ${value === undefined ? 'delete' : textOf(value)}`
 }

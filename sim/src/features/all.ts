@@ -1,5 +1,8 @@
 import { configurationFeatures } from './configuration.ts'
+import { delayFeatures } from './delays.ts'
+import { diskSpaceFeature } from './disk-space.ts'
 import type { Feature } from './feature.ts'
+import { learnersFeature } from './learners.ts'
 import { pdFaultFeatures } from './pd-faults.ts'
 import { schedulingFeatures } from './scheduling.ts'
 import { storeFaultFeatures } from './store-faults.ts'
@@ -9,7 +12,10 @@ import { workloadFeatures } from './workloads.ts'
 export const allFeatures: readonly Feature[] = [
   ...configurationFeatures,
   ...workloadFeatures,
+  learnersFeature,
   ...schedulingFeatures,
+  ...delayFeatures,
+  diskSpaceFeature,
   ...storeFaultFeatures,
   ...pdFaultFeatures,
 ]

@@ -1,6 +1,6 @@
 import { below, type SeededRandom } from '@stratakv/core'
 import type { Config } from '@stratakv/server'
-import { drawLimits, tinyConfig } from '../limits.ts'
+import { drawLimits, tinyConfig, tinyLogEngine } from '../limits.ts'
 import { pick } from '../pick.ts'
 import type { Feature } from './feature.ts'
 
@@ -25,6 +25,18 @@ export const configurationFeatures: readonly Feature[] = [
     chance: 0.3,
     create: (random) => ({ cluster: { storeCount: 4 + below(random, 2) } }),
   },
+  // As on a busy event loop: messages pile up between Raft's poll rounds, and other work runs in between.
+  {
+    name: 'deferred-polls',
+    kind: 'setup',
+    chance: 0.5,
+    create: (random) => ({ cluster: { pollDelayMsMax: pick(random, [0, 3, 10]) } }),
+  },
+  configuration('size-splits', 0.1, () => ({
+    'raftstore.region-split-check-diff': 1024,
+    'coprocessor.region-max-keys': 150,
+    'coprocessor.region-split-keys': 100,
+  })),
   { name: 'clock-drift', kind: 'setup', chance: 0.5, create: () => ({ cluster: { driftMax: 0.02 } }) },
   {
     name: 'tiny-limits',
@@ -36,9 +48,13 @@ export const configurationFeatures: readonly Feature[] = [
         const own = random.fork(name)
         return below(own, 3) === 0 ? pick(own, values) : undefined
       }
-      const drawn = Object.entries(tinyConfig).map(([key, values]) => [key, draw(key, values)])
-      const config = Object.fromEntries(drawn.filter(([, value]) => value !== undefined))
-      return { cluster: { config, limits: drawLimits(draw) } }
+      const drawAll = (table: Record<string, readonly number[]>) => {
+        const drawn = Object.entries(table).map(([key, values]) => [key, draw(key, values)])
+        return Object.fromEntries(drawn.filter(([, value]) => value !== undefined))
+      }
+      return {
+        cluster: { uncheckedConfig: drawAll(tinyConfig), logEngine: drawAll(tinyLogEngine), limits: drawLimits(draw) },
+      }
     },
   },
 ]

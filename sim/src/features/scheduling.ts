@@ -13,7 +13,7 @@ function scheduling(
     kind: 'setup',
     chance,
     create(random) {
-      const ticksPerRequest = pick(random, [2, 6])
+      const ticksPerRequest = pick(random, [1, 2, 6])
       return {
         tick(context) {
           const regions = context.cluster.leadingPd?.current?.regions.scan(emptyBytes, emptyBytes, 0) ?? []
@@ -25,10 +25,24 @@ function scheduling(
 }
 
 function votersOf({ peers }: Region): StoreId[] {
-  return peers.filter(({ role }) => role === 'voter').map(({ storeId }) => storeId)
+  return peers.filter(({ role }) => role === 'voter' || role === 'incoming-voter').map(({ storeId }) => storeId)
 }
 
 export const schedulingFeatures: readonly Feature[] = [
+  {
+    name: 'presplit',
+    kind: 'setup',
+    chance: 0.4,
+    create: (random) => ({
+      async prepare({ cluster: { pd, clock }, splitKeys }) {
+        for (const key of splitKeys().filter(() => below(random, 3) > 0)) {
+          const region = pd.regions.byKey(key)?.region
+          if (region !== undefined) pd.scheduler.split(region.id, 'use-keys', [key])
+          await clock.advance(100)
+        }
+      },
+    }),
+  },
   scheduling('leader-transfers', 0.4, ({ cluster, random, count }, regions) => {
     const { region } = pick(random, regions)
     const voters = votersOf(region)
@@ -37,7 +51,7 @@ export const schedulingFeatures: readonly Feature[] = [
   {
     ...scheduling('replica-moves', 0.25, ({ cluster, random, count }, regions) => {
       const stores = cluster.machines.map(({ storeId }) => storeId).filter((id) => id !== undefined)
-      while (stores.length > 3) stores.splice(below(random, stores.length), 1)
+      while (stores.length > cluster.pd.placement.maxReplicas) stores.splice(below(random, stores.length), 1)
       if (cluster.pd.scheduler.place(pick(random, regions).region.id, 'sim', stores)) count('replica move')
     }),
     requires: ['spare-stores'],

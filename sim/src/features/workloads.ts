@@ -1,6 +1,9 @@
+import type { SeededRandom } from '@stratakv/core'
 import { lostLocks } from '../check/held-locks.ts'
+import { pick } from '../pick.ts'
+import { AbandonedTransactionsWorkload } from '../workload/abandoned-transactions.ts'
 import { BankWorkload } from '../workload/bank.ts'
-import { ChangeStreamWorkload } from '../workload/change-stream.ts'
+import { ChangeStreamWorkload, feedPrefix } from '../workload/change-stream.ts'
 import { CounterWorkload } from '../workload/counter.ts'
 import { DutyWorkload } from '../workload/duty.ts'
 import { LedgerWorkload } from '../workload/ledger.ts'
@@ -15,11 +18,13 @@ import type { Feature, FeatureParts } from './feature.ts'
 function workload(
   name: string,
   chance: number,
-  create: () => Workload,
+  create: (random: SeededRandom) => Workload,
   splitKeys: FeatureParts['splitKeys'] = {},
 ): Feature {
-  return { name, kind: 'workload', chance, create: () => ({ workloads: [create()], splitKeys }) }
+  return { name, kind: 'workload', chance, create: (random) => ({ workloads: [create(random)], splitKeys }) }
 }
+
+const feedSplitKeys = { txn: [...'bdegijlnp'].map((letter) => feedPrefix + letter) }
 
 export const workloadFeatures: readonly Feature[] = [
   workload('register', 0.2, () => new RegisterWorkload(), { raw: ['r/register/2', 'r/register/4'] }),
@@ -30,11 +35,20 @@ export const workloadFeatures: readonly Feature[] = [
   workload('list-append', 0.15, () => new ListAppendWorkload(), { txn: ['t/list/2', 't/list/5x'] }),
   workload('duty', 0.1, () => new DutyWorkload(), { txn: ['t/duty/1'] }),
   workload('ticket', 0.1, () => new TicketWorkload(), { txn: ['t/next/1', 't/tick/'] }),
-  workload('changes', 0.4, () => new ChangeStreamWorkload(), {
-    txn: [...'cegikm'].map((letter) => `t/feed/${letter}`),
-  }),
+  workload('changes', 0.25, (random) => new ChangeStreamWorkload(random), feedSplitKeys),
   {
-    ...workload('raw-changes', 0.1, () => new RawChangeStreamWorkload(), { raw: ['r/feed/d', 'r/feed/g', 'r/feed/k'] }),
+    name: 'abandoned-transactions',
+    kind: 'workload',
+    chance: 0.15,
+    create() {
+      const abandoned = new AbandonedTransactionsWorkload()
+      return { workloads: [abandoned], splitKeys: feedSplitKeys, prepare: ({ cluster }) => abandoned.connect(cluster) }
+    },
+  },
+  {
+    ...workload('raw-changes', 0.1, (random) => new RawChangeStreamWorkload(pick(random, [2000, 10_000, undefined])), {
+      raw: ['r/feed/d', 'r/feed/g', 'r/feed/k'],
+    }),
     requires: ['api-v2'],
   },
   // Not of the kind `workload`, because it writes nothing.

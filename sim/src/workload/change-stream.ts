@@ -1,63 +1,79 @@
 import type { TikvClient } from '@stratakv/client'
-import { below, type SeededRandom } from '@stratakv/core'
+import { below, type SeededRandom, sleep } from '@stratakv/core'
 import { ChangeReplay } from '../check/change-replay.ts'
+import { pick } from '../pick.ts'
 import { mayBeDone } from './failure.ts'
 import { textOf, type Workload, type WorkloadClient } from './workload.ts'
 
-const prefix = 't/feed/'
-/** Keys begin with one of 16 letters, so that regions divide them. */
-const letterCount = 16
-const keysPerLetter = 3
-/** After one batch in this many the reader goes, and another one goes on from its checkpoint. */
-const batchesPerReader = 40
+export const feedPrefix = 't/feed/'
+/** Keys begin with one of these, so that regions divide them. */
+export const feedLetters = [...'abcdefghijklmnop']
+const consumerCount = 3
+/** After one batch in this many, a consumer restarts from its checkpoint. */
+const batchesPerRestart = 60
+/** Rare, because a read resolves the locks that the feed should have to wait for. */
+const batchesPerSnapshot = 40
 
 /**
- * Transactions write, and one client follows their changes. Replayed, they must equal a snapshot at each checkpoint: nothing is lost, late or in the
- * wrong order.
+ * Transactions write, and consumers with buffers of different sizes follow `changes()`. Each consumer must get exactly the committed
+ * versions, in order, and its replay must equal a snapshot at its checkpoint.
  */
 export class ChangeStreamWorkload implements Workload {
   readonly name = 'change stream'
-  /** The first one follows, the others write. */
-  readonly clientCount = 3
+  /** The consumers come first, then the writers. */
+  readonly clientCount = consumerCount + 2
   readonly counts = { done: 0, failed: 0, unknown: 0 }
   readonly #broken: string[] = []
-  #replay!: ChangeReplay
+  readonly #written = new Set<string>()
+  readonly #bufferSizes: readonly (number | undefined)[]
+  /** With sparse writes some regions stay idle, so that no later change makes up for a mistake. */
+  readonly #pauseMsMax: number
+  #replays: ChangeReplay[] = []
   #valueCount = 0
 
+  constructor(random: SeededRandom) {
+    this.#bufferSizes = [1000 + below(random, 3000), 3000 + below(random, 6000), pick(random, [20_000, undefined])]
+    this.#pauseMsMax = pick(random, [1, 400, 1000])
+  }
+
   async prepare(client: TikvClient): Promise<void> {
-    this.#replay = new ChangeReplay({ prefix, kind: 'txn' }, await client.timestamp())
+    const from = await client.timestamp()
+    this.#replays = this.#bufferSizes.map(
+      (bufferBytesMax) => new ChangeReplay({ prefix: feedPrefix, kind: 'txn', bufferBytesMax }, from),
+    )
   }
 
-  async step({ id, client, random }: WorkloadClient): Promise<void> {
-    if (id > 1) return this.#write(client, random)
-    await this.#replay.next(client)
+  async step({ id, client, clock, random }: WorkloadClient): Promise<void> {
+    const replay = this.#replays[id - 1]
+    // Outside the `try`: a feed has to survive every fault.
+    await replay?.next(client)
     try {
-      await this.#compare(client)
-      this.counts.done++
-    } catch (error) {
-      mayBeDone(error)
-      this.counts.failed++
-    }
-    if (below(random, batchesPerReader) === 0) await this.#replay.leave()
-  }
-
-  async #write(client: TikvClient, random: SeededRandom): Promise<void> {
-    const changes = Array.from({ length: 1 + below(random, 3) }, () => ({
-      key: `${prefix}${String.fromCharCode(0x61 + below(random, letterCount))}/${below(random, keysPerLetter)}`,
-      value: below(random, 4) === 0 ? undefined : this.#newValue(random),
-    }))
-    try {
-      await client.txn((txn) => {
-        for (const { key, value } of changes) {
-          if (value === undefined) txn.delete(key)
-          else txn.put(key, value)
-        }
-      })
+      if (replay === undefined) await this.#write(client, random)
+      else if (below(random, batchesPerSnapshot) === 0) await this.#compareSnapshot(client, replay)
       this.counts.done++
     } catch (error) {
       if (mayBeDone(error)) this.counts.unknown++
       else this.counts.failed++
     }
+    if (replay === undefined) await sleep(clock, below(random, this.#pauseMsMax))
+    else if (below(random, batchesPerRestart) === 0) await replay.leave()
+  }
+
+  async #write(client: TikvClient, random: SeededRandom): Promise<void> {
+    const changes = Array.from({ length: 1 + below(random, 3) }, () => ({
+      key: `${feedPrefix}${pick(random, feedLetters)}/${below(random, 6)}`,
+      value: below(random, 4) === 0 ? undefined : this.#newValue(random),
+    }))
+    await client.txn(
+      (txn) => {
+        for (const { key, value } of changes) {
+          this.#written.add(key)
+          if (value === undefined) txn.delete(key)
+          else txn.put(key, value)
+        }
+      },
+      { asyncCommit: below(random, 2) === 0, onePhaseCommit: below(random, 2) === 0 },
+    )
   }
 
   /** Long values are stored apart from the records that commit them. */
@@ -65,20 +81,25 @@ export class ChangeStreamWorkload implements Workload {
     return `v${++this.#valueCount}${below(random, 4) === 0 ? '.'.repeat(300) : ''}`
   }
 
-  async #compare(client: TikvClient): Promise<void> {
-    // What is wrong once is wrong from then on.
-    if (this.#broken.length > 0) return
-    const snapshot = await client.snapshot({ at: this.#replay.checkpoint })
+  async #compareSnapshot(client: TikvClient, replay: ChangeReplay): Promise<void> {
+    const snapshot = await client.snapshot({ at: replay.checkpoint })
     const stored = new Map<string, string>()
-    for await (const { key, value } of snapshot.scan({ prefix })) stored.set(textOf(key), textOf(value))
-    this.#broken.push(...this.#replay.differences(stored))
+    for await (const { key, value } of snapshot.scan({ prefix: feedPrefix })) stored.set(textOf(key), textOf(value))
+    this.#broken.push(...replay.differences(stored))
   }
 
   async check(client: TikvClient): Promise<string[]> {
     const now = await client.timestamp()
-    while (this.#replay.checkpoint < now) await this.#replay.next(client)
-    await this.#replay.leave()
-    await this.#compare(client)
-    return [...this.#replay.broken, ...this.#broken]
+    for (const replay of this.#replays) {
+      while (replay.checkpoint < now) await replay.next(client)
+      await replay.leave()
+      await this.#compareSnapshot(client, replay)
+    }
+    // Other workloads may write below the prefix too.
+    for (const key of new Set([...this.#written, ...this.#replays.flatMap(({ history }) => [...history.keys()])])) {
+      const { versions } = await client.versions(key)
+      for (const replay of this.#replays) replay.checkHistory(key, versions)
+    }
+    return [...this.#replays.flatMap(({ broken }) => broken), ...this.#broken]
   }
 }

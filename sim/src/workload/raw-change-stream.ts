@@ -40,10 +40,18 @@ export class RawChangeStreamWorkload implements Workload {
   readonly #keys = new Map<string, string>()
   /** Keys that may have been deleted. */
   readonly #deleted = new Set<string>()
+  readonly #bufferBytesMax: number | undefined
+
+  constructor(bufferBytesMax: number | undefined) {
+    this.#bufferBytesMax = bufferBytesMax
+  }
 
   async prepare(client: TikvClient): Promise<void> {
     const now = await client.timestamp()
-    this.#replay = new ChangeReplay({ prefix, kind: 'raw' }, composeTimestamp(physicalMs(now) - fetchedAheadMsMax, 0))
+    this.#replay = new ChangeReplay(
+      { prefix, kind: 'raw', bufferBytesMax: this.#bufferBytesMax },
+      composeTimestamp(physicalMs(now) - fetchedAheadMsMax, 0),
+    )
   }
 
   async step(by: WorkloadClient): Promise<void> {

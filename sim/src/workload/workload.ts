@@ -39,4 +39,5 @@ export async function runClient(workload: Workload, by: WorkloadClient, isOver: 
   }
 }
 
-export const textOf = (bytes: Uint8Array): string => new TextDecoder().decode(bytes)
+const decoder = new TextDecoder()
+export const textOf = (bytes: Uint8Array): string => decoder.decode(bytes)

@@ -4,6 +4,7 @@ import {
   FileIoError,
   type FileSystem,
   fraction,
+  GiB,
   MiB,
   NoSpaceError,
   type SeededRandom,
@@ -25,6 +26,8 @@ export interface DiskMood {
   readMs: number
   /** What compaction of the engine may write. 0: it stands still. */
   compactionBytesPerSecond: number
+  /** The free space that the disk reports. It does not limit writes: ENOSPC comes from `failing`. */
+  availableBytes: number
 }
 
 /** A disk without trouble. */
@@ -34,6 +37,7 @@ export const soundDisk: DiskMood = {
   failingLate: 0,
   readMs: 0,
   compactionBytesPerSecond: MiB(20),
+  availableBytes: GiB(100),
 }
 
 const changing: ReadonlySet<FileOperation> = new Set(['write', 'append', 'allocate', 'sync', 'syncDirectory', 'rename'])

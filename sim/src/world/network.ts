@@ -14,12 +14,23 @@ export interface NetworkMood {
   straggling: number
 }
 
+/** Faults of single RPCs, by gRPC path. Healing leaves them in place. */
+export interface RpcFaults {
+  /** Extra delay of a response on a stream. */
+  streamDelayMs?: ((path: string, from: Host, to: Host) => number) | undefined
+  /** Extra delay of a unary request, whose caller keeps waiting. */
+  requestDelayMs?: ((path: string) => number) | undefined
+  /** With a result, the caller sees a broken connection, and the server still gets the request after each of these delays. */
+  lateCopies?: ((path: string) => readonly number[] | undefined) | undefined
+}
+
 /** Decides how each message fares. What it carries is no business of its. */
 export class Network {
   readonly clock: Clock
   readonly #random: SeededRandom
   readonly #cut = new Set<string>()
   readonly mood: NetworkMood = { latencyMs: 0.5, dropping: 0, doubling: 0, straggling: 0 }
+  readonly rpcFaults: RpcFaults = {}
   sentCount = 0
 
   constructor(clock: Clock, random: SeededRandom) {

@@ -18,15 +18,17 @@ import { PdMachine, pdAddressOf } from './pd-machine.ts'
 import { ProcessClock } from './process-clock.ts'
 import { clientOptionsOf } from './region-keys.ts'
 import { SimulatedServers } from './simulated-rpc.ts'
-import { StoreMachine } from './simulated-store.ts'
+import { StoreMachine, type StoreTuning } from './simulated-store.ts'
 import { StoreLinks } from './store-link.ts'
 import { WireWatch } from './wire-watch.ts'
 
-export interface SimulatedClusterOptions {
+export interface SimulatedClusterOptions extends StoreTuning {
   readonly storeCount: number
   /** Members of the placement driver. One is alone, without Raft. */
   readonly pdCount: number
   readonly config: Partial<Config>
+  /** Overrides `config` without validation. */
+  readonly uncheckedConfig?: Partial<Config>
   readonly placement: Partial<PlacementConfig>
   /** Machines' clocks run this much faster or slower, at most: 0.01 is one percent. */
   readonly driftMax: number
@@ -73,11 +75,11 @@ export class SimulatedCluster {
     this.links = new StoreLinks(this.network, (from, to, message) => this.wire.see(from, to, message))
     this.pdMachines = this.#makePdMachines()
     this.#pdEndpoints = this.pdMachines.map(({ host }) => pdAddressOf(host))
-    const config = completeConfig(options.config)
+    const config = { ...completeConfig(options.config), ...options.uncheckedConfig }
     const deps = { ...this, world: this.clock, logger: options.logger, config, pdEndpoints: this.#pdEndpoints }
     this.machines = Array.from({ length: options.storeCount }, (_, at) => {
       const own = random.fork(`store ${at + 1}`)
-      return new StoreMachine({ ...deps, random: own }, at + 1, this.#clockOf(own.fork('clock')))
+      return new StoreMachine({ ...deps, random: own, tuning: options }, at + 1, this.#clockOf(own.fork('clock')))
     })
   }
 

@@ -129,6 +129,20 @@ class SimulatedRpc implements Rpc {
       throw broken(`nobody is at ${address}`)
     }
     await this.#travel(host, target.host)
+    const lateCopies = network.rpcFaults.lateCopies?.(method.path)
+    if (lateCopies !== undefined) {
+      for (const lateMs of lateCopies) {
+        // The caller may reuse the request for its retry.
+        const copy = structuredClone(request)
+        void sleep(network.clock, lateMs)
+          .then(() => inner.unary(address, method, copy))
+          .catch(() => {})
+      }
+      await process.running()
+      throw broken(`the connection to ${address} was reset`)
+    }
+    const delayMs = network.rpcFaults.requestDelayMs?.(method.path) ?? 0
+    if (delayMs > 0) await sleep(network.clock, delayMs)
     // Both sides may have changed meanwhile.
     const answer = await Promise.resolve(inner.unary(address, method, request, options)).catch(
       async (error: unknown) => {
@@ -159,7 +173,7 @@ class SimulatedRpc implements Rpc {
     const { inner, at } = this.#deps
     const stream = inner.stream(address, method, options)
     const target = at(address)
-    return target === undefined ? stream : new SimulatedStream(stream, this.#deps, target)
+    return target === undefined ? stream : new SimulatedStream(stream, this.#deps, target, method.path)
   }
 
   async close(): Promise<void> {
@@ -173,6 +187,7 @@ class SimulatedStream<Req, Res> implements RpcCallStream<Req, Res> {
   readonly #inner: RpcCallStream<Req, Res>
   readonly #near: SimulatedRpcDeps
   readonly #far: Served
+  readonly #path: string
   readonly #arrivals = { near: 0, far: 0 }
   /** Timers only say that the next message is due: rounding can swap two that are set for the same time. */
   readonly #inFlight: Record<'near' | 'far', (() => void)[]> = { near: [], far: [] }
@@ -181,7 +196,8 @@ class SimulatedStream<Req, Res> implements RpcCallStream<Req, Res> {
   #isOver = false
   #ended: ((error: RpcStatusError | undefined) => void) | undefined
 
-  constructor(inner: RpcCallStream<Req, Res>, near: SimulatedRpcDeps, far: Served) {
+  constructor(inner: RpcCallStream<Req, Res>, near: SimulatedRpcDeps, far: Served, path: string) {
+    this.#path = path
     this.#inner = inner
     this.#near = near
     this.#far = far
@@ -231,7 +247,8 @@ class SimulatedStream<Req, Res> implements RpcCallStream<Req, Res> {
       this.#near.process.after(silenceMs, () => this.#break())
       return
     }
-    const arrival = Math.max(this.#arrivals[to], now + delayMs)
+    const extraMs = to === 'near' ? (network.rpcFaults.streamDelayMs?.(this.#path, source, target) ?? 0) : 0
+    const arrival = Math.max(this.#arrivals[to], now + delayMs + extraMs)
     this.#arrivals[to] = arrival
     this.#inFlight[to].push(deliver)
     network.clock.after(arrival - now, () =>

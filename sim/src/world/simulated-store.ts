@@ -1,6 +1,14 @@
-import { type Checksum, type Clock, type KvEngine, type SeededRandom, type StoreId, sleep } from '@stratakv/core'
+import {
+  type Checksum,
+  type Clock,
+  fraction,
+  type KvEngine,
+  type SeededRandom,
+  type StoreId,
+  sleep,
+} from '@stratakv/core'
 import { PdClient } from '@stratakv/grpc/pd-client'
-import { openRaftEngine } from '@stratakv/raft-engine'
+import { openRaftEngine, type RaftEngineOptions } from '@stratakv/raft-engine'
 import {
   awaitPlacementDriver,
   type ComposedNode,
@@ -11,7 +19,7 @@ import {
 } from '@stratakv/server'
 import { EngineDebt } from './engine-debt.ts'
 import { openLoggedEngine } from './logged-engine.ts'
-import { MachineDisk } from './machine-disk.ts'
+import { MachineDisk, soundDisk } from './machine-disk.ts'
 import type { Host } from './network.ts'
 import { ProcessClock, type ProcessClockOptions } from './process-clock.ts'
 import type { SimulatedServers } from './simulated-rpc.ts'
@@ -24,7 +32,14 @@ const lingeringMs = 50
 const closingSpareMs = 1000
 const closingSyncCount = 20
 
+export interface StoreTuning {
+  readonly logEngine?: Partial<RaftEngineOptions>
+  /** Raft's poll rounds run in a later task, after up to this delay. Absent: in a microtask. */
+  readonly pollDelayMsMax?: number
+}
+
 export interface StoreMachineDeps {
+  readonly tuning: StoreTuning
   readonly world: Clock
   readonly random: SeededRandom
   readonly servers: SimulatedServers
@@ -105,12 +120,26 @@ export class StoreMachine {
     )
     const logEngine = await openRaftEngine(
       { fileSystem, clock },
-      { directory: '/raft', targetFileSize: 256 * 1024, purgeThreshold: 1024 * 1024, enableLogRecycle: true },
+      {
+        directory: '/raft',
+        targetFileSize: 64 * 1024,
+        purgeThreshold: 1024 * 1024,
+        enableLogRecycle: true,
+        ...this.#deps.tuning.logEngine,
+      },
     )
+    const { pollDelayMsMax } = this.#deps.tuning
     const node = await composeNode(
       {
         engine,
         logEngine,
+        diskSpace: async () => ({
+          capacityBytes: soundDisk.availableBytes,
+          availableBytes: this.disk.mood.availableBytes,
+        }),
+        ...(pollDelayMsMax !== undefined && {
+          schedule: (poll: () => void) => void clock.after(fraction(random) * pollDelayMsMax, poll),
+        }),
         transport: ({ storeId }) => {
           this.storeId = storeId
           const transport = links.connect(storeId, this.host, clock)
@@ -125,7 +154,7 @@ export class StoreMachine {
         checksum,
         logger,
       },
-      { ...config, 'server.advertise-addr': this.#address, 'server.addr': this.#address },
+      { ...config, 'server.advertise-addr': this.address, 'server.addr': this.address },
     )
     if (clock.isKilled) return
     void node.failed.then(async (error) => {
@@ -137,14 +166,14 @@ export class StoreMachine {
       this.failures.push(new Error(`${path} failed unexpectedly`, { cause: error }))
     }
     const served = { host: this.host, process: clock }
-    const stopServing = servers.serve(this.#address, served, storeMethods(node, onUnexpectedError))
+    const stopServing = servers.serve(this.address, served, storeMethods(node, onUnexpectedError))
     this.#unlink.push(stopServing)
-    await node.announce({ address: this.#address, statusAddress: '' })
+    await node.announce({ address: this.address, statusAddress: '' })
     if (clock.isKilled) return
     this.#running = { node, engine, stopServing }
   }
 
-  get #address(): string {
+  get address(): string {
     return `${this.host}:20160`
   }
 

@@ -1,0 +1,76 @@
+import { below } from '@stratakv/core'
+import { changeDataMethods, tikvMethods } from '@stratakv/proto'
+import { pick } from '../pick.ts'
+import type { Host } from '../world/network.ts'
+import type { Feature } from './feature.ts'
+
+const lateMsMax = 3500
+
+/** Disturbances of single RPCs. They last through all rounds, on top of the faults. */
+export const delayFeatures: readonly Feature[] = [
+  {
+    name: 'delayed-streams',
+    kind: 'setup',
+    chance: 0.3,
+    requires: ['changes'],
+    create(random) {
+      const delays = new Map<`${Host}>${Host}`, number>()
+      return {
+        prepare({ cluster }) {
+          cluster.network.rpcFaults.streamDelayMs = (path, from, to) => {
+            if (path !== changeDataMethods.eventFeed.path) return 0
+            if (!delays.has(`${from}>${to}`))
+              delays.set(`${from}>${to}`, pick(random, [0, below(random, 500), below(random, 2500)]))
+            return delays.get(`${from}>${to}`)!
+          }
+        },
+        tick() {
+          if (below(random, 15) === 0) delays.clear()
+        },
+        finish({ cluster }) {
+          cluster.network.rpcFaults.streamDelayMs = undefined
+        },
+      }
+    },
+  },
+  {
+    // Locks stay for seconds, while their transaction may be committed already.
+    name: 'slow-commits',
+    kind: 'setup',
+    chance: 0.4,
+    create: (random) => ({
+      prepare({ cluster, count }) {
+        const oneIn = pick(random, [8, 30])
+        cluster.network.rpcFaults.requestDelayMs = (path) => {
+          if (path !== tikvMethods.kvCommit.path || below(random, oneIn) > 0) return 0
+          count('slow commit')
+          return below(random, 3000)
+        }
+      },
+      finish({ cluster }) {
+        cluster.network.rpcFaults.requestDelayMs = undefined
+      },
+    }),
+  },
+  {
+    name: 'late-requests',
+    kind: 'setup',
+    chance: 0.25,
+    create: (random) => ({
+      prepare({ cluster, count }) {
+        const oneIn = pick(random, [10, 40])
+        cluster.network.rpcFaults.lateCopies = (path) => {
+          // Not plain raw writes: as in TiKV, nothing keeps a late copy from overwriting a newer value.
+          if (!/^\/(tikvpb.Tikv\/(Kv|RawCompareAndSwap)|pdpb)/.test(path) || below(random, oneIn) > 0) return undefined
+          count('late request')
+          return Array.from({ length: 1 + below(random, 2) }, () => below(random, pick(random, [5, 300, lateMsMax])))
+        }
+      },
+      async finish({ cluster }) {
+        cluster.network.rpcFaults.lateCopies = undefined
+        // No copy may arrive during the final checks.
+        await cluster.clock.advance(lateMsMax)
+      },
+    }),
+  },
+]

@@ -1,0 +1,47 @@
+import { below, KiB, MiB } from '@stratakv/core'
+import { mayBeDone } from '../workload/failure.ts'
+import { leadingStore } from './fault-actions.ts'
+import { type Feature, type FeatureContext, fault } from './feature.ts'
+
+const reserveBytes = MiB(1)
+
+/** Free space falls to and below `storage.reserve-space`. Stores must reject new data then, and accept it again afterwards. */
+export const diskSpaceFeature: Feature = {
+  name: 'disk-space',
+  kind: 'faults',
+  chance: 0.2,
+  create(random) {
+    const violations: string[] = []
+    const write = ({ cluster }: FeatureContext) => cluster.addClient().client.txn((txn) => txn.put('t/space', 'value'))
+    const fillAll = async (context: FeatureContext) => {
+      const { machines, clock } = context.cluster
+      for (const { disk } of machines) disk.mood.availableBytes = 0
+      await clock.advance(1100)
+      if (!machines.every(({ running }) => running?.node.diskSpace?.availableBytes === 0)) return
+      let isAccepted = false
+      void write(context).then(() => {
+        isAccepted = true
+      }, mayBeDone)
+      await clock.advance(500)
+      if (isAccepted) violations.push('a write was accepted although all disks are below storage.reserve-space')
+    }
+    return {
+      cluster: { config: { 'storage.reserve-space': reserveBytes } },
+      faults: (context) => [
+        fault('disk full', () => {
+          leadingStore(context).disk.mood.availableBytes = below(random, reserveBytes)
+        }),
+        // The gate then closes by its own count of written bytes, and opens again with each report.
+        fault('disks nearly full', () => {
+          for (const { disk } of context.cluster.machines)
+            disk.mood.availableBytes = reserveBytes + below(random, KiB(8))
+        }),
+        fault('all disks full', () => fillAll(context)),
+      ],
+      async check(context) {
+        await context.cluster.clock.settle(write(context), 60_000)
+        return violations
+      },
+    }
+  },
+}

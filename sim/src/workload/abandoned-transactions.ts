@@ -1,0 +1,168 @@
+import type { TikvClient } from '@stratakv/client'
+import { below, sleep, type Timestamp } from '@stratakv/core'
+import { tikvMethods } from '@stratakv/proto'
+import {
+  CommitRequest,
+  Mutation,
+  Op,
+  PessimisticLockRequest,
+  PrewriteRequest,
+  PrewriteRequest_PessimisticAction,
+} from '@stratakv/proto/kvrpcpb'
+import { pick } from '../pick.ts'
+import { DirectRequests } from '../world/direct-requests.ts'
+import type { SimulatedCluster } from '../world/simulated-cluster.ts'
+import { feedLetters, feedPrefix } from './change-stream.ts'
+import { mayBeDone } from './failure.ts'
+import type { Workload, WorkloadClient } from './workload.ts'
+
+/** Short, so that a pause outlasts it. */
+const lockTtl = 100
+
+interface Attempt {
+  readonly startTs: Timestamp
+  /** The primary comes first. */
+  readonly keys: readonly [string, string]
+  readonly mode: 'optimistic' | 'pessimistic' | 'async-commit'
+  outcome: 'uncommitted' | 'unknown' | 'committed'
+}
+
+/** Sends one request. False: it failed or its outcome is unknown, and the transaction is abandoned. */
+type Step = () => Promise<boolean>
+
+/**
+ * Runs the commit protocol request by request, as an unreliable client does: it stalls until its locks have expired, repeats earlier
+ * requests, changes its primary, and stops halfway. Real clients run into the locks and resolve them. Each transaction must end up
+ * committed on all its keys at one timestamp, or on none. The keys lie in the range of the change feed.
+ */
+export class AbandonedTransactionsWorkload implements Workload {
+  readonly name = 'abandoned transactions'
+  readonly clientCount = 2
+  readonly counts = { done: 0, failed: 0, unknown: 0 }
+  readonly #attempts: Attempt[] = []
+  #requests!: DirectRequests
+
+  connect(cluster: SimulatedCluster): void {
+    this.#requests = new DirectRequests(cluster)
+  }
+
+  async prepare(): Promise<void> {}
+
+  async step(by: WorkloadClient): Promise<void> {
+    try {
+      const { outcome } = await this.#transact(by)
+      this.counts[({ committed: 'done', uncommitted: 'failed', unknown: 'unknown' } as const)[outcome]]++
+    } catch (error) {
+      mayBeDone(error)
+      this.counts.failed++
+    }
+  }
+
+  async #transact({ client, clock, random }: WorkloadClient): Promise<Attempt> {
+    const draw = (role: string) => `${feedPrefix}${pick(random, feedLetters)}/${role}`
+    const [primary, secondary, stray] = [draw('primary'), draw('secondary'), draw('stray')]
+    const write = (key: string) => client.txn((txn) => txn.put(key, 'rival'))
+    // The store calculates the timestamp of this commit, which can therefore equal the next start timestamp.
+    if (below(random, 2) === 0) await write(primary)
+    const mode = pick(random, ['optimistic', 'pessimistic', 'async-commit'] as const)
+    const attempt: Attempt = {
+      startTs: await client.timestamp(),
+      keys: [primary, secondary],
+      mode,
+      outcome: 'uncommitted',
+    }
+    this.#attempts.push(attempt)
+    const steps = this.#stepsOf(attempt, stray, client)
+    for (const [at, step] of steps.entries()) {
+      if (!(await step()) || below(random, 12) === 0) break
+      if (below(random, 3) > 0) continue
+      await sleep(clock, below(random, 4 * lockTtl))
+      if (below(random, 2) === 0) await write(pick(random, [primary, secondary, stray, stray]))
+      else await (await client.snapshot()).batchGet([primary, secondary])
+      for (const earlier of steps.slice(0, at + 1)) if (below(random, 2) === 0) await earlier()
+    }
+    return attempt
+  }
+
+  #stepsOf(attempt: Attempt, stray: string, client: TikvClient): Step[] {
+    const requests = this.#requests
+    const { startTs: startVersion, keys, mode } = attempt
+    const [primary, secondary] = keys
+    const minCommitTs = new Map<string, Timestamp>()
+    let commitVersion: Timestamp | undefined
+    const lock = (key: string, primaryKey: string) => async () => {
+      const mutations = [Mutation.create({ op: Op.PessimisticLock, key: requests.keyOf(key) })]
+      const primaryLock = requests.keyOf(primaryKey)
+      const request = PessimisticLockRequest.create({
+        mutations,
+        primaryLock,
+        startVersion,
+        forUpdateTs: startVersion,
+        lockTtl,
+        waitTimeout: -1,
+      })
+      return (await requests.send(key, tikvMethods.kvPessimisticLock, request))?.errors.length === 0
+    }
+    const prewrite = (key: string) => async () => {
+      const request = PrewriteRequest.create({
+        mutations: [
+          Mutation.create({ op: Op.Put, key: requests.keyOf(key), value: new TextEncoder().encode(`${startVersion}`) }),
+        ],
+        primaryLock: requests.keyOf(primary),
+        startVersion,
+        lockTtl,
+        ...(mode === 'pessimistic' && {
+          forUpdateTs: startVersion,
+          pessimisticActions: [PrewriteRequest_PessimisticAction.DO_PESSIMISTIC_CHECK],
+        }),
+        ...(mode === 'async-commit' && {
+          useAsyncCommit: true,
+          secondaries: key === primary ? [requests.keyOf(secondary)] : [],
+        }),
+      })
+      if (mode === 'async-commit' && key === secondary && attempt.outcome === 'uncommitted') attempt.outcome = 'unknown'
+      const response = await requests.send(key, tikvMethods.kvPrewrite, request)
+      if (response?.errors.length !== 0) return false
+      if (!minCommitTs.has(key)) minCommitTs.set(key, response.minCommitTs)
+      const [first, second] = minCommitTs.values()
+      // With async commit, the last prewrite commits. A store declines it with the timestamp 0.
+      if (first && second) {
+        commitVersion = first
+        if (second > first) commitVersion = second
+        attempt.outcome = 'committed'
+      }
+      return true
+    }
+    const commit = (key: string) => async () => {
+      commitVersion ??= await client.timestamp()
+      if (attempt.outcome === 'uncommitted') attempt.outcome = 'unknown'
+      const request = CommitRequest.create({ keys: [requests.keyOf(key)], startVersion, commitVersion })
+      const response = await requests.send(key, tikvMethods.kvCommit, request)
+      if (response === undefined || response.error !== undefined) return false
+      attempt.outcome = 'committed'
+      return true
+    }
+    // The stray lock is what a failed statement leaves behind. It names a primary that the transaction has given up.
+    const locks = mode === 'pessimistic' ? [lock(stray, secondary), ...keys.map((key) => lock(key, primary))] : []
+    return [...locks, ...keys.map(prewrite), ...keys.map(commit)]
+  }
+
+  async check(client: TikvClient): Promise<string[]> {
+    const allKeys = [...new Set(this.#attempts.flatMap(({ keys }) => keys))]
+    const commits = new Map<string, Timestamp[]>()
+    for (const key of allKeys) {
+      // Unlike a read, a write cannot pass a lock without resolving it.
+      if ((await client.versions(key)).lock !== undefined) await client.txn((txn) => txn.put(key, 'last'))
+      for (const { kind, startTs, commitTs } of (await client.versions(key)).versions) {
+        const id = `${key} ${startTs}`
+        if (kind === 'put') commits.set(id, [...(commits.get(id) ?? []), commitTs])
+      }
+    }
+    return this.#attempts.flatMap(({ startTs, keys, mode, outcome }) => {
+      const [first = [], second = []] = keys.map((key) => commits.get(`${key} ${startTs}`))
+      const found = `${mode} transaction ${startTs} has commits [${first}] on ${keys[0]} and [${second}] on ${keys[1]}`
+      if (first.length > 1 || `${first}` !== `${second}`) return [`not atomic: ${found}`]
+      return outcome === (first.length === 0 ? 'committed' : 'uncommitted') ? [`should be ${outcome}: ${found}`] : []
+    })
+  }
+}
