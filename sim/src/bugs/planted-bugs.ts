@@ -57,11 +57,46 @@ export const plantedBugs: readonly PlantedBug[] = [
     replacement: 'this.#newest = 0n',
   },
   {
+    name: 'learner-store-never-starts',
+    summary: 'a starting store waits to lead every region with one voter, even where it has only a learner',
+    file: 'raftstore/src/store/raft-store.ts',
+    find: 'if (isSoleVoter(replica.region, replica.meta)) await',
+    replacement: "if (replica.region.peers.filter(({ role }) => role !== 'learner').length === 1) await",
+    hunt: { features: ['counter', 'learners', 'power-cuts'], only: true },
+  },
+  {
+    name: 'secondary-taken-for-primary',
+    summary:
+      'a status check rolls back a secondary key that a stale pessimistic lock names as its primary (tikv#14637)',
+    file: 'mvcc/src/actions/txn-status.ts',
+    find: 'isEncodedFrom(key, lock.primary) || !(verifyIsPrimary || resolvingPessimisticLock)',
+    replacement: 'true',
+    hunt: { features: ['abandoned-transactions'], only: true },
+  },
+  {
+    name: 'unprotected-primary-rollback',
+    summary:
+      'the rollback of a primary leaves no record, so a duplicate prewrite revives half the transaction (tikv#16621)',
+    file: 'mvcc/src/actions/rollback.ts',
+    find: 'const keeps = isProtected || isEncodedFrom(key, lock.primary)',
+    replacement: 'const keeps = isProtected || (lock.forUpdateTs !== 0n && isEncodedFrom(key, lock.primary))',
+    hunt: { features: ['abandoned-transactions'], only: true },
+  },
+  {
+    name: 'disk-space-ignored',
+    summary: 'a store accepts new data below storage.reserve-space',
+    file: 'raftstore/src/disk-space-gate.ts',
+    find: 'if (!this.isLow) return undefined',
+    replacement: 'return undefined',
+    hunt: { features: ['disk-space'], only: true, fault: 'all disks full' },
+  },
+  {
     name: 'skip-fsync',
     summary: 'the Raft log is written and not synced before it is answered for',
     file: 'raftstore/src/store/log-writer.ts',
     find: '.write(changes, { sync: true })',
     replacement: '.write(changes, { sync: false })',
+    hunt: { features: ['ledger', 'power-cuts'], only: true },
   },
   {
     name: 'apply-before-commit',
@@ -69,6 +104,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'raft/src/raft-core.ts',
     find: 'const index = jointCommitted(this.voters, (id) => this.progress(id)?.match)',
     replacement: 'const index = this.log.lastIndex',
+    hunt: { features: ['ledger', 'partitions'], only: true, fault: 'leader isolated with clients' },
   },
   {
     name: 'forget-epoch',
@@ -76,6 +112,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'raftstore/src/apply/apply-entry.ts',
     find: 'const refusal = epochRefusal(state.region, command)',
     replacement: 'const refusal = undefined',
+    hunt: { features: ['ledger', 'region-churn', 'deferred-polls', 'slow-disks'], only: true, fault: 'slow disks' },
   },
   {
     name: 'long-lease',
@@ -83,6 +120,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'raft/src/lease.ts',
     find: 'sentAt + this.#lengthMs',
     replacement: 'sentAt + 8 * this.#lengthMs',
+    hunt: { features: ['register', 'pauses'], only: true, fault: 'leader paused and isolated with clients' },
   },
   {
     name: 'compact-ahead',
@@ -90,6 +128,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'raftstore/src/store/log-compactor.ts',
     find: 'await this.#deps.engine.syncWal()',
     replacement: '',
+    hunt: { features: ['ledger', 'short-logs', 'power-cuts'], only: true },
   },
   {
     name: 'deposed-read',
@@ -97,6 +136,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'raft/src/lease.ts',
     find: 'return term === this.#term && now < this.#until',
     replacement: 'return term === this.#term',
+    hunt: { features: ['register', 'pauses'], only: true, fault: 'leader paused and isolated with clients' },
   },
   {
     name: 'read-unapplied',
@@ -104,6 +144,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'raftstore/src/replica/replica-reads.ts',
     find: 'return this.#awaitApplied(Math.max(this.#proposer.answeredIndex, mayBeSeen))',
     replacement: 'return undefined',
+    hunt: { features: ['register'], only: true },
   },
   {
     name: 'write-in-new-term',
@@ -111,6 +152,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'storage/src/command-scheduler.ts',
     find: 'epoch: snapshot.region?.epoch, term: snapshot.term }',
     replacement: 'epoch: snapshot.region?.epoch }',
+    hunt: { features: ['register', 'leader-churn'], only: true },
   },
   {
     name: 'refusal-after-proposal',
@@ -118,6 +160,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'raftstore/src/replica/proposer.ts',
     find: 'return new WriteOutcomeUnknownError(this.#deps.regionId, reason, cause === undefined ? undefined : { cause })',
     replacement: 'return new NotLeaderError(this.#deps.regionId, undefined)',
+    hunt: { features: ['register', 'disk-errors'], only: true, fault: 'sync fails after writing' },
   },
   {
     name: 'failure-for-unknown',
@@ -125,6 +168,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'server/src/edge/answer.ts',
     find: 'throw withoutAnswer(error)',
     replacement: 'return failures.command(error)',
+    hunt: { features: ['register', 'disk-errors'], only: true, fault: 'sync fails after writing' },
   },
   {
     name: 'unanswered-proposals',
@@ -132,6 +176,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'raftstore/src/replica/proposals.ts',
     find: 'return proposal.index === index ? proposal.term !== term : proposal.index > index && proposal.term < term',
     replacement: 'return false',
+    hunt: { features: ['ledger', 'presplit', 'partitions'], only: true, fault: 'store isolated from stores' },
   },
   {
     name: 'close-waits-for-quorum',
@@ -139,6 +184,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'server/src/compose-node.ts',
     find: 'void raftStore.close().catch(() => {})',
     replacement: '',
+    hunt: { features: ['ledger', 'restarts'], only: true, fault: 'store closed without quorum' },
   },
   {
     name: 'close-waits-for-safe-point',
@@ -147,6 +193,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     find: 'await this.#sweeping',
     replacement: 'await this.polling; await this.#sweeping',
     more: [{ find: 'void this.#look()', replacement: 'this.polling = this.#look()' }],
+    hunt: { features: ['restarts'], only: true, fault: 'store closed without PD' },
   },
   {
     name: 'impatient-start',
@@ -154,6 +201,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'server/src/node-pd.ts',
     find: 'if (!(error instanceof PdUnavailableError))',
     replacement: '',
+    hunt: { features: ['restarts'], only: true, fault: 'store started without PD' },
   },
   {
     name: 'malformed-boundary',
@@ -162,6 +210,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     find: 'const key: number[] = []',
     replacement:
       "if (boundary.length % 9 !== 0) throw new Error('malformed memcomparable bytes'); const key: number[] = []",
+    hunt: { features: ['bank', 'presplit'], only: true },
   },
   {
     name: 'locks-left-behind',
@@ -169,6 +218,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'pessimistic-lock/src/lock-table.ts',
     find: 'const writes = lockRecords(leaving.entries).map(write)',
     replacement: 'const writes = []',
+    hunt: { features: ['held-locks'], only: true },
   },
   {
     name: 'locks-lost-on-split',
@@ -176,6 +226,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'pessimistic-lock/src/lock-table.ts',
     find: 'entries.moveTo(moved, entry)',
     replacement: 'entries.delete(entry)',
+    hunt: { features: ['held-locks'], only: true },
   },
   {
     name: 'stale-locks',
@@ -185,6 +236,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     find: 'ended.entries.clear()',
     replacement: 'unclaimed.set(id, ended.entries)',
     more: [{ find: 'if (!isFirst)', replacement: 'if (false)' }],
+    hunt: { features: ['ticket', 'leader-churn', 'partitions'], only: true },
   },
   {
     name: 'lost-refund',
@@ -193,6 +245,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'storage/src/command-scheduler.ts',
     find: 'this.#deps.admission.refund(task.refundableBytes)',
     replacement: '',
+    hunt: { features: ['ledger', 'leader-churn'], only: true },
   },
   {
     name: 'deposed-timestamps',
@@ -201,6 +254,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'pd-scheduler/src/member/member-node.ts',
     find: 'return this.leadingTerm === term && this.#lease.isValid(term)',
     replacement: 'return this.leadingTerm === term',
+    hunt: { features: ['pd-faults'], only: true, fault: 'PD member paused and isolated with clients' },
   },
   {
     name: 'resolved-without-memory-locks',
@@ -209,5 +263,6 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'change-feed/src/resolved-timestamps.ts',
     find: 'writes.lowest(led.region)',
     replacement: 'undefined',
+    hunt: { features: ['changes', 'slow-disks'], only: true, fault: 'slow disks' },
   },
 ]

@@ -12,7 +12,7 @@ export const delayFeatures: readonly Feature[] = [
     name: 'delayed-streams',
     kind: 'setup',
     chance: 0.3,
-    requires: ['changes'],
+    requires: ['changes', 'region-churn', 'slow-commits'],
     create(random) {
       const delays = new Map<`${Host}>${Host}`, number>()
       return {
@@ -37,10 +37,10 @@ export const delayFeatures: readonly Feature[] = [
     // Locks stay for seconds, while their transaction may be committed already.
     name: 'slow-commits',
     kind: 'setup',
-    chance: 0.4,
+    chance: 0.2,
     create: (random) => ({
       prepare({ cluster, count }) {
-        const oneIn = pick(random, [8, 30])
+        const oneIn = pick(random, [6, 20])
         cluster.network.rpcFaults.requestDelayMs = (path) => {
           if (path !== tikvMethods.kvCommit.path || below(random, oneIn) > 0) return 0
           count('slow commit')

@@ -1,4 +1,5 @@
-import { below, emptyBytes, type Region, type RegionWithLeader, type StoreId } from '@stratakv/core'
+import { below, emptyBytes, equalBytes, type Region, type RegionWithLeader, type StoreId } from '@stratakv/core'
+import type { EmbeddedPlacementDriver } from '@stratakv/pd-scheduler'
 import { pick } from '../pick.ts'
 import type { Feature, FeatureContext } from './feature.ts'
 
@@ -13,7 +14,7 @@ function scheduling(
     kind: 'setup',
     chance,
     create(random) {
-      const ticksPerRequest = pick(random, [1, 2, 6])
+      const ticksPerRequest = pick(random, [2, 6])
       return {
         tick(context) {
           const regions = context.cluster.leadingPd?.current?.regions.scan(emptyBytes, emptyBytes, 0) ?? []
@@ -22,6 +23,12 @@ function scheduling(
       }
     },
   }
+}
+
+function splitRegion(pd: EmbeddedPlacementDriver, key: Uint8Array): boolean {
+  const region = pd.regions.byKey(key)?.region
+  // An operator that splits at an existing boundary would only block the region until it times out.
+  return region !== undefined && !equalBytes(region.startKey, key) && pd.scheduler.split(region.id, 'use-keys', [key])
 }
 
 function votersOf({ peers }: Region): StoreId[] {
@@ -36,12 +43,40 @@ export const schedulingFeatures: readonly Feature[] = [
     create: (random) => ({
       async prepare({ cluster: { pd, clock }, splitKeys }) {
         for (const key of splitKeys().filter(() => below(random, 3) > 0)) {
-          const region = pd.regions.byKey(key)?.region
-          if (region !== undefined) pd.scheduler.split(region.id, 'use-keys', [key])
+          splitRegion(pd, key)
           await clock.advance(100)
         }
       },
     }),
+  },
+  {
+    // Many regions merge at once, and split again at other keys before everyone has heard of the merge. Then it is quiet for a while.
+    name: 'region-churn',
+    kind: 'setup',
+    chance: 0.1,
+    requires: ['presplit'],
+    create(random) {
+      let [mergeAt, splitAt] = [0, Number.POSITIVE_INFINITY]
+      return {
+        tick({ cluster, count, splitKeys }) {
+          const pd = cluster.leadingPd?.current
+          const now = cluster.clock.now()
+          if (pd === undefined) return
+          if (now >= splitAt) {
+            splitAt = Number.POSITIVE_INFINITY
+            for (const key of splitKeys().filter(() => below(random, 3) > 0)) if (splitRegion(pd, key)) count('split')
+          } else if (now >= mergeAt) {
+            splitAt = now + below(random, 1000)
+            mergeAt = splitAt + 500 + below(random, 3000)
+            const ids = pd.regions.scan(emptyBytes, emptyBytes, 0).map(({ region }) => region.id)
+            for (const [at, id] of ids.entries()) {
+              const target = ids[at + pick(random, [-1, 1])]
+              if (target !== undefined && pd.scheduler.merge(target, id)) count('merge')
+            }
+          }
+        },
+      }
+    },
   },
   scheduling('leader-transfers', 0.4, ({ cluster, random, count }, regions) => {
     const { region } = pick(random, regions)
@@ -56,13 +91,11 @@ export const schedulingFeatures: readonly Feature[] = [
     }),
     requires: ['spare-stores'],
   },
-  scheduling('splits', 0.5, ({ cluster: { pd }, random, count, splitKeys }) => {
-    const key = pick(random, splitKeys())
-    const region = pd.regions.byKey(key)?.region
-    if (region !== undefined && pd.scheduler.split(region.id, 'use-keys', [key])) count('split')
+  scheduling('splits', 0.2, ({ cluster: { pd }, random, count, splitKeys }) => {
+    if (splitRegion(pd, pick(random, splitKeys()))) count('split')
   }),
   {
-    ...scheduling('merges', 0.6, ({ cluster, random, count }, regions) => {
+    ...scheduling('merges', 0.35, ({ cluster, random, count }, regions) => {
       const at = below(random, regions.length)
       const target = regions[at + pick(random, [-1, 1])]
       if (target !== undefined && cluster.pd.scheduler.merge(regions[at]!.region.id, target.region.id)) count('merge')

@@ -35,7 +35,7 @@ export const workloadFeatures: readonly Feature[] = [
   workload('list-append', 0.15, () => new ListAppendWorkload(), { txn: ['t/list/2', 't/list/5x'] }),
   workload('duty', 0.1, () => new DutyWorkload(), { txn: ['t/duty/1'] }),
   workload('ticket', 0.1, () => new TicketWorkload(), { txn: ['t/next/1', 't/tick/'] }),
-  workload('changes', 0.25, (random) => new ChangeStreamWorkload(random), feedSplitKeys),
+  workload('changes', 0.15, (random) => new ChangeStreamWorkload(random), feedSplitKeys),
   {
     name: 'abandoned-transactions',
     kind: 'workload',
