@@ -25,9 +25,11 @@ export const tinyLogEngine = {
 
 /**
  * Tiny values for internal limits, by source file below `packages/` and by name. A limit is a top-level constant, or a property of a
- * top-level object of defaults. {@link injectLimits} makes them variable in the simulator's bundle only.
+ * top-level object of defaults. {@link injectLimits} makes them variable in the simulator's bundle only. A limit without values is never
+ * drawn: a feature sets it.
  */
 export const tinyLimits: Readonly<Record<string, Readonly<Record<string, readonly number[]>>>> = {
+  'api-v2/src/move/move-steps.ts': { quietSecondsMin: [] },
   'change-feed/src/change-queue.ts': { scanMarkBytes: bytes, gatheredBytesMax: bytes },
   'change-feed/src/change-scan.ts': { pageRecordsMax: counts, pageBytesMax: bytes, stepsBeforeSeek: counts },
   'change-feed/src/resolved-timestamps.ts': { scanPauseCount: counts },
@@ -83,13 +85,22 @@ export const tinyLimits: Readonly<Record<string, Readonly<Record<string, readonl
   },
   'raftstore/src/store/replica-table.ts': { earlyVoteCountMax: counts },
   'raftstore/src/store/tick-slots.ts': { replicasPerSlot: [2, 5] },
+  'server/src/api-move/copy-book.ts': { changedCountMax: [10, 20] },
+  'server/src/api-move/key-copier.ts': { changedCountMax: [5], copiesPageCount: [5, 20] },
+  'server/src/api-move/move-follower.ts': { idleMs: [], reportMs: [] },
+  'server/src/api-move/open-api-move.ts': { copyBatchBytesMax: bytes },
+  'server/src/api-move/raw-gate.ts': { waitingCountMax: counts },
+  'server/src/api-move/region-scan.ts': { pageCountMax: [2, 5], pageBytesMax: [50, 200] },
+  'server/src/api-move/v2-on-v1.ts': { pageCountMax: [2, 5] },
   'server/src/edge/change-data/event-feed.ts': { eventsPauseCount: counts },
   'server/src/edge/change-data/event-message.ts': { messageBytesMax: bytes },
+  'server/src/gc/gc-coordinator.ts': { clientCacheMs: [] },
   'storage/src/commands/command-pace.ts': { keysPerLook: counts },
   'storage/src/commands/lock-sweep.ts': { resolveBatchLockCount: counts },
   'storage/src/commands/prewrite.ts': { bulkCheckMutationCountMin: [1, 2] },
   'storage/src/cursor-walk.ts': { entriesPerLook: counts },
   'storage/src/gc/garbage-collector.ts': { scanKeyCount: counts, batchKeyCount: counts, writeBytesMax: bytes },
+  'storage/src/gc/gc-worker.ts': { safePointAgeMsMax: [], pollIntervalMs: [] },
   'storage/src/newest-versions.ts': { stepsBeforeSeek: counts },
   'storage/src/storage.ts': { pendingCommandCountMax: [4, 16] },
   'storage/src/txn-reads.ts': { pageEntryCount: counts },
@@ -105,7 +116,7 @@ export function drawLimits(draw: (id: string, values: readonly number[]) => numb
   const drawn: Record<string, number> = {}
   for (const [file, limits] of Object.entries(tinyLimits)) {
     for (const [name, values] of Object.entries(limits)) {
-      const value = draw(`${file}#${name}`, values)
+      const value = values.length === 0 ? undefined : draw(`${file}#${name}`, values)
       if (value !== undefined) drawn[`${file}#${name}`] = value
     }
   }

@@ -120,7 +120,8 @@ function clusterOptions(features: readonly FeatureParts[], logger: Logger): Simu
   }
   for (const { cluster } of features) {
     const config = { ...options.config, ...cluster?.config }
-    options = { ...options, ...cluster, config, placement: { ...options.placement, ...cluster?.placement } }
+    const limits = { ...options.limits, ...cluster?.limits }
+    options = { ...options, ...cluster, config, limits, placement: { ...options.placement, ...cluster?.placement } }
   }
   return options
 }

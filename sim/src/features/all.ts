@@ -1,7 +1,9 @@
+import { apiMigrationFeature } from './api-migration.ts'
 import { configurationFeatures } from './configuration.ts'
 import { delayFeatures } from './delays.ts'
 import { diskSpaceFeature } from './disk-space.ts'
 import type { Feature } from './feature.ts'
+import { gcFeature } from './gc.ts'
 import { learnersFeature } from './learners.ts'
 import { pdFaultFeatures } from './pd-faults.ts'
 import { schedulingFeatures } from './scheduling.ts'
@@ -13,6 +15,8 @@ export const allFeatures: readonly Feature[] = [
   ...configurationFeatures,
   ...workloadFeatures,
   learnersFeature,
+  gcFeature,
+  apiMigrationFeature,
   ...schedulingFeatures,
   ...delayFeatures,
   diskSpaceFeature,

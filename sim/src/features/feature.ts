@@ -21,7 +21,7 @@ export interface FeatureContext {
 
 /** What a feature adds to one seed. Hooks that return a promise drive the cluster's clock themselves. */
 export interface FeatureParts {
-  /** Overrides the defaults. `config` and `placement` are merged key by key. */
+  /** Overrides the defaults. `config`, `limits` and `placement` are merged key by key. */
   readonly cluster?: Partial<SimulatedClusterOptions>
   readonly workloads?: readonly Workload[]
   readonly splitKeys?: { readonly raw?: readonly string[]; readonly txn?: readonly string[] }

@@ -6,6 +6,7 @@ import { BankWorkload } from '../workload/bank.ts'
 import { ChangeStreamWorkload, feedPrefix } from '../workload/change-stream.ts'
 import { CounterWorkload } from '../workload/counter.ts'
 import { DutyWorkload } from '../workload/duty.ts'
+import { FutureReadsWorkload } from '../workload/future-reads.ts'
 import { LedgerWorkload } from '../workload/ledger.ts'
 import { ListAppendWorkload } from '../workload/list-append.ts'
 import { RawChangeStreamWorkload } from '../workload/raw-change-stream.ts'
@@ -33,6 +34,7 @@ export const workloadFeatures: readonly Feature[] = [
   workload('pessimistic-bank', 0.12, () => new BankWorkload('pessimistic'), { txn: ['t/acct/2', 't/acct/4'] }),
   workload('counter', 0.1, () => new CounterWorkload(), { txn: ['t/counter/1'] }),
   workload('list-append', 0.15, () => new ListAppendWorkload(), { txn: ['t/list/2', 't/list/5x'] }),
+  workload('future-reads', 0.12, () => new FutureReadsWorkload(), { txn: ['t/future/m'] }),
   workload('duty', 0.1, () => new DutyWorkload(), { txn: ['t/duty/1'] }),
   workload('ticket', 0.1, () => new TicketWorkload(), { txn: ['t/next/1', 't/tick/'] }),
   workload('changes', 0.15, (random) => new ChangeStreamWorkload(random), feedSplitKeys),

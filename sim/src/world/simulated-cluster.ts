@@ -1,4 +1,4 @@
-import { createClient, type TikvClient } from '@stratakv/client'
+import { type ClientDeps, createClient, type TikvClient } from '@stratakv/client'
 import {
   type ApiVersionName,
   type Checksum,
@@ -7,6 +7,7 @@ import {
   type SeededRandom,
   type StoreId,
 } from '@stratakv/core'
+import type { PdClient } from '@stratakv/grpc/pd-client'
 import type { EmbeddedPlacementDriver, PlacementConfig } from '@stratakv/pd-scheduler'
 import { type Config, completeConfig, type Logger } from '@stratakv/server'
 import { type SimulatedClock, simulatedClock } from '@stratakv/testkit'
@@ -32,6 +33,8 @@ export interface SimulatedClusterOptions extends StoreTuning {
   readonly placement: Partial<PlacementConfig>
   /** Machines' clocks run this much faster or slower, at most: 0.01 is one percent. */
   readonly driftMax: number
+  /** Largest offset of a machine's wall clock. Default 5 s. */
+  readonly wallOffsetMsMax?: number
   readonly logger: Logger
   /** They hold for the whole thread, so only one cluster may run at a time. */
   readonly limits: LimitValues
@@ -42,6 +45,8 @@ export interface ClientProcess {
   readonly host: Host
   readonly clock: ProcessClock
   readonly client: TikvClient
+  /** What `client` was made from, for further clients in the same process. */
+  readonly deps: ClientDeps & { readonly placementDriver: PdClient }
 }
 
 /** Stores, a placement driver and clients on one clock, each a machine of its own on one network. Production code, but for clock, disk and wires. */
@@ -137,6 +142,7 @@ export class SimulatedCluster {
     const process = {
       host,
       clock,
+      deps: { ...deps, placementDriver },
       client: createClient({ ...deps, placementDriver }, clientOptionsOf(this.apiVersion)),
     }
     this.clients.push(process)
@@ -149,7 +155,10 @@ export class SimulatedCluster {
 
   #clockOf(random: SeededRandom): { rate: number; wallOffsetMs: number } {
     const spread = () => fraction(random) * 2 - 1
-    return { rate: 1 + spread() * this.#options.driftMax, wallOffsetMs: Math.round(spread() * 5000) }
+    return {
+      rate: 1 + spread() * this.#options.driftMax,
+      wallOffsetMs: Math.round(spread() * (this.#options.wallOffsetMsMax ?? 5000)),
+    }
   }
 
   /** All processes are gone; nothing of them runs on. */

@@ -148,6 +148,7 @@ export class StoreMachine {
         },
         rpc,
         snapshots: { fileSystem, directory: '/snap' },
+        records: placementDriver.records,
         placementDriver,
         clock,
         random,

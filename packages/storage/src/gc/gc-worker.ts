@@ -48,7 +48,7 @@ export const safePointAgeMsMax = 10_000
 
 export const defaultGcWorkerOptions: GcWorkerOptions = {
   ...defaultGarbageCollectorOptions,
-  pollIntervalMs: safePointAgeMsMax,
+  pollIntervalMs: 10_000,
 }
 
 /**

@@ -15,8 +15,6 @@ export interface SafePointGuardDeps {
   readonly placementDriver: Pick<PlacementDriver, 'gcSafePoint'>
 }
 
-const pollIntervalMs = safePointAgeMsMax / 2
-
 /**
  * Rejects timestamps below the GC safe point. Every GC worker waits {@link safePointAgeMsMax} before it acts on a safe point, so a value that
  * was requested less than that ago also covers what other stores have collected.
@@ -38,7 +36,7 @@ export class SafePointGuard {
   /** Polls PD until `close`. Resolves when the first request has ended. Never rejects: the GC worker reports the same failures. */
   async start(): Promise<void> {
     await this.gcSafePoint().catch(() => {})
-    if (!this.#isClosed) this.#timer = this.#deps.clock.after(pollIntervalMs, () => void this.start())
+    if (!this.#isClosed) this.#timer = this.#deps.clock.after(safePointAgeMsMax / 2, () => void this.start())
   }
 
   /** Reads the safe point from PD and enforces it from now on. @throws the errors of the placement driver */

@@ -1,0 +1,50 @@
+import { movedKey } from '@stratakv/api-v2'
+import { below } from '@stratakv/core'
+import { encodeBytes } from '@stratakv/wasm'
+import { pick } from '../pick.ts'
+import { ApiMigrationWorkload } from '../workload/api-migration.ts'
+import type { Feature } from './feature.ts'
+import { workloadFeatures } from './workloads.ts'
+
+const splitKeys = ['b', 'g/2', 'n', 'u']
+const finishMsMax = 120_000
+
+/** The migration to API V2 under writes, transactions and faults. It must end once the faults are healed. */
+export const apiMigrationFeature: Feature = {
+  name: 'api-migration',
+  kind: 'workload',
+  chance: 0.15,
+  // Other workloads keep one API version, and their transactions would stop the migration.
+  excludes: ['api-v2', 'gc', ...workloadFeatures.map(({ name }) => name)],
+  create(random, enabled) {
+    const workload = new ApiMigrationWorkload(random)
+    return {
+      cluster: {
+        limits: {
+          'api-v2/src/move/move-steps.ts#quietSecondsMin': 1,
+          'server/src/api-move/move-follower.ts#idleMs': 200,
+          'server/src/api-move/move-follower.ts#reportMs': 200,
+        },
+      },
+      workloads: [workload],
+      splitKeys: { raw: splitKeys },
+      prepare: ({ cluster }) => workload.connect(cluster),
+      tick({ cluster: { pd }, count }) {
+        if (!enabled.has('splits') || below(random, 10) > 0) return
+        const key = encodeBytes(movedKey(new TextEncoder().encode(pick(random, splitKeys))))
+        const region = pd.regions.byKey(key)?.region
+        if (region !== undefined && pd.scheduler.split(region.id, 'use-keys', [key])) count('split among copies')
+      },
+      async finish({ cluster: { clock, machines, pdMachines }, count }) {
+        count(`migration at "${workload.stage}" after the last fault`)
+        const deadline = clock.now() + finishMsMax
+        while (workload.stage !== 'finished' && workload.stage !== 'refused') {
+          if (clock.now() >= deadline) throw new Error(`the migration is stuck at "${workload.stage}"`)
+          for (const machine of [...machines, ...pdMachines]) if (machine.failures.length > 0) void machine.start()
+          await clock.advance(200)
+        }
+        count(`migration ${workload.stage}`)
+      },
+    }
+  },
+}

@@ -1,0 +1,107 @@
+import { createClient, SnapshotTooOldError, type TikvClient } from '@stratakv/client'
+import { below, type Timestamp } from '@stratakv/core'
+import { pick } from '../pick.ts'
+import { mayBeDone } from '../workload/failure.ts'
+import { textOf, type Workload, type WorkloadClient } from '../workload/workload.ts'
+import { clientOptionsOf } from '../world/region-keys.ts'
+import type { Feature, FeatureContext } from './feature.ts'
+
+const keys = [...'aeimr'].map((letter) => `t/gc/${letter}`)
+
+/** Repeats earlier reads while their versions are overwritten and collected. Each must return what it did, or fail. */
+class OldReadsWorkload implements Workload {
+  readonly name = 'gc'
+  readonly clientCount = 2
+  readonly counts = { done: 0, failed: 0, unknown: 0 }
+  readonly #reads: { readonly at: Timestamp; readonly result: string }[] = []
+  readonly #violations: string[] = []
+  #reader!: TikvClient
+  #count!: FeatureContext['count']
+
+  /** The reader never learns the safe point, like client-rust, so only the stores can protect it. */
+  connect({ cluster, count }: FeatureContext): void {
+    const { deps } = cluster.addClient()
+    deps.placementDriver.gcSafePoint = async () => 0n
+    deps.placementDriver.advanceTxnSafePoint = async () => 0n
+    this.#reader = createClient(deps, clientOptionsOf(cluster.apiVersion))
+    this.#count = count
+  }
+
+  async prepare(): Promise<void> {}
+
+  async step({ id, client, random }: WorkloadClient): Promise<void> {
+    try {
+      if (id === 1 || this.#reads.length === 0) {
+        // Long values are stored apart from their write records.
+        const value = String(this.counts.done).padEnd(pick(random, [0, 300]))
+        await client.txn((txn) => {
+          txn.delete(pick(random, keys))
+          txn.put(pick(random, keys), value)
+        })
+        const at = await client.timestamp()
+        this.#reads.push({ at, result: await this.#read(at, 'leader') })
+      } else {
+        const { at, result } = pick(random, this.#reads)
+        const again = await this.#read(at, below(random, 3) === 0 ? 'follower' : 'leader')
+        if (again !== result) this.#violations.push(`a read at ${at} returned [${result}], and later [${again}]`)
+      }
+      this.counts.done++
+    } catch (error) {
+      if (error instanceof SnapshotTooOldError) this.#count('request below the GC safe point')
+      this.counts[mayBeDone(error) ? 'unknown' : 'failed']++
+    }
+  }
+
+  async check(): Promise<string[]> {
+    return this.#violations
+  }
+
+  async #read(at: Timestamp, readFrom: 'leader' | 'follower'): Promise<string> {
+    const values = await (await this.#reader.snapshot({ at, readFrom })).batchGet(keys)
+    return values.map((value) => value && textOf(value).trim()).join()
+  }
+}
+
+/** Built-in GC with a life time of seconds. At the end an application takes the safe point over, which must stop it. */
+export const gcFeature: Feature = {
+  name: 'gc',
+  kind: 'workload',
+  chance: 0.12,
+  // Their checks read the whole history.
+  excludes: ['changes', 'raw-changes'],
+  create() {
+    const workload = new OldReadsWorkload()
+    let takenOverAt: Timestamp | undefined
+    return {
+      cluster: {
+        config: { 'gc.enable': true, 'gc.life-time': 1000, 'gc.run-interval': 1000 },
+        // A store without PD relies on a clock error below the two waits together: 110 s in production, 3.5 s here.
+        wallOffsetMsMax: 100,
+        limits: {
+          'server/src/gc/gc-coordinator.ts#clientCacheMs': 2000,
+          'storage/src/gc/gc-worker.ts#safePointAgeMsMax': 1500,
+          'storage/src/gc/gc-worker.ts#pollIntervalMs': 1600,
+        },
+      },
+      workloads: [workload],
+      splitKeys: { txn: ['t/gc/f', 't/gc/n'] },
+      prepare: (context) => workload.connect(context),
+      async finish({ cluster }) {
+        const { placementDriver } = cluster.addClient().deps
+        for (let attempt = 1; takenOverAt === undefined; attempt++) {
+          takenOverAt = await cluster.clock.settle(placementDriver.updateGcSafePoint(1n), 60_000).catch((error) => {
+            if (attempt === 5) throw error
+            return undefined
+          })
+        }
+        await cluster.clock.advance(3000)
+      },
+      async check({ cluster }) {
+        const { gcSafePoint } = cluster.pd.gc
+        return gcSafePoint === takenOverAt
+          ? []
+          : [`built-in GC moved an application's safe point ${takenOverAt} to ${gcSafePoint}`]
+      },
+    }
+  },
+}

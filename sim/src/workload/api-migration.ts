@@ -1,0 +1,147 @@
+import { createClient, type TikvClient } from '@stratakv/client'
+import { below, concatBytes, fromHex, type SeededRandom, toHex } from '@stratakv/core'
+import { encodeBytes } from '@stratakv/wasm'
+import { ApiMigration, MigrationRefusedError } from '../../../packages/stratakv/src/api-migration/api-migration.ts'
+import { pick } from '../pick.ts'
+import { clientOptionsOf, simulatedKeyspace } from '../world/region-keys.ts'
+import type { SimulatedCluster } from '../world/simulated-cluster.ts'
+import { mayBeDone } from './failure.ts'
+import { textOf, type Workload, type WorkloadClient } from './workload.ts'
+
+const bytes = (text: string) => new TextEncoder().encode(text)
+const deleted = Number.POSITIVE_INFINITY
+const tidbRowPrefix = fromHex('7480000000000000055F72')
+const longValue = 'v'.repeat(300)
+
+/** A raw key that only counts up, and ends as `deleted`. So a late or duplicated request cannot take it back. */
+interface Counter {
+  readonly key: Uint8Array
+  acknowledged: number
+  attempted: number
+}
+
+/**
+ * Client 1 is the operator, who begins, rolls back and commits the migration to API V2. Client 2 runs transactions of API V1, and the others
+ * write raw keys through both API versions. Everything that was acknowledged must stay readable.
+ */
+export class ApiMigrationWorkload implements Workload {
+  readonly name = 'api-migration'
+  readonly clientCount = 5
+  readonly counts = { done: 0, failed: 0, unknown: 0 }
+  /** What the operator does next, or how the migration has ended. */
+  stage: 'begin' | 'roll back' | 'copy' | 'commit' | 'finished' | 'refused' = 'begin'
+  readonly #counters: Counter[] = [...'acgmptz']
+    .flatMap((letter) => [
+      ...[1, 2, 3].map((index) => bytes(`${letter}/${index}`)),
+      // This one has the form of a version of a transactional key.
+      concatBytes(encodeBytes(bytes(letter)), bytes('12345678')),
+    ])
+    .map((key) => ({ key, acknowledged: 0, attempted: 0 }))
+  readonly #committedKeys: Uint8Array[] = []
+  readonly #violations: string[] = []
+  /** True: transactions that cannot be migrated race with the start. Otherwise they come later, and the migration must succeed. */
+  readonly #races: boolean
+  #rollbacksLeft: number
+  #txnCount = 0
+  #v2!: TikvClient
+  #migration!: ApiMigration
+
+  constructor(random: SeededRandom) {
+    this.#races = below(random, 4) === 0
+    this.#rollbacksLeft = pick(random, [0, 0, 1])
+  }
+
+  connect(cluster: SimulatedCluster): void {
+    this.#v2 = createClient(cluster.addClient().deps, clientOptionsOf('V2'))
+    const { clock, placementDriver } = cluster.addClient().deps
+    this.#migration = new ApiMigration({
+      ...{ clock, placementDriver, records: placementDriver.records, onProgress() {} },
+      // The simulator has no HTTP. Opening the keyspace makes PD add the same label rule.
+      keepBorders: async () => void (await placementDriver.keyspace(simulatedKeyspace.name)),
+    })
+  }
+
+  async prepare(client: TikvClient): Promise<void> {
+    await client.raw.batchPut(this.#counters.map(({ key }) => ({ key, value: '0' })))
+  }
+
+  async step(by: WorkloadClient): Promise<void> {
+    try {
+      if (by.id === 1) await this.#operate()
+      else if (by.id === 2) await this.#transact(by)
+      else await this.#increment(by)
+      this.counts.done++
+    } catch (error) {
+      if (!(error instanceof MigrationRefusedError)) this.counts[mayBeDone(error) ? 'unknown' : 'failed']++
+      else if (this.#races && error.message.includes('no place for key')) this.stage = 'refused'
+    }
+  }
+
+  async check(v1: TikvClient): Promise<string[]> {
+    const client = this.stage === 'finished' ? this.#v2 : v1
+    for (const counter of this.#counters) await this.#read(client, counter)
+    const snapshot = await v1.snapshot()
+    for (const key of this.#committedKeys) {
+      const value = await snapshot.get(key).then((found) => found && textOf(found), String)
+      if (value !== longValue) this.#violations.push(`committed key ${toHex(key)} is stranded: ${value}`)
+    }
+    return this.#violations
+  }
+
+  async #operate(): Promise<void> {
+    const migration = this.#migration
+    if (this.stage === 'begin') {
+      await migration.begin()
+      this.stage = 'copy'
+    } else if (this.stage === 'copy') {
+      await migration.awaitCopied()
+      this.stage = this.#rollbacksLeft > 0 ? 'roll back' : 'commit'
+    } else if (this.stage === 'roll back') {
+      await migration.rollBack()
+      this.#rollbacksLeft--
+      this.stage = 'begin'
+    } else if (this.stage === 'commit') {
+      await migration.commit()
+      await migration.awaitFinished()
+      this.stage = 'finished'
+    }
+  }
+
+  async #transact({ client, random }: WorkloadClient): Promise<void> {
+    if (below(random, 2) === 0) return
+    const mayStrand = this.#races || (this.stage !== 'begin' && this.#rollbacksLeft === 0)
+    const prefixes = mayStrand && below(random, 2) === 0 ? [bytes('order/'), bytes('user/')] : [tidbRowPrefix]
+    const keys = prefixes.map((prefix) => concatBytes(prefix, bytes(String(this.#txnCount++))))
+    await client.txn((txn) => {
+      for (const key of keys) txn.put(key, longValue)
+    })
+    this.#committedKeys.push(...keys)
+  }
+
+  async #increment({ client: v1, random }: WorkloadClient): Promise<void> {
+    const { stage } = this
+    const isV1Off = stage === 'commit' || stage === 'finished'
+    const client = isV1Off || (stage !== 'refused' && below(random, 2) === 0) ? this.#v2 : v1
+    const counter = pick(random, this.#counters)
+    const seen = await this.#read(client, counter)
+    if (seen === deleted) return
+    const next = below(random, 40) === 0 ? deleted : seen + 1
+    counter.attempted = Math.max(counter.attempted, next)
+    if (next === deleted) await client.raw.delete(counter.key, { atomic: true })
+    // A swap that fails has met a greater value.
+    else await client.raw.compareAndSwap(counter.key, { previous: String(seen), value: String(next) })
+    counter.acknowledged = Math.max(counter.acknowledged, next)
+  }
+
+  async #read(client: TikvClient, counter: Counter): Promise<number> {
+    const { key, acknowledged } = counter
+    const value = await client.raw.get(key)
+    const seen = value === undefined ? deleted : Number(textOf(value))
+    if (!(seen >= acknowledged && seen <= counter.attempted)) {
+      this.#violations.push(
+        `raw key ${toHex(key)} is ${seen}, outside ${acknowledged}..${counter.attempted} (Infinity: deleted)`,
+      )
+    }
+    return seen
+  }
+}

@@ -1,0 +1,45 @@
+import { composeTimestamp } from '@stratakv/core'
+import { pick } from '../pick.ts'
+import { mayBeDone } from './failure.ts'
+import { textOf, type Workload, type WorkloadClient } from './workload.ts'
+
+/** Client 1 reads at timestamps that PD has not issued yet. The others commit, and must see their commit in the next snapshot. */
+export class FutureReadsWorkload implements Workload {
+  readonly name = 'future-reads'
+  readonly clientCount = 3
+  readonly counts = { done: 0, failed: 0, unknown: 0 }
+  readonly #violations: string[] = []
+  #sequence = 0
+
+  async prepare(): Promise<void> {}
+
+  async step({ id, client, random }: WorkloadClient): Promise<void> {
+    try {
+      if (id === 1) {
+        const at = (await client.timestamp()) + composeTimestamp(pick(random, [20, 200, 200, 3_600_000]), 0)
+        await (await client.snapshot({ at })).batchGet([...keysOf(2), ...keysOf(3)])
+      } else {
+        const keys = keysOf(id).slice(pick(random, [0, 1]))
+        const value = String(++this.#sequence)
+        await client.txn((txn) => {
+          for (const key of keys) txn.put(key, value)
+        })
+        for (const key of keys) {
+          const seen = await (await client.snapshot()).get(key)
+          if (seen === undefined || textOf(seen) !== value) {
+            this.#violations.push(`${key} was read as ${seen && textOf(seen)} after ${value} was committed`)
+          }
+        }
+      }
+      this.counts.done++
+    } catch (error) {
+      this.counts[mayBeDone(error) ? 'unknown' : 'failed']++
+    }
+  }
+
+  async check(): Promise<string[]> {
+    return this.#violations
+  }
+}
+
+const keysOf = (id: number): string[] => [`t/future/a${id}`, `t/future/z${id}`]
