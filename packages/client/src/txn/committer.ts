@@ -6,7 +6,7 @@ import { AnswerWatch } from './answer-watch.ts'
 import { txnCommands } from './commands.ts'
 import { type CommitPlan, cutBatches, leavesLock, planCommit } from './commit-plan.ts'
 import type { CommittingTxn } from './committing-txn.ts'
-import { ProtocolViolationError, UndeterminedCommitError } from './errors.ts'
+import { ProtocolViolationError, SnapshotTooOldError, UndeterminedCommitError } from './errors.ts'
 import { freshTimestamp } from './fresh-timestamp.ts'
 import { failureOf } from './key-error.ts'
 import { LockHeartbeat } from './lock-heartbeat.ts'
@@ -107,6 +107,9 @@ export class Committer {
         const request = this.#commitRequest(commitTs, batch)
         const response = await this.#env.regions.callRegion(scope, txnCommands.commit, region, request)
         if (response === 'moved') continue
+        const failure = response.error?.abort ? failureOf(response.error, this.#txn.startTs) : undefined
+        // Below the GC safe point, the store cannot know what became of an earlier attempt.
+        if (failure instanceof SnapshotTooOldError) throw failure
         watch.answered()
         if (response.error === undefined) {
           const sent = new Set(positions)

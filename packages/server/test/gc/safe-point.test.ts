@@ -1,13 +1,23 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { SnapshotTooOldError } from '@stratakv/client'
-import { builtInGcCaller, emptyBytes, ServerIsBusyError, systemClock, systemRandom } from '@stratakv/core'
+import { SnapshotTooOldError, UndeterminedCommitError } from '@stratakv/client'
+import {
+  builtInGcCaller,
+  emptyBytes,
+  ServerIsBusyError,
+  sleep,
+  systemClock,
+  systemRandom,
+  WriteOutcomeUnknownError,
+} from '@stratakv/core'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
+import { encodeKey } from '@stratakv/mvcc'
 import { AdvanceGCSafePointRequest, AdvanceTxnSafePointRequest, RequestHeader } from '@stratakv/proto/pdpb'
 import { BelowSafePointError } from '@stratakv/storage'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { gcKeysCommand } from '../../../storage/src/commands/gc-keys.ts'
 import { pdMethods } from '../support/rpc-client.ts'
 import { simulatedNode } from '../support/simulated-node.ts'
 import { bytes, serveTestNode } from '../support/test-node.ts'
@@ -47,6 +57,30 @@ describe('a store', () => {
     slow.put(key, '2')
     await expect(settle(slow.commit())).rejects.toThrow(SnapshotTooOldError)
   })
+
+  it.each(['prewrite', 'commit'])(
+    'leaves the outcome open when GC overtakes the retry of a successful %s',
+    async (name) => {
+      await using world = await simulatedNode()
+      const { node, pd, clock, context, settle } = world
+      const execute = node.storage.execute.bind(node.storage)
+      node.storage.execute = async (command, options) => {
+        const response = await execute(command, options)
+        if (command.name !== name) return response
+        node.storage.execute = execute
+        await node.txn((txn) => txn.put(key, 'newer'))
+        const safePoint = await pd.updateGcSafePoint(await pd.timestamps(1))
+        await sleep(clock, 5001)
+        await execute(
+          gcKeysCommand({ ...context.kv, keys: [encodeKey(key)], safePoint, writeBytesMax: 1000, sliceMs: 5 }),
+        )
+        throw new WriteOutcomeUnknownError(context.kv.regionId, 'deadline')
+      }
+      const txn = await node.begin(name === 'commit' ? { asyncCommit: false, onePhaseCommit: false } : {})
+      txn.put(key, 'committed')
+      await expect(settle(txn.commit())).rejects.toThrow(UndeterminedCommitError)
+    },
+  )
 
   it('serves only recent timestamps while it cannot read the safe point', async () => {
     await using world = await simulatedNode({ 'gc.enable': false, 'gc.life-time': 5000 })

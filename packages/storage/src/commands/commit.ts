@@ -1,5 +1,5 @@
 import type { Timestamp } from '@stratakv/core'
-import { commitKey, encodeKey, InvalidTxnTsoError, MvccTxn } from '@stratakv/mvcc'
+import { commitKey, encodeKey, InvalidTxnTsoError, MvccTxn, TxnLockNotFoundError } from '@stratakv/mvcc'
 import type { WriteCommand } from '../command.ts'
 import type { RequestContext } from '../request.ts'
 import { CommandPace } from './command-pace.ts'
@@ -26,12 +26,18 @@ export function commitCommand(request: CommitRequest): WriteCommand<CommitRespon
     purpose: 'release',
     context: request.context,
     keys,
-    *decide(reader, { clock }) {
+    *decide(reader, { clock, checkSafePoint }) {
       if (commitTs <= startTs) throw new InvalidTxnTsoError(startTs, commitTs)
       const txn = new MvccTxn(startTs)
       const pace = new CommandPace(clock)
       for (const key of keys) {
-        yield* commitKey(reader, txn, key, commitTs)
+        try {
+          yield* commitKey(reader, txn, key, commitTs)
+        } catch (error) {
+          // GC may have removed the record of an earlier attempt, so a missing lock does not prove a rollback.
+          if (error instanceof TxnLockNotFoundError) checkSafePoint?.(startTs)
+          throw error
+        }
         if (pace.isPauseDue()) yield pace.pause()
       }
       return releasing(txn, commitTs, { commitTs })
