@@ -97,3 +97,19 @@ it('a store with data of one API version does not start with another, and names 
     await rm(dataDir, { recursive: true, force: true })
   }
 })
+
+it("a node with only TiDB's data restarts with API V2, although that turns TTL on", async () => {
+  const dataDir = await mkdtemp(join(tmpdir(), 'stratakv-api-version-'))
+  try {
+    {
+      await using first = await serveTestNode({}, { dataDir })
+      await first.node.txn((txn) => txn.put('t1', 'row'))
+    }
+    await using second = await serveTestNode(v2, { dataDir })
+    const version = await second.node.placementDriver.timestamps(1)
+    const get = kvrpcpb.GetRequest.create({ context: second.route.context, key: bytes('t1'), version })
+    expect((await second.store.call(tikvMethods.kvGet, get)).value).toEqual(bytes('row'))
+  } finally {
+    await rm(dataDir, { recursive: true, force: true })
+  }
+})

@@ -79,6 +79,15 @@ describe.each(rawModes)('raw commands of $name', (mode) => {
     expect(await swap(undefined, '3')).toEqual({ succeeded: true, previousValue: undefined })
   })
 
+  it('checksum a range whose bounds are one zero byte past a key', async () => {
+    const fixture = await rawFixture(mode)
+    const { storage, context, key } = fixture
+    await fill(fixture, 'abc')
+    const { crc64 } = plainChecksum()
+    const sum = await storage.raw.checksum({ context, ranges: [{ start: key('a\0'), end: key('b\0') }] })
+    expect(sum).toMatchObject({ totalKvCount: 1, checksum: crc64(bytes('B'), crc64(key('b'))) })
+  })
+
   it('sum up live pairs as the client knows them', async () => {
     const fixture = await rawFixture(mode)
     const { storage, context, key, at, range } = fixture

@@ -48,6 +48,19 @@ describe('versions of raw keys', () => {
     expect(timestampsOf(kv)[1]! > ofOthers).toBe(true)
   })
 
+  it('are newer after a merge than all versions of the source region', async () => {
+    const placementDriver = countedTimestamps()
+    const { storage, kv, at } = await rawFixture(v2, {}, { placementDriver })
+    const put = () => storage.raw.put({ ...at('a'), value: bytes('1') })
+    await put()
+    const ofSource = await placementDriver.timestamps(1000)
+    storage.observer.onRegionChange?.({ type: 'merge', region: wholeRegion, source: { ...wholeRegion, id: 9 } })
+    await expect(put()).rejects.toThrow(MaxTimestampNotSyncedError)
+    await storage.awaitMaxTs()
+    await put()
+    expect(timestampsOf(kv)[1]).toBeGreaterThan(ofSource)
+  })
+
   it('are refused by name when another store leads', async () => {
     const { storage, kv, at } = await rawFixture(v2)
     storage.observer.onEndLeading?.(wholeRegion)

@@ -167,6 +167,19 @@ describe('a live cluster', () => {
     expect(after.safePoint).toBeGreaterThan(manifest.ts)
   })
 
+  it('is not backed up when PD ignores a service safe point that comes too late', async () => {
+    await using source = await serve()
+    const { cluster, placementDriver } = source
+    const protect = cluster.protect.bind(cluster)
+    cluster.protect = async (name, ts, ttlSeconds) => {
+      await placementDriver.updateServiceSafePoint('gc_worker', ts + 1n, Number.POSITIVE_INFINITY)
+      return protect(name, ts, ttlSeconds)
+    }
+    await expect(takeBackup({ fs, clock, random, checksum, cluster }, backupOptions())).rejects.toThrow(
+      /garbage|safe point/,
+    )
+  })
+
   it('gives its raw keys, which a second cluster then has by its own checksum', async () => {
     await using source = await serve()
     await using target = await serve()
