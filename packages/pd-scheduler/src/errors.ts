@@ -38,6 +38,16 @@ export class MetadataValueError extends StrataError {
   }
 }
 
+/** A request would have saved a record that cannot be loaded again. The record was neither replicated nor written. */
+export class InvalidMetadataError extends StrataError {
+  readonly code = 'PD_INVALID_METADATA'
+  readonly key: string
+  constructor(key: string, reason: string, options?: ErrorOptions) {
+    super(`cannot save ${JSON.stringify(key)}: ${reason}. Check the values in the request`, options)
+    this.key = key
+  }
+}
+
 /** The file was written by a newer StrataKV. */
 export class MetadataVersionError extends StrataError {
   readonly code = 'PD_METADATA_VERSION'

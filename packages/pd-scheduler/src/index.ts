@@ -11,6 +11,7 @@ export {
   InvalidBootstrapError,
   InvalidCountError,
   InvalidEtcdRequestError,
+  InvalidMetadataError,
   InvalidRegionError,
   InvalidSafePointError,
   InvalidSchedulerError,

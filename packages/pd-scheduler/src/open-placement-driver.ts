@@ -3,6 +3,7 @@ import { createDurableDirectory } from './durable-directory.ts'
 import { groupKeys } from './member/group-records.ts'
 import { GroupFolderError } from './member/member-errors.ts'
 import { MetadataStore } from './metadata-store.ts'
+import { validating } from './metadata-validation.ts'
 import { encodeDecimal, metadataKeys } from './persisted-values.ts'
 import {
   EmbeddedPlacementDriver,
@@ -41,7 +42,7 @@ export async function openPlacementDriver(
       ])
     }
     const store = metadata
-    const driver = new EmbeddedPlacementDriver(deps, options, store, async () => {
+    const driver = new EmbeddedPlacementDriver(deps, options, validating(store), async () => {
       await store.close()
       await lock.release()
     })

@@ -1,5 +1,5 @@
 import { fromHex, type Peer, type PeerRole, type Region, type StoreMeta, toHex } from '@stratakv/core'
-import { MetadataValueError } from './errors.ts'
+import { InvalidMetadataError, MetadataValueError } from './errors.ts'
 import type { StoreSettings } from './stores.ts'
 
 /**
@@ -214,8 +214,14 @@ export function decodeRegion(json: RegionJson): Region {
   }
 }
 
+/** UTF-8 maps all lone surrogates to one character, so different names would overwrite each other. @throws InvalidMetadataError */
+export function checkWellFormed(name: string): void {
+  if (/\p{Surrogate}/u.test(name)) throw new InvalidMetadataError(name, 'the name is not valid Unicode')
+}
+
 /** Text that operators choose can contain anything. */
 function hexText(text: string): string {
+  checkWellFormed(text)
   return toHex(encodeText(text))
 }
 

@@ -4,7 +4,8 @@ import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { GroupLog } from '../src/member/group-log.ts'
 import { beginGroup, openMemberFolder, progressOf } from '../src/member/member-folder.ts'
-import { entryBytesMax, MemberNode } from '../src/member/member-node.ts'
+import { MemberNode } from '../src/member/member-node.ts'
+import { commitBytesMax } from '../src/metadata-validation.ts'
 
 /** The node of a member that is alone, and so leads at once. */
 async function lonelyNode() {
@@ -37,7 +38,7 @@ async function lonelyNode() {
   return { node, store, clock, failures }
 }
 
-const put = (key: string, bytes = 1) => [{ key, value: new Uint8Array(bytes) }]
+const put = (key: string, bytes = 1) => [{ key: `scheduler_config/${key}`, value: new Uint8Array(bytes) }]
 
 describe('the node of a member', () => {
   it('takes a limited number of changes at a time, and refuses further ones', async () => {
@@ -45,23 +46,23 @@ describe('the node of a member', () => {
     const taken = Array.from({ length: 10_000 }, (_, at) => node.propose(put(`${at}`)))
     await expect(node.propose(put('one more'))).rejects.toThrow(PdBusyError)
     await clock.settle(Promise.all(taken), 1000)
-    expect(store.get('9999')).toBeDefined()
-    expect(store.get('one more')).toBeUndefined()
+    expect(store.get('scheduler_config/9999')).toBeDefined()
+    expect(store.get('scheduler_config/one more')).toBeUndefined()
     await clock.settle(node.propose(put('one more')), 1000)
   })
 
   it('takes changes up to the size of a record', async () => {
     const { node } = await lonelyNode()
-    await expect(node.propose(put('too large', entryBytesMax))).rejects.toThrow(PdLimitError)
+    await expect(node.propose(put('too large', commitBytesMax))).rejects.toThrow(PdLimitError)
   })
 
   it('takes a limited number of bytes at a time', { tags: 'long' }, async () => {
     const { node, store, clock } = await lonelyNode()
-    const size = entryBytesMax - 100
+    const size = commitBytesMax - 100
     const taken = Array.from({ length: 4 }, (_, at) => node.propose(put(`large ${at}`, size)))
     await expect(node.propose(put('one more', size))).rejects.toThrow(PdBusyError)
     await clock.settle(Promise.all(taken), 1000)
-    expect(store.get('large 3')).toHaveLength(size)
+    expect(store.get('scheduler_config/large 3')).toHaveLength(size)
   })
 
   it('answers nobody after it was stopped', async () => {

@@ -1,5 +1,6 @@
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { labelValue } from '../schedule/placement/placement-rule.ts'
+import { ruleKey } from '../schedule/placement/rule-set.ts'
 import {
   defaultPlacementConfig,
   InvalidPlacementConfigError,
@@ -224,6 +225,12 @@ function refuseAgainstRules(pd: EmbeddedPlacementDriver, changes: Partial<Placem
   if (changes.enablePlacementRules === false && hasTiFlash) {
     // Only rules ask for the replicas there. Without rules they would all be removed.
     throw new HttpError(400, 'cannot disable placement rules with TiFlash nodes')
+  }
+  if ((changes.maxReplicas ?? 1) > 1 && pd.rules.set.rules.get(ruleKey('pd', 'default'))?.role === 'leader') {
+    throw new HttpError(
+      400,
+      'max-replicas must be 1 while the placement rule pd/default has the role leader; change the rules instead',
+    )
   }
   const ofDefaultRule = ['maxReplicas', 'locationLabels', 'isolationLevel'] as const
   const hidden = ofDefaultRule.find(

@@ -8,7 +8,7 @@ import {
   StoreTombstoneError,
 } from '../errors.ts'
 import { InvalidPlacementConfigError } from '../schedule/placement-config.ts'
-import { HttpError, type RouteCall } from './http-routes.ts'
+import { HttpError, isInvalidRequest, type RouteCall } from './http-routes.ts'
 
 const regionLimitDefault = 16
 const regionLimitMax = 10_240
@@ -74,6 +74,7 @@ export async function withStatus<T>(change: Promise<T>): Promise<T> {
       error instanceof InvalidVersionError ||
       error instanceof InvalidPlacementConfigError
     if (isRefused) throw new HttpError(400, error.message)
+    if (isInvalidRequest(error)) throw error
     if (error instanceof StrataError) throw new HttpError(500, error.message)
     throw error
   }

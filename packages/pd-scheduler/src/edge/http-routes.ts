@@ -1,4 +1,5 @@
-import type { HttpAnswer, HttpHandler, MaybePromise } from '@stratakv/core'
+import { type HttpAnswer, type HttpHandler, InvalidArgumentError, type MaybePromise } from '@stratakv/core'
+import { InvalidMetadataError, PdLimitError } from '../errors.ts'
 import { type Json, jsonText, WrittenJson } from './json-text.ts'
 
 /** A request as a route sees it. */
@@ -46,9 +47,15 @@ export function routed(prefix: string, routes: readonly Route[]): HttpHandler {
       return json(200, await found.route.answer({ query, body, bytes, parameter }))
     } catch (error) {
       if (error instanceof HttpError) return json(error.status, error.message)
+      if (isInvalidRequest(error)) return json(400, error.message)
       throw error
     }
   }
+}
+
+/** True for the validation errors that any route may throw. */
+export function isInvalidRequest(error: unknown): error is Error {
+  return [InvalidArgumentError, InvalidMetadataError, PdLimitError].some((type) => error instanceof type)
 }
 
 /** @param search the query, with or without the `?` before it */

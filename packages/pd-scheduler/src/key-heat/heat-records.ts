@@ -3,8 +3,8 @@ import { HeatBorders } from './heat-borders.ts'
 import { HeatColumn } from './heat-column.ts'
 import { HeatHistory } from './heat-history.ts'
 
-const bordersKey = 'key_heat/1/borders'
-const columnPrefix = 'key_heat/1/column/'
+export const bordersKey = 'key_heat/1/borders'
+export const columnPrefix = 'key_heat/1/column/'
 
 /**
  * Keeps a heat history in the metadata, so that it survives a restart and other members have it. Only columns that have changed since the last

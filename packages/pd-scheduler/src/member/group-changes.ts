@@ -1,12 +1,22 @@
+import { checkArgument } from '@stratakv/core'
 import type { ConfChangeSingle } from '@stratakv/raft'
 import type { MetadataChange } from '../metadata.ts'
 import { encodeMember, groupKeys } from './group-records.ts'
 import { MemberChangeError, MemberNotFoundError, PdNotLeaderError } from './member-errors.ts'
-import { addressOfMember, type GroupMember, isSameInfo, type MemberId, type MemberInfo } from './member-info.ts'
+import {
+  addressOfMember,
+  type GroupMember,
+  isMemberInfo,
+  isSameInfo,
+  type MemberId,
+  type MemberInfo,
+} from './member-info.ts'
 import type { MemberNode } from './member-node.ts'
 
 /** A new member may vote when it lacks at most this many entries. Otherwise the group could wait for it. */
 const missingEntryCountMax = 100
+/** Keeps the membership within the room that each metadata record reserves for it. */
+const memberCountMax = 64
 
 export interface GroupChangesDeps {
   readonly node: MemberNode
@@ -27,14 +37,18 @@ export class GroupChanges {
   /**
    * Adds a member, which gets a copy of everything and votes as soon as it has caught up. For a known member, notes its name and URLs.
    * Resolves when the group knows the member.
-   * @throws PdNotLeaderError, MemberChangeError, PdBusyError
+   * @throws InvalidArgumentError, PdNotLeaderError, MemberChangeError, PdBusyError
    */
   async add(info: MemberInfo): Promise<void> {
     const { node, members, isRemoved } = this.#deps
+    checkArgument('member', info, isMemberInfo)
     if (node.leadingTerm === undefined) throw new PdNotLeaderError(undefined)
     if (isRemoved(info.id)) throw new MemberChangeError(`the member ${info.id} was removed and cannot come back`)
     const known = members().find(({ id }) => id === info.id)
     if (known !== undefined && isSameInfo(known, info)) return
+    if (known === undefined && members().length >= memberCountMax) {
+      throw new MemberChangeError(`there are already ${memberCountMax} members; remove one first`)
+    }
     const record = putMember(info)
     if (known !== undefined) await node.propose([record])
     else await node.changeMembers([{ type: 'add-learner-node', nodeId: info.id }], [record])

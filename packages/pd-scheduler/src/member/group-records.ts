@@ -11,6 +11,7 @@ export const groupKeys = {
   memberPrefix: 'group/member/',
   /** Ids of removed members. They are kept, so that a removed member can be told when it comes back. */
   removed: (id: MemberId) => `group/removed/${id}`,
+  removedPrefix: 'group/removed/',
 } as const
 
 /** True for what each member has of its own. Everything else is the same on all members. */

@@ -1,5 +1,5 @@
-import { type Clock, isPromise, type Rpc, type Timer } from '@stratakv/core'
-import { addressOfMember, type MemberInfo } from './member-info.ts'
+import { type Clock, is, type Rpc, type Timer } from '@stratakv/core'
+import { addressOfMember, isMemberInfo, type MemberInfo } from './member-info.ts'
 import { type MemberAnswer, memberMethods } from './member-methods.ts'
 
 export type SearchStep =
@@ -127,6 +127,13 @@ export class GroupSearch {
   }
 }
 
+const isLookResponse = is.having<MemberAnswer>({
+  self: isMemberInfo,
+  cluster: is.optional(is.string),
+  leader: is.optional(isMemberInfo),
+  join: is.optional(is.arrayOf(is.string)),
+})
+
 /** Asks all members of a list but the asking one who they are. Those that do not answer in time are missing in the result. */
 export async function askMembers(
   { rpc, self }: { readonly rpc: Rpc; readonly self: MemberInfo },
@@ -136,8 +143,8 @@ export async function askMembers(
   const others = addresses.filter((address) => address !== addressOfMember(self))
   const answers = new Map<string, MemberAnswer>()
   const ask = async (address: string) => {
-    const call = rpc.unary(address, memberMethods.look, {}, { timeoutMs })
-    answers.set(address, isPromise(call) ? await call : call)
+    const response = await rpc.unary(address, memberMethods.look, {}, { timeoutMs })
+    if (isLookResponse(response) === undefined) answers.set(address, response)
   }
   await Promise.allSettled(others.map(ask))
   // In the order of the list, so that the decision does not depend on who answers first.

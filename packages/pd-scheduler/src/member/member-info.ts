@@ -1,3 +1,5 @@
+import { type Check, is } from '@stratakv/core'
+
 /** Id of one member of the placement driver: the id of its Raft node, and PD's `member_id`. Random, made once for each data folder. */
 export type MemberId = number
 
@@ -14,6 +16,34 @@ export interface GroupMember extends MemberInfo {
   /** False while the member catches up. It does not count for majorities then. */
   readonly isVoter: boolean
 }
+
+const textLengthMax = 1024
+const urlCountMax = 16
+
+export const isMemberName = is.satisfying(
+  `a string of 1 to ${textLengthMax} characters`,
+  (name) => typeof name === 'string' && name !== '' && name.length <= textLengthMax,
+)
+
+function isUrl(url: unknown): boolean {
+  return (
+    typeof url === 'string' &&
+    url.length <= textLengthMax &&
+    /^https?:\/\/[^\s/@?#\\]+\/?$/.test(url) &&
+    URL.canParse(url)
+  )
+}
+
+export const isClientUrls = is.satisfying(
+  `an array of 1 to ${urlCountMax} URLs such as "http://127.0.0.1:2379"`,
+  (urls) => Array.isArray(urls) && urls.length > 0 && urls.length <= urlCountMax && [...urls].every(isUrl),
+)
+
+export const isMemberInfo: Check = is.having<MemberInfo>({
+  id: is.integer(1),
+  name: isMemberName,
+  clientUrls: isClientUrls,
+})
 
 /** `host:port` of a URL or address. */
 export function addressOf(url: string): string {

@@ -1,4 +1,4 @@
-import { ClosedError, isPromise, type Rpc, RpcStatusError } from '@stratakv/core'
+import { isPromise, type Rpc } from '@stratakv/core'
 import type { Message } from '@stratakv/raft'
 import { encodeMessage } from '@stratakv/raft/wire'
 import { addressOfMember, type MemberId, type MemberInfo } from './member-info.ts'
@@ -86,11 +86,9 @@ export class MemberLinks {
       const call = rpc.unary(address, memberMethods.step, packet, { timeoutMs: this.#options.timeoutMs })
       const answer: PacketAnswer = isPromise(call) ? await call : call
       if (answer.isRemoved && !this.#isClosed) onRemoved()
-    } catch (error) {
-      if (this.#isClosed) return
-      // Whatever the reason is, Raft sends again what matters.
-      if (error instanceof RpcStatusError || error instanceof ClosedError) onUnreachable(id)
-      else throw error
+    } catch {
+      // Any program may be listening at that address, so a malformed response is no bug here. Raft retransmits what matters.
+      if (!this.#isClosed) onUnreachable(id)
     }
   }
 }

@@ -13,15 +13,10 @@ import {
   VoteEmbargo,
 } from '@stratakv/raft'
 import { eraftConfChanges } from '@stratakv/raft/wire'
-import { PdBusyError, PdLimitError } from '../errors.ts'
-import {
-  decodeRecord,
-  encodeRecord,
-  type MetadataChange,
-  recordBytesMax,
-  recordHeaderBytes,
-} from '../metadata-format.ts'
+import { PdBusyError } from '../errors.ts'
+import { decodeRecord, encodeRecord, type MetadataChange } from '../metadata-format.ts'
 import type { MetadataStore } from '../metadata-store.ts'
+import { validateChanges } from '../metadata-validation.ts'
 import { encodeDecimal, metadataKeys } from '../persisted-values.ts'
 import type { GroupLog } from './group-log.ts'
 import { encodeProgress, type GroupProgress, groupKeys } from './group-records.ts'
@@ -66,10 +61,6 @@ export interface MemberNodeOptions {
 const proposalCountMax = 10_000
 /** Data of entries that may wait for a majority, in bytes. */
 const uncommittedBytesMax = 64 * 1024 * 1024
-/** The progress is saved in the same record as the changes of an entry, so the entry must leave room for it. */
-const progressBytesMax = 4096
-/** Largest entry, in bytes. */
-export const entryBytesMax = recordBytesMax - recordHeaderBytes - progressBytesMax
 /**
  * Committed entries that are being applied, in bytes. An entry has at least 16, so that there are fewer of them than the metadata store lets
  * wait.
@@ -233,15 +224,10 @@ export class MemberNode {
 
   /**
    * Proposes changes of the metadata. Resolves when a majority has them and this member has applied them, durably.
-   * @throws PdNotLeaderError, PdBusyError, PdLimitError
+   * @throws PdNotLeaderError, PdBusyError, PdLimitError, InvalidMetadataError
    */
   propose(changes: readonly MetadataChange[]): Promise<void> {
-    return this.#propose('normal', () => {
-      const data = encodeRecord(0n, changes)
-      if (data.length > entryBytesMax)
-        throw new PdLimitError('bytes in one metadata commit', entryBytesMax, data.length)
-      this.#node.propose(data)
-    })
+    return this.#propose('normal', changes, (record) => this.#node.propose(record))
   }
 
   /**
@@ -249,8 +235,7 @@ export class MemberNode {
    * @throws PdNotLeaderError, PdBusyError, MemberChangeError
    */
   changeMembers(changes: readonly ConfChangeSingle[], metadata: readonly MetadataChange[]): Promise<void> {
-    return this.#propose('conf-change-v2', () => {
-      const context = encodeRecord(0n, metadata)
+    return this.#propose('conf-change-v2', metadata, (context) => {
       this.#node.proposeConfChange('conf-change-v2', eraftConfChanges.encode({ transition: 'auto', changes, context }))
     })
   }
@@ -278,12 +263,13 @@ export class MemberNode {
     this.#proposals.failAll(error)
   }
 
-  #propose(type: Entry['type'], give: () => void): Promise<void> {
+  #propose(type: Entry['type'], changes: readonly MetadataChange[], give: (record: Uint8Array) => void): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.#isStopped || this.#node.role !== 'leader') throw new PdNotLeaderError(undefined)
       if (this.#proposals.count >= proposalCountMax) throw new PdBusyError('changes of the metadata', proposalCountMax)
+      validateChanges(changes)
       try {
-        give()
+        give(encodeRecord(0n, changes))
       } catch (error) {
         if (!(error instanceof RaftProposalDroppedError)) throw error
         const isLeaving = this.#node.status.transferee !== 0 || !this.#node.progress.has(this.#options.id)

@@ -5,7 +5,7 @@ import type { MetadataStore } from '../metadata-store.ts'
 import { metadataKeys, PersistedValues } from '../persisted-values.ts'
 import { groupKeys } from './group-records.ts'
 import { progressOf } from './member-folder.ts'
-import { addressOfMember, type MemberId, type MemberInfo } from './member-info.ts'
+import { addressOfMember, isMemberInfo, type MemberId, type MemberInfo } from './member-info.ts'
 import { MemberLinks } from './member-links.ts'
 import { memberMethods, type PacketAnswer, type PacketHeader } from './member-methods.ts'
 import type { MemberNode } from './member-node.ts'
@@ -150,6 +150,9 @@ export class MemberTraffic {
   #isOfRemoved({ cluster, from, to }: PacketHeader): boolean {
     const { self, store } = this.#deps
     const own = this.#cluster
+    const invalid = isMemberInfo(from)
+    if (invalid !== undefined)
+      throw new RpcStatusError(rpcStatus.invalidArgument, `from${invalid.path} ${invalid.reason}`)
     if (to !== self.id) {
       throw new RpcStatusError(rpcStatus.notFound, `the member ${to} is not at this address; ${self.id} is`)
     }

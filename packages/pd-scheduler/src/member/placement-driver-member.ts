@@ -1,5 +1,6 @@
 import {
   type ClusterId,
+  InvalidArgumentError,
   type MethodBinding,
   NoSpaceError,
   type RaftLogEngine,
@@ -212,7 +213,8 @@ export class PlacementDriverMember {
           return {}
         } catch (error) {
           if (!(error instanceof StrataError)) throw error
-          throw new RpcStatusError(rpcStatus.unavailable, error.message, { cause: error })
+          const status = error instanceof InvalidArgumentError ? rpcStatus.invalidArgument : rpcStatus.unavailable
+          throw new RpcStatusError(status, error.message, { cause: error })
         }
       }),
     ]

@@ -52,7 +52,8 @@ const defaultKey = ruleKey('pd', 'default')
  * The placement rules of the cluster. They are kept across restarts.
  *
  * The rule `default` of the group `pd` is there from the beginning. Its count, location labels and isolation level are the options
- * `max-replicas`, `location-labels` and `isolation-level`: a change of the rule changes the options, and the other way round.
+ * `max-replicas`, `location-labels` and `isolation-level`: a change of the rule changes the options, and the other way round. With the
+ * role `leader`, its count is always 1.
  */
 export class PlacementRules {
   readonly #deps: PlacementRulesDeps
@@ -65,9 +66,7 @@ export class PlacementRules {
   constructor(deps: PlacementRulesDeps) {
     const { values } = deps
     this.#deps = deps
-    const rules = values.decodeAll(metadataKeys.placementRulePrefix, (json: RuleJson | RemovedRule) =>
-      'isRemoved' in json ? undefined : readRule(json),
-    )
+    const rules = values.decodeAll(metadataKeys.placementRulePrefix, decodeRule)
     const groups = values.decodeAll(metadataKeys.ruleGroupPrefix, (json: RuleGroupJson) => readGroup(json))
     this.#isDefaultRemoved = rules.includes(undefined)
     this.#saved = {
@@ -171,13 +170,20 @@ export class PlacementRules {
     if (this.#present?.config !== config) {
       const usual = defaultRule(config)
       const rules = new Map(this.#saved.rules)
-      if (!this.#isDefaultRemoved) rules.set(defaultKey, { ...(rules.get(defaultKey) ?? usual), ...followed(usual) })
+      const rule = { ...(rules.get(defaultKey) ?? usual), ...followed(usual) }
+      // The options change independently of the rules, also between restarts, and must never make the rules invalid.
+      if (!this.#isDefaultRemoved) rules.set(defaultKey, rule.role === 'leader' ? { ...rule, count: 1 } : rule)
       const set = { rules, groups: this.#saved.groups }
       const only = { rules: new Map([[defaultKey, usual]]), groups: new Map() }
       this.#present = { config, set, index: new RuleIndex(config.enablePlacementRules ? set : only) }
     }
     return this.#present
   }
+}
+
+/** Returns `undefined` for the marker of a removed default rule. @throws InvalidPlacementRuleError, InvalidHexKeyError */
+export function decodeRule(json: RuleJson | RemovedRule): PlacementRule | undefined {
+  return 'isRemoved' in json ? undefined : readRule(json)
 }
 
 /** The rule that a cluster has from the beginning. */

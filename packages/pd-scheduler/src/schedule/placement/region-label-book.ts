@@ -111,10 +111,9 @@ export class RegionLabelBook implements RegionLabels {
       .map((rule) => ({ ...rule, labels: rule.labels.filter(({ expiresAtMs }) => expiresAtMs >= now) }))
       .filter(({ labels }) => labels.length > 0)
     this.#rules = new Map(rules.map((rule) => [rule.id, rule]))
-    this.#validUntilMs = Math.min(
-      Number.POSITIVE_INFINITY,
-      ...rules.flatMap(({ labels }) => labels.map(({ expiresAtMs }) => expiresAtMs)),
-    )
+    this.#validUntilMs = rules
+      .flatMap(({ labels }) => labels)
+      .reduce((first, { expiresAtMs }) => Math.min(first, expiresAtMs), Number.POSITIVE_INFINITY)
     return new RangeIndex(rules.flatMap((rule) => rule.ranges.map((range) => ({ range, item: rule }))))
   }
 }

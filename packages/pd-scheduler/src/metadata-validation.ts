@@ -1,0 +1,103 @@
+import { InvalidMetadataError, PdLimitError } from './errors.ts'
+import { decodeEntry } from './etcd-kv.ts'
+import { decodeService } from './gc-safe-points.ts'
+import { HeatBorders } from './key-heat/heat-borders.ts'
+import { HeatColumn } from './key-heat/heat-column.ts'
+import { bordersKey, columnPrefix } from './key-heat/heat-records.ts'
+import { decodeKeyspace } from './keyspace-record.ts'
+import { decodeMember, groupKeys } from './member/group-records.ts'
+import type { Metadata, MetadataChange } from './metadata.ts'
+import { changeBytes, keyBytesMax, recordBytesMax, recordHeaderBytes } from './metadata-format.ts'
+import {
+  checkWellFormed,
+  decodeRegion,
+  decodeStore,
+  decodeStoreSettings,
+  isCount,
+  metadataKeys,
+  parseDecimal,
+} from './persisted-values.ts'
+import { decodeRule } from './schedule/placement/placement-rules.ts'
+import { readRegionLabelRule } from './schedule/placement/region-label-format.ts'
+import { readGroup } from './schedule/placement/rule-format.ts'
+
+/** Throws if the value cannot be loaded. `keyRest` is the part of the key after its prefix. */
+type Decoder = (value: Uint8Array, keyRest: string) => unknown
+
+const utf8 = new TextDecoder()
+const decimal: Decoder = (value) => parseDecimal(utf8.decode(value))
+const count: Decoder = (value) => {
+  if (!isCount(Number(decimal(value, '')))) throw new TypeError('it exceeds 2^53 - 1')
+}
+/** For records whose loader accepts any value. */
+const opaque: Decoder = () => {}
+
+function json(decode: (json: never, keyRest: string) => unknown): Decoder {
+  return (value, keyRest) => decode(JSON.parse(utf8.decode(value)) as never, keyRest)
+}
+
+/** Every kind of record that may be written, by key, or by prefix if that ends with a slash. */
+const decoders = Object.entries<Decoder>({
+  [metadataKeys.regionPrefix]: json(decodeRegion),
+  [metadataKeys.idWindowEnd]: count,
+  [metadataKeys.tsoWindowEnd]: count,
+  [metadataKeys.bootstrapTime]: count,
+  [metadataKeys.clusterVersion]: opaque,
+  [metadataKeys.storePrefix]: json(decodeStore),
+  [metadataKeys.storeSettingsPrefix]: json(decodeStoreSettings),
+  [metadataKeys.gcSafePoint]: decimal,
+  [metadataKeys.serviceSafePointPrefix]: json(decodeService),
+  [metadataKeys.placementRulePrefix]: json(decodeRule),
+  [metadataKeys.ruleGroupPrefix]: json(readGroup),
+  [metadataKeys.regionLabelPrefix]: json((rule) => readRegionLabelRule(rule, 0)),
+  [metadataKeys.keyspacePrefix]: json(decodeKeyspace),
+  [metadataKeys.config]: json(Object.keys),
+  [metadataKeys.schedulerPrefix]: opaque,
+  [metadataKeys.etcdRevision]: count,
+  [metadataKeys.etcdPrefix]: json(decodeEntry),
+  [bordersKey]: (value) => HeatBorders.decode(value),
+  [columnPrefix]: (value) => new HeatColumn(value),
+  [groupKeys.memberPrefix]: json(decodeMember),
+  [groupKeys.removedPrefix]: opaque,
+})
+
+/** A member saves its applied index and membership in the same record as a commit, so the commit must leave room for them. */
+export const commitBytesMax = recordBytesMax - recordHeaderBytes - 4096
+/** In UTF-16 code units, each of which takes up to 3 bytes. */
+const keyLengthMax = keyBytesMax / 3
+
+/**
+ * Checks that a commit can be applied, and that the decoders that run at startup accept each record. A committed Raft entry cannot be
+ * withdrawn: one that fails there would stop every member, again after each restart.
+ * @throws InvalidMetadataError, PdLimitError
+ */
+export function validateChanges(changes: readonly MetadataChange[]): void {
+  const sizeBytes = changes.reduce((sum, change) => sum + changeBytes(change), 0)
+  if (sizeBytes > commitBytesMax) throw new PdLimitError('bytes in one metadata commit', commitBytesMax, sizeBytes)
+  for (const { key, value } of changes) {
+    if (key.length > keyLengthMax) throw new PdLimitError('metadata key length', keyLengthMax, key.length)
+    checkWellFormed(key)
+    const found = decoders.find(([name]) => (name.endsWith('/') ? key.startsWith(name) : key === name))
+    if (found === undefined) throw new InvalidMetadataError(key, 'no decoder is registered for this key')
+    const [name, decode] = found
+    try {
+      if (value !== undefined) decode(value, key.slice(name.length))
+    } catch (cause) {
+      throw new InvalidMetadataError(key, (cause as Error).message, { cause })
+    }
+  }
+}
+
+/** Runs {@link validateChanges} before each commit. */
+export function validating(metadata: Metadata): Metadata {
+  return {
+    path: metadata.path,
+    get: (key) => metadata.get(key),
+    entries: (prefix) => metadata.entries(prefix),
+    checkCurrent: () => metadata.checkCurrent(),
+    async commit(changes) {
+      validateChanges(changes)
+      await metadata.commit(changes)
+    },
+  }
+}
