@@ -291,11 +291,10 @@ describe('the members of a group', () => {
     await pd.close()
     // The sample's folder is another one than the group's.
     await first!.disk.rename('data/pd', 'pd')
-    await group.clock.settle(first!.start(), 5000)
+    for (const machine of [first!, ...others]) await group.clock.settle(machine.start(), 5000)
     const leader = await group.leader()
     expect(leader.member!.current!.id).toBe(id)
     expect(await group.clock.settle(leader.member!.current!.timestamps(1), 1000)).toBeGreaterThan(timestamp)
-    for (const machine of others) await group.clock.settle(machine.start(), 5000)
     await group.until(() => leader.member!.members.filter(({ isVoter }) => isVoter).length === 3)
     leader.crash()
     const next = await group.leader()

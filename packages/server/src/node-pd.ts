@@ -79,6 +79,7 @@ export async function openNodePd(
   if (join.length > 0) {
     const member = await openPdMember({ rpc, profiler, ...deps }, place, config)
     try {
+      await member.joined(signal)
       await awaitPlacementDriver({ rpc, ...deps }, join, signal)
     } catch (error) {
       await member.close()

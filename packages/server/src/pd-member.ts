@@ -1,11 +1,14 @@
 import {
   ByteQuota,
   type Clock,
+  type ClusterId,
   type FileSystem,
   MiB,
   type RaftLogEngine,
   type Random,
   type Rpc,
+  RpcStatusError,
+  rpcStatus,
   StrataError,
   systemRandom,
 } from '@stratakv/core'
@@ -49,6 +52,11 @@ export interface OpenPdMember {
    * uses them.
    */
   readonly diskFailed: Promise<Error>
+  /**
+   * Resolves to the cluster id once this member belongs to a group.
+   * @throws JoinListError, the error of a failed disk, RpcStatusError CANCELLED when `signal` is aborted
+   */
+  joined(signal?: AbortSignal): Promise<ClusterId>
   /** URL of the pages in a browser, with the token of the cluster if they ask for one. Rejects while no member leads. */
   dashboardUrl(): Promise<string>
   /** Lets another member lead, if this one does, so that nobody waits for an election after `close`. Never rejects. */
@@ -121,11 +129,32 @@ export async function openPdMember(deps: PdMemberDeps, directory: string, config
     return {
       ...{ member, address: edge.address, diskFailed, close },
       dashboardUrl: () => dashboardUrl(token, config, 'pd', edge.address),
+      joined: (signal) => joined(member, signal),
       handOver: () => handOver(member, logger),
     }
   } catch (error) {
     await close().catch(() => {})
     throw error
+  }
+}
+
+async function joined(member: PlacementDriverMember, signal: AbortSignal | undefined): Promise<ClusterId> {
+  let check = () => {}
+  const outcome = new Promise<ClusterId>((resolve, reject) => {
+    check = () => {
+      if (member.members.length > 0) resolve(member.clusterId!)
+      else if (signal?.aborted) reject(new RpcStatusError(rpcStatus.cancelled, 'aborted while joining the PD cluster'))
+    }
+    void member.failed.then(reject)
+  })
+  const unfollow = member.follow(check)
+  signal?.addEventListener('abort', check)
+  check()
+  try {
+    return await outcome
+  } finally {
+    unfollow()
+    signal?.removeEventListener('abort', check)
   }
 }
 

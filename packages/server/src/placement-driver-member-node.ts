@@ -67,7 +67,10 @@ export class PlacementDriverMemberNode implements AsyncDisposable {
       if (profiler !== undefined) steps.push(() => profiler.close())
       const opened = await openPdMember({ ...deps, profiler: () => profiler }, directory, config)
       steps.push(opened.close, opened.handOver)
-      const awaitLeader = (signal?: AbortSignal) => awaitPlacementDriver(deps, config['embedded-pd.join'], signal)
+      const awaitLeader = async (signal?: AbortSignal) => {
+        await opened.joined(signal)
+        return awaitPlacementDriver(deps, config['embedded-pd.join'], signal)
+      }
       return new PlacementDriverMemberNode(config, opened, awaitLeader, steps)
     } catch (error) {
       await shutDown(steps.reverse()).catch(() => {})

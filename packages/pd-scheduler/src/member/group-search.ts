@@ -7,24 +7,40 @@ export type SearchStep =
   | { readonly type: 'join'; readonly address: string }
   /** Make a new group of these members. */
   | { readonly type: 'found'; readonly members: readonly MemberInfo[] }
+  /** Another member of the list has data too, and two clusters cannot be merged. */
+  | { readonly type: 'conflict'; readonly reason: string }
   | { readonly type: 'wait'; readonly reason: string }
 
 /**
  * Decides what a member does that belongs to no group yet. It joins the group of any member in its list. Only if all of them say that they
  * belong to none either, a new group is made, and only the first in the list may do so. So there are never two.
  *
+ * A member that has run standalone cannot join anybody. It makes the group wherever it is in the list, under the same condition: a member that
+ * does not respond may have a cluster of its own.
+ *
  * @param join the addresses of all members, sorted, with the member's own
  * @param answers what the others have said, by address; those that did not answer are missing
+ * @param ownCluster the id of the cluster that this member has served standalone, if any
  */
 export function nextSearchStep(
   self: MemberInfo,
   join: readonly string[],
   answers: ReadonlyMap<string, MemberAnswer>,
+  ownCluster: string | undefined,
 ): SearchStep {
   const own = addressOfMember(self)
-  for (const [address, { cluster, leader }] of answers) {
-    if (cluster !== undefined)
-      return { type: 'join', address: leader === undefined ? address : addressOfMember(leader) }
+  const owners = [...answers].filter(([, { cluster }]) => cluster !== undefined)
+  if (owners[0] !== undefined) {
+    const [address, { cluster, leader }] = owners[0]
+    const described = owners.map(([at, response]) => `${at} belongs to cluster ${response.cluster}`).join(', ')
+    if (ownCluster !== undefined) {
+      const reason = `${described}, and this node has standalone data of cluster ${ownCluster}. Start all nodes but one with an empty data directory`
+      return { type: 'conflict', reason }
+    }
+    if (owners.some(([, response]) => response.cluster !== cluster)) {
+      return { type: 'wait', reason: `the list to name only one cluster; ${described}` }
+    }
+    return { type: 'join', address: leader === undefined ? address : addressOfMember(leader) }
   }
   const silent = join.filter((address) => address !== own && !answers.has(address))
   if (silent.length > 0) return { type: 'wait', reason: `${silent.join(', ')} to answer` }
@@ -34,6 +50,7 @@ export function nextSearchStep(
       return { type: 'wait', reason: `${address} to have the list ${join.join(',')}; it was started with ${list}` }
     }
   }
+  if (ownCluster !== undefined) return { type: 'found', members: [self] }
   if (own !== join[0]) return { type: 'wait', reason: `${join[0]} to begin the cluster` }
   return { type: 'found', members: [self, ...[...answers.values()].map((answer) => answer.self)] }
 }
@@ -50,6 +67,9 @@ export interface GroupSearchDeps {
   readonly standing: () => 'none' | 'outdated' | 'known'
   readonly leader: () => MemberInfo | undefined
   readonly found: (members: readonly MemberInfo[]) => Promise<void>
+  /** The id of the cluster whose data this member has, decimal. */
+  readonly cluster: () => string | undefined
+  readonly onConflict: (reason: string) => void
   readonly onChange: () => void
 }
 
@@ -109,8 +129,9 @@ export class GroupSearch {
     const { join } = this.#options
     const answers = await askMembers(this.#deps, join, this.#options)
     if (this.#isClosed || this.#deps.standing() !== 'none') return 'the cluster'
-    const step = nextSearchStep(self, join, answers)
-    if (step.type === 'wait') return step.reason
+    const step = nextSearchStep(self, join, answers, this.#deps.cluster())
+    if (step.type === 'conflict') this.#deps.onConflict(step.reason)
+    if (step.type === 'wait' || step.type === 'conflict') return step.reason
     if (step.type === 'join') return this.#join(step.address)
     await found(step.members)
     return 'a majority of the new cluster'
@@ -135,7 +156,7 @@ const isLookResponse = is.having<MemberAnswer>({
 })
 
 /** Asks all members of a list but the asking one who they are. Those that do not answer in time are missing in the result. */
-export async function askMembers(
+async function askMembers(
   { rpc, self }: { readonly rpc: Rpc; readonly self: MemberInfo },
   addresses: readonly string[],
   { timeoutMs }: { readonly timeoutMs: number },

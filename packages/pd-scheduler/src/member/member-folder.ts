@@ -73,9 +73,8 @@ export async function openMemberFolder(
 }
 
 export function progressOf(store: Pick<MetadataStore, 'get' | 'entries' | 'path'>): GroupProgress {
-  const values = new PersistedValues(store)
-  const json = values.required(groupKeys.progress, values.json<GroupProgress>(groupKeys.progress))
-  return decodeProgress(json)
+  // A standalone directory has no progress until it becomes the first of a group.
+  return decodeProgress(new PersistedValues(store).json<GroupProgress>(groupKeys.progress) ?? noProgress)
 }
 
 /**

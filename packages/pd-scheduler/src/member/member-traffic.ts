@@ -4,7 +4,7 @@ import { decodeMessage, RaftRecordError } from '@stratakv/raft/wire'
 import type { MetadataStore } from '../metadata-store.ts'
 import { metadataKeys, PersistedValues } from '../persisted-values.ts'
 import { groupKeys } from './group-records.ts'
-import { progressOf } from './member-folder.ts'
+import { isMemberStore, progressOf } from './member-folder.ts'
 import { addressOfMember, isMemberInfo, type MemberId, type MemberInfo } from './member-info.ts'
 import { MemberLinks } from './member-links.ts'
 import { memberMethods, type PacketAnswer, type PacketHeader } from './member-methods.ts'
@@ -159,6 +159,9 @@ export class MemberTraffic {
     if (own !== undefined && cluster !== '' && cluster !== own) {
       throw new RpcStatusError(rpcStatus.failedPrecondition, `mismatch cluster id, need ${own} but got ${cluster}`)
     }
+    // An old standalone copy of a member's directory has its ids, but has forgotten its votes and its log.
+    if (!isMemberStore(store))
+      throw new RpcStatusError(rpcStatus.failedPrecondition, 'this node belongs to no group yet')
     if (store.get(groupKeys.removed(from.id)) !== undefined) return true
     this.#heard.delete(from.id)
     this.#heard.set(from.id, from)

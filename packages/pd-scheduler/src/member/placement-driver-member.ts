@@ -22,7 +22,7 @@ import {
 import { GroupChanges } from './group-changes.ts'
 import { GroupLog } from './group-log.ts'
 import { groupKeys } from './group-records.ts'
-import { askMembers, GroupSearch } from './group-search.ts'
+import { GroupSearch } from './group-search.ts'
 import { selfOf, sortedJoinList } from './join-list.ts'
 import { LeaderHandOver } from './leader-hand-over.ts'
 import { JoinListError, MemberRemovedError } from './member-errors.ts'
@@ -74,7 +74,7 @@ const purgeTicks = 400
  */
 export class PlacementDriverMember {
   readonly self: MemberInfo
-  /** Resolves when this member cannot go on: its disk has failed, or the group has removed it. The others go on without it. */
+  /** Resolves when this member cannot go on: its disk has failed, the group has removed it, or the join list has another cluster. */
   readonly failed: Promise<Error>
   readonly #deps: PlacementDriverMemberDeps
   readonly #options: PlacementDriverMemberOptions
@@ -132,6 +132,8 @@ export class PlacementDriverMember {
         standing: () => this.#standing,
         leader: () => this.leader,
         found: (members) => this.#found(members),
+        cluster: () => this.clusterId?.toString(),
+        onConflict: (reason) => this.#fail(new JoinListError(reason)),
         onChange: () => this.#notify(),
       },
       { join, intervalMs: searchTicks * this.#tickMs, timeoutMs },
@@ -143,7 +145,8 @@ export class PlacementDriverMember {
    * {@link PlacementDriverMember.methods} at once.
    *
    * - A new folder: see `options.join`.
-   * - A folder of a placement driver that was alone becomes the first member of a group, with all that it has. The others join it.
+   * - A folder of a placement driver that was alone becomes the first member of a group, with all that it has, once all the others have
+   *   confirmed that they are empty. They then join it. If one is not empty, `failed` resolves with a JoinListError.
    * - A folder of a member: it goes on as that member, whatever `options.join` says.
    *
    * @throws JoinListError, MemberLogError, FileLockedError
@@ -158,7 +161,6 @@ export class PlacementDriverMember {
     const folder = await openMemberFolder(deps, { directory, rewriteAfterBytes })
     try {
       const member = new PlacementDriverMember(deps, options, folder, join)
-      if (folder.kind === 'alone') await member.#becomeFirst()
       await member.#start(folder.kind === 'new' ? 'new' : 'restored')
       member.#tick()
       void member.#search.run()
@@ -204,7 +206,7 @@ export class PlacementDriverMember {
     return [
       ...this.#traffic.methods,
       unary(memberMethods.look, (): MemberAnswer => {
-        const cluster = this.#node.isFresh ? undefined : this.clusterId?.toString()
+        const cluster = this.clusterId?.toString()
         return { self: this.self, cluster, leader: this.leader, join: this.#join }
       }),
       unary(memberMethods.join, async (info) => {
@@ -294,18 +296,6 @@ export class PlacementDriverMember {
     void this.#endTenure()
     this.#tellFailed(error)
     this.#notify()
-  }
-
-  /** Makes the folder of a placement driver that was alone the first of a group. @throws JoinListError when another cluster is in the list */
-  async #becomeFirst(): Promise<void> {
-    const { rpc, random, clock, logEngine } = this.#deps
-    const own = this.clusterId?.toString()
-    const timeoutMs = electionTicks * this.#tickMs
-    for (const [address, { cluster }] of await askMembers({ rpc, self: this.self }, this.#join, { timeoutMs })) {
-      if (cluster === undefined || cluster === own) continue
-      throw new JoinListError(`${address} belongs to cluster ${cluster}, and this member to cluster ${own}`)
-    }
-    await beginGroup({ store: this.#folder.store, logEngine, random }, [this.self], clock.unixMs())
   }
 
   async #start(past: MemberNodeOptions['past']): Promise<void> {
