@@ -34,7 +34,6 @@ import {
   type Timestamp,
 } from '@stratakv/core'
 import {
-  etcdKvMethods,
   keyspaceMethods,
   pdMethods,
   peerFromMessage,
@@ -44,7 +43,6 @@ import {
   storeStatsToMessage,
   storeToMessage,
 } from '@stratakv/proto'
-import { PutRequest, RangeRequest } from '@stratakv/proto/etcdserverpb'
 import { KeyspaceState, LoadKeyspaceRequest } from '@stratakv/proto/keyspacepb'
 import type { Peer as PeerMessage, Region as RegionMessage } from '@stratakv/proto/metapb'
 import { AskBatchSplitRequest, ErrorType, RequestHeader, type ResponseHeader } from '@stratakv/proto/pdpb'
@@ -70,11 +68,15 @@ export interface PdClientDeps {
   readonly rpc: Rpc
   readonly clock: Clock
   readonly random: Random
+  /** Called once for each endpoint that is skipped because it belongs to another cluster. */
+  readonly onForeignEndpoint?: (error: PdClusterMismatchError) => void
 }
 
 export interface PdClientOptions {
   /** `host:port` or URL of some members. The client learns the others from them. */
   readonly endpoints: readonly string[]
+  /** The only cluster to use. Default: that of a majority of the endpoints, or else the one on which all that respond agree. */
+  readonly clusterId?: ClusterId | undefined
   /** Longest wait for one answer. Default 3 s, as in client-go. */
   readonly timeoutMs?: number
   /**
@@ -146,7 +148,7 @@ export class PdClient implements PlacementDriver {
     this.#deps = deps
     this.#timeoutMs = timeoutMs
     this.#budgetMs = budgetMs
-    this.#members = new PdMembers(deps, endpoints, timeoutMs)
+    this.#members = new PdMembers(deps, endpoints, timeoutMs, options.clusterId)
     this.#timestamps = new PdTimestamps({ ...deps, members: this.#members }, { timeoutMs, budgetMs })
     this.#reports = new PdRegionReports({ ...deps, members: this.#members })
   }
@@ -316,18 +318,12 @@ export class PdClient implements PlacementDriver {
 
   async advanceTxnSafePoint(target: Timestamp): Promise<Timestamp> {
     // All versions of PD and its clients know the safe point by this etcd key. PD's method for it is newer than most of them.
-    const key = new TextEncoder().encode(savedSafePointKey)
-    const options = { timeoutMs: this.#timeoutMs }
-    return this.#retried(undefined, async () => {
-      const { address } = await this.#members.leader()
-      const { kvs } = await this.#deps.rpc.unary(address, etcdKvMethods.range, RangeRequest.create({ key }), options)
-      const text = kvs[0] === undefined ? '' : new TextDecoder().decode(kvs[0].value)
-      const present = /^\d{1,20}$/.test(text) ? BigInt(text) : 0n
+    for (;;) {
+      const record = (await this.records.read(savedSafePointKey)).find(({ name }) => name === savedSafePointKey)
+      const present = record !== undefined && /^\d{1,20}$/.test(record.text) ? BigInt(record.text) : 0n
       if (present >= target) return present
-      const value = new TextEncoder().encode(target.toString())
-      await this.#deps.rpc.unary(address, etcdKvMethods.put, PutRequest.create({ key, value }), options)
-      return target
-    })
+      if (await this.records.replace(savedSafePointKey, record?.revision ?? 0, target.toString())) return target
+    }
   }
 
   async gcSafePoint(options?: PdCallOptions): Promise<Timestamp> {
@@ -377,31 +373,32 @@ export class PdClient implements PlacementDriver {
       skipsBackoff: true,
       ...(options?.signal && { signal: options.signal }),
     }
-    return this.#retried(options, async () => {
-      const leader = await this.#members.leader()
-      try {
-        const header = RequestHeader.create({ clusterId: leader.clusterId, callerComponent: options?.caller ?? '' })
-        const reply = await this.#deps.rpc.unary(leader.address, method, { ...request, header } as Req, callOptions)
-        checkHeader(leader, reply.header)
-        return reply
-      } catch (error) {
-        if (isPassing(error)) this.#members.forget(leader)
-        throw error
-      }
+    return this.#onLeader(options, async (leader) => {
+      const header = RequestHeader.create({ clusterId: leader.clusterId, callerComponent: options?.caller ?? '' })
+      const reply = await this.#deps.rpc.unary(leader.address, method, { ...request, header } as Req, callOptions)
+      checkHeader(leader, reply.header)
+      return reply
     })
   }
 
   /** Calls a method of the etcd in the placement driver that leads. */
   #callEtcd<Req, Res>(method: MethodDefinition<Req, Res>, request: Req): Promise<Res> {
-    return this.#retried(undefined, async () => {
+    const { rpc } = this.#deps
+    const options = { timeoutMs: this.#timeoutMs, skipsBackoff: true }
+    return this.#onLeader(undefined, async ({ address, clusterId }) => {
+      // etcd requests carry no cluster id, so a node of another cluster would serve them. It rejects this request.
+      await rpc.unary(address, pdMethods.isBootstrapped, { header: RequestHeader.create({ clusterId }) }, options)
+      return rpc.unary(address, method, request, options)
+    })
+  }
+
+  #onLeader<T>(options: PdCallOptions | undefined, work: (leader: PdLeader) => Promise<T>): Promise<T> {
+    return this.#retried(options, async () => {
       const leader = await this.#members.leader()
       try {
-        return await this.#deps.rpc.unary(leader.address, method, request, {
-          timeoutMs: this.#timeoutMs,
-          skipsBackoff: true,
-        })
+        return await work(leader)
       } catch (error) {
-        if (isPassing(error)) this.#members.forget(leader)
+        if (isPassing(error) || error instanceof PdClusterMismatchError) this.#members.forget(leader)
         throw error
       }
     })

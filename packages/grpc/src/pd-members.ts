@@ -1,6 +1,7 @@
 import { type Clock, type ClusterId, type Instant, type Rpc, RpcStatusError, type Timer } from '@stratakv/core'
 import { pdMethods } from '@stratakv/proto'
 import { type GetMembersResponse, type Member, RequestHeader } from '@stratakv/proto/pdpb'
+import { identifyCluster } from './pd-cluster-id.ts'
 import { NoPdLeaderError, PdClusterMismatchError, PdRefusedError } from './pd-errors.ts'
 
 /** One placement driver of the cluster. */
@@ -21,6 +22,8 @@ export interface PdLeader {
 export interface PdMembersDeps {
   readonly rpc: Rpc
   readonly clock: Clock
+  /** Called once for each endpoint that is skipped because it belongs to another cluster. */
+  readonly onForeignEndpoint?: (error: PdClusterMismatchError) => void
 }
 
 /** A member that has not answered for this long is not waited for: the next one is asked too. */
@@ -40,6 +43,8 @@ export class PdMembers {
   readonly #seeds: readonly string[]
   readonly #timeoutMs: number
   readonly #followers = new Set<(leader: PdLeader) => void>()
+  /** Addresses whose last response came from another cluster. */
+  readonly #foreign = new Set<string>()
   #clusterId: ClusterId | undefined
   #leader: PdLeader | undefined
   /** Address of the leader that has failed. For some time the other members still name it, because they have not noticed yet. */
@@ -50,9 +55,10 @@ export class PdMembers {
   #asking: Promise<PdLeader> | undefined
   #lastSearch: { readonly endedAt: Instant; readonly error: unknown } | undefined
 
-  constructor(deps: PdMembersDeps, endpoints: readonly string[], timeoutMs: number) {
+  constructor(deps: PdMembersDeps, endpoints: readonly string[], timeoutMs: number, clusterId?: ClusterId) {
     this.#deps = deps
-    this.#seeds = endpoints.map(addressOf)
+    this.#seeds = [...new Set(endpoints.map(addressOf))]
+    this.#clusterId = clusterId
     this.#timeoutMs = timeoutMs
   }
 
@@ -64,7 +70,8 @@ export class PdMembers {
 
   /**
    * The last known leader. If there is none, the members are asked.
-   * @throws NoPdLeaderError when no member knows a leader, PdClusterMismatchError
+   * @throws NoPdLeaderError when no member knows a leader
+   * @throws PdClusterMismatchError when all addresses belong to other clusters, or the endpoints do not agree on one
    */
   leader(): PdLeader | Promise<PdLeader> {
     if (this.#leader !== undefined) return this.#leader
@@ -117,11 +124,23 @@ export class PdMembers {
     return this.#asking
   }
 
+  #identify(): Promise<ClusterId> {
+    return identifyCluster(this.#seeds, async (address) => {
+      const { header, members, leader } = await this.#getMembers(address)
+      if (!header?.clusterId) return undefined
+      const urls = leader === undefined ? [] : members.flatMap(({ clientUrls }) => clientUrls)
+      if (leader !== undefined) this.#answering ??= address
+      return { clusterId: header.clusterId, members: urls.map(addressOf) }
+    })
+  }
+
   /** Asks one member after the other until one names a leader. A silent member holds up nobody. */
-  #search(failed: string | undefined): Promise<PdLeader> {
+  async #search(failed: string | undefined): Promise<PdLeader> {
+    if (this.#seeds.length > 1) this.#clusterId ??= await this.#identify()
     return new Promise((resolve, reject) => {
       const asked = new Set<string>()
       let openCount = 0
+      let foreignCount = 0
       let lastError: unknown
       let isOver = false
       let patience: Timer | undefined
@@ -151,7 +170,8 @@ export class PdMembers {
             openCount--
             if (isOver) return
             lastError = error
-            if (error instanceof RpcStatusError || error instanceof PdRefusedError) askNext()
+            const isSkipped = error instanceof PdClusterMismatchError && ++foreignCount < this.addresses.length
+            if (isSkipped || error instanceof RpcStatusError || error instanceof PdRefusedError) askNext()
             else end(() => reject(error))
           },
         )
@@ -166,13 +186,16 @@ export class PdMembers {
     return this.addresses.toSorted((left, right) => rank(left) - rank(right))
   }
 
-  async #askMember(address: string, failed: string | undefined, isOver: () => boolean): Promise<PdLeader | undefined> {
+  async #getMembers(address: string): Promise<GetMembersResponse> {
     const header = RequestHeader.create({ clusterId: this.#clusterId ?? 0n })
     const options = { timeoutMs: this.#timeoutMs, skipsBackoff: true }
-    const reply = await this.#deps.rpc.unary(address, pdMethods.getMembers, { header }, options)
+    return this.#deps.rpc.unary(address, pdMethods.getMembers, { header }, options)
+  }
+
+  async #askMember(address: string, failed: string | undefined, isOver: () => boolean): Promise<PdLeader | undefined> {
+    const reply = await this.#getMembers(address)
     // A late answer may name a former leader.
     if (isOver()) return undefined
-    this.#answering = address
     return this.#learn(address, reply, failed)
   }
 
@@ -186,8 +209,13 @@ export class PdMembers {
     // A member that has just started does not know its cluster yet.
     if (clusterId === 0n) return undefined
     if (this.#clusterId !== undefined && clusterId !== this.#clusterId) {
-      throw new PdClusterMismatchError(address, this.#clusterId, clusterId)
+      const error = new PdClusterMismatchError(address, this.#clusterId, clusterId)
+      if (!this.#foreign.has(address)) this.#deps.onForeignEndpoint?.(error)
+      this.#foreign.add(address)
+      throw error
     }
+    this.#foreign.delete(address)
+    this.#answering = address
     this.#clusterId = clusterId
     const leaderUrl = leader?.clientUrls[0]
     if (leader === undefined || leaderUrl === undefined) return undefined

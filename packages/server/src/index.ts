@@ -110,8 +110,9 @@ export {
   serveNode,
 } from './node-edges.ts'
 export type { NodeIdentity, NodeParts, SnapshotPlace } from './node-parts.ts'
-export { type AwaitPlacementDriverDeps, awaitPlacementDriver, JoinMissingError } from './node-pd.ts'
+export { JoinMissingError } from './node-pd.ts'
 export type { NodeProfiler } from './node-profiler.ts'
+export { type AwaitPlacementDriverDeps, awaitPlacementDriver, PdConnection } from './pd-connection.ts'
 export { clusterStatus } from './pd-http/cluster-status.ts'
 export { callHttp, type HttpCall, type HttpReply } from './pd-http/http-call.ts'
 export type { PdPeer, PdRegion, PdRegions, PdStore, PdStores } from './pd-http/pd-answers.ts'

@@ -1,13 +1,4 @@
-import {
-  type Clock,
-  type ClusterId,
-  type ClusterRecords,
-  type PlacementDriver,
-  type Random,
-  type Rpc,
-  StrataError,
-} from '@stratakv/core'
-import { PdClient, PdUnavailableError } from '@stratakv/grpc/pd-client'
+import { type ClusterId, type ClusterRecords, type PlacementDriver, type Rpc, StrataError } from '@stratakv/core'
 import {
   type EmbeddedPlacementDriver,
   etcdRecords,
@@ -19,6 +10,7 @@ import type { Config } from './config/keys.ts'
 import type { DataDirectory } from './data-directory/data-directory.ts'
 import type { Logger } from './log/logger.ts'
 import { isSecured } from './node-security.ts'
+import { awaitPlacementDriver, PdConnection } from './pd-connection.ts'
 import { type OpenPdMember, openPdMember } from './pd-member.ts'
 import { logPlacementSettings } from './placement-settings-news.ts'
 import type { PprofHttpDeps } from './pprof/pprof-http.ts'
@@ -68,34 +60,23 @@ export async function openNodePd(
   config: Config,
   signal?: AbortSignal,
 ): Promise<NodePlacementDriver> {
-  const endpoints = config['pd.endpoints']
-  if (endpoints.length > 0) {
-    await awaitPlacementDriver({ rpc, ...deps }, endpoints, signal)
-    const client = new PdClient({ rpc, ...deps }, { endpoints })
+  const connect = async (endpoints: readonly string[], expectedId: ClusterId | undefined) => {
+    const clusterId = await awaitPlacementDriver({ rpc, ...deps }, endpoints, signal, expectedId)
+    const { client } = new PdConnection({ rpc, ...deps }, { endpoints, clusterId })
     return { face: client, records: client.records, embedded: undefined, close: async () => client.close() }
   }
+  if (config['pd.endpoints'].length > 0) return connect(config['pd.endpoints'], directory?.clusterId)
   const place = directory?.placementDriverPath ?? '/pd'
   const join = config['embedded-pd.join']
   if (join.length > 0) {
     const member = await openPdMember({ rpc, profiler, ...deps }, place, config)
     try {
-      await member.joined(signal)
-      await awaitPlacementDriver({ rpc, ...deps }, join, signal)
+      // The store talks to whichever member leads, in the same way wherever that is.
+      const remote = await connect(join, await member.joined(signal))
+      return { ...remote, member, close: () => remote.close().then(member.close) }
     } catch (error) {
       await member.close()
       throw error
-    }
-    // The store talks to whichever member leads, in the same way wherever that is.
-    const client = new PdClient({ rpc, ...deps }, { endpoints: join })
-    return {
-      face: client,
-      records: client.records,
-      embedded: undefined,
-      member,
-      async close() {
-        client.close()
-        await member.close()
-      },
     }
   }
   const { placementDriver, close } = await openEmbeddedPd(deps, place, config)
@@ -112,48 +93,6 @@ export class JoinMissingError extends StrataError {
       options,
     )
     this.directory = directory
-  }
-}
-
-/** After this time without an answer the log says that the store is waiting. */
-const silenceMsMax = 2000
-
-export interface AwaitPlacementDriverDeps {
-  readonly rpc: Rpc
-  readonly clock: Clock
-  readonly random: Random
-  readonly logger: Logger
-}
-
-/**
- * Waits until a placement driver answers, however long that takes. After a power cut at a whole site all machines start together: a store
- * that gave up early would stay down. Resolves to the id of the cluster.
- *
- * @param endpoints `host:port` each
- * @param signal ends the wait, which then rejects with RpcStatusError CANCELLED
- */
-export async function awaitPlacementDriver(
-  { rpc, clock, random, logger }: AwaitPlacementDriverDeps,
-  endpoints: readonly string[],
-  signal?: AbortSignal,
-): Promise<ClusterId> {
-  const client = new PdClient({ rpc, clock, random }, { endpoints, budgetMs: silenceMsMax })
-  let isWaiting = false
-  try {
-    for (;;) {
-      try {
-        const clusterId = await client.clusterId(signal === undefined ? {} : { signal })
-        if (isWaiting) logger.info('the placement driver answers')
-        return clusterId
-      } catch (error) {
-        if (!(error instanceof PdUnavailableError)) throw error
-        if (!isWaiting)
-          logger.warn('no placement driver answers: the store waits for one', { endpoints, error: error.message })
-        isWaiting = true
-      }
-    }
-  } finally {
-    client.close()
   }
 }
 

@@ -97,7 +97,7 @@ export async function openPdMember(deps: PdMemberDeps, directory: string, config
     const news = new PdMemberNews({ member, clock, logger })
     steps.push(async () => news.close())
     // Any member may be asked, and only the one that leads has the records.
-    const client = new PdClient(deps, { endpoints: config['embedded-pd.join'] })
+    const client = new PdClient(deps, { endpoints: config['embedded-pd.join'], clusterId: member.clusterId })
     steps.push(async () => client.close())
     // The pages ask for a token that cannot be predicted, whatever `deps.random` is.
     const token = new ClusterToken(

@@ -5,9 +5,9 @@ import { nodeConfig } from './config/join-list.ts'
 import type { Config } from './config/keys.ts'
 import { silentLogger } from './log/logger.ts'
 import { openNodeDisk } from './node-disk.ts'
-import { awaitPlacementDriver } from './node-pd.ts'
 import { openPdProfiler } from './node-profiler.ts'
 import { channelSecurityOf } from './node-security.ts'
+import { awaitPlacementDriver } from './pd-connection.ts'
 import { type OpenPdMember, openPdMember } from './pd-member.ts'
 import type { PlacementDriverNodeOptions } from './placement-driver-node.ts'
 import { prometheusTelemetry } from './prometheus-telemetry.ts'
@@ -68,8 +68,8 @@ export class PlacementDriverMemberNode implements AsyncDisposable {
       const opened = await openPdMember({ ...deps, profiler: () => profiler }, directory, config)
       steps.push(opened.close, opened.handOver)
       const awaitLeader = async (signal?: AbortSignal) => {
-        await opened.joined(signal)
-        return awaitPlacementDriver(deps, config['embedded-pd.join'], signal)
+        const clusterId = await opened.joined(signal)
+        return awaitPlacementDriver(deps, config['embedded-pd.join'], signal, clusterId)
       }
       return new PlacementDriverMemberNode(config, opened, awaitLeader, steps)
     } catch (error) {

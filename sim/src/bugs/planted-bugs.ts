@@ -198,7 +198,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'impatient-start',
     summary: 'a store that finds no placement driver at its start gives up',
-    file: 'server/src/node-pd.ts',
+    file: 'server/src/pd-connection.ts',
     find: 'if (!(error instanceof PdUnavailableError))',
     replacement: '',
     hunt: { features: ['restarts'], only: true, fault: 'store started without PD' },

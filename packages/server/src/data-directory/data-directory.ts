@@ -90,6 +90,8 @@ export interface DataDirectory {
   readonly profilesPath: string
   /** A file that may be missing. */
   readonly historyPath: string
+  /** The cluster that the data belongs to; `undefined` before the first `claim`. */
+  readonly clusterId: ClusterId | undefined
   /** Folders that must exist, according to the marker. */
   readonly parts: readonly string[]
   /** Writes the folders that must exist from now on into the marker. They must be durable already. Durable on return. */
@@ -138,6 +140,9 @@ export async function openDataDirectory(
     snapshotPath: `${path}/${snapshotFolder}`,
     profilesPath: `${path}/${profilesFolder}`,
     historyPath: `${path}/${historyName}`,
+    get clusterId() {
+      return marker.clusterId
+    },
     get parts() {
       return marker.parts
     },

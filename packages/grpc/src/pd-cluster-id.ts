@@ -1,0 +1,40 @@
+import type { ClusterId } from '@stratakv/core'
+import { NoPdLeaderError, PdClusterMismatchError } from './pd-errors.ts'
+
+/** What one endpoint reports about its cluster. */
+export interface ClusterClaim {
+  readonly clusterId: ClusterId
+  /** Addresses of the cluster's members. Empty if the endpoint knows no leader, because its list may then be long out of date. */
+  readonly members: readonly string[]
+}
+
+/**
+ * Decides which cluster a list of endpoints refers to, when one of them may have been reused for another cluster. A cluster wins as soon as it
+ * accounts for a majority of the endpoints. Otherwise all endpoints that respond must agree.
+ *
+ * @param endpoints distinct addresses
+ * @param query resolves to `undefined` for an endpoint that has no cluster yet
+ * @throws NoPdLeaderError when no endpoint names a cluster, PdClusterMismatchError
+ */
+export function identifyCluster(
+  endpoints: readonly string[],
+  query: (address: string) => Promise<ClusterClaim | undefined>,
+): Promise<ClusterId> {
+  return new Promise((resolve, reject) => {
+    const addressesOf = new Map<ClusterId, string[]>()
+    const queries = endpoints.map(async (address) => {
+      const claim = await query(address)
+      if (claim === undefined) return
+      const addresses = [address, ...claim.members, ...(addressesOf.get(claim.clusterId) ?? [])]
+      addressesOf.set(claim.clusterId, addresses)
+      if (2 * endpoints.filter((each) => addresses.includes(each)).length > endpoints.length) resolve(claim.clusterId)
+    })
+    void Promise.allSettled(queries).then((outcomes) => {
+      const [first, second] = addressesOf.keys()
+      if (first === undefined)
+        reject(new NoPdLeaderError({ cause: outcomes.find((each) => each.status === 'rejected')?.reason }))
+      else if (second === undefined) resolve(first)
+      else reject(new PdClusterMismatchError(addressesOf.get(second)![0]!, first, second))
+    })
+  })
+}

@@ -1,0 +1,75 @@
+import type { Clock, ClusterId, Random, Rpc } from '@stratakv/core'
+import { PdClient, type PdClientOptions, PdUnavailableError } from '@stratakv/grpc/pd-client'
+import type { Logger } from './log/logger.ts'
+
+/** After this time without an answer the log says that the store is waiting. */
+const silenceMsMax = 2000
+
+export interface AwaitPlacementDriverDeps {
+  readonly rpc: Rpc
+  readonly clock: Clock
+  readonly random: Random
+  readonly logger: Logger
+}
+
+/**
+ * Waits until a placement driver answers, however long that takes. After a power cut at a whole site all machines start together: a store
+ * that gave up early would stay down. Resolves to the id of the cluster.
+ *
+ * @param endpoints `host:port` each
+ * @param signal ends the wait, which then rejects with RpcStatusError CANCELLED
+ * @param expectedId the cluster that the node's data belongs to, if known. Endpoints of other clusters are skipped.
+ * @throws PdClusterMismatchError when all endpoints belong to other clusters
+ */
+export async function awaitPlacementDriver(
+  { rpc, clock, random, logger }: AwaitPlacementDriverDeps,
+  endpoints: readonly string[],
+  signal?: AbortSignal,
+  expectedId?: ClusterId,
+): Promise<ClusterId> {
+  const { client } = new PdConnection(
+    { rpc, clock, random, logger },
+    { endpoints, clusterId: expectedId, budgetMs: silenceMsMax },
+  )
+  let isWaiting = false
+  try {
+    for (;;) {
+      try {
+        const clusterId = await client.clusterId(signal === undefined ? {} : { signal })
+        if (isWaiting) logger.info('the placement driver answers')
+        return clusterId
+      } catch (error) {
+        if (!(error instanceof PdUnavailableError)) throw error
+        if (!isWaiting)
+          logger.warn('no placement driver answers: the store waits for one', { endpoints, error: error.message })
+        isWaiting = true
+      }
+    }
+  } finally {
+    client.close()
+  }
+}
+
+/** A node's connection to a placement driver that it reaches over the network. */
+export class PdConnection {
+  /** The caller closes it. */
+  readonly client: PdClient
+
+  constructor({ rpc, clock, random, logger }: AwaitPlacementDriverDeps, options: PdClientOptions) {
+    this.client = new PdClient(
+      {
+        rpc,
+        clock,
+        random,
+        onForeignEndpoint({ endpoint, expected, got }) {
+          logger.warn('skipping a PD endpoint that belongs to another cluster', {
+            endpoint,
+            expected: `${expected}`,
+            actual: `${got}`,
+          })
+        },
+      },
+      options,
+    )
+  }
+}
