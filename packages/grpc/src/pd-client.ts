@@ -156,6 +156,7 @@ export class PdClient implements PlacementDriver {
   /** Calls that wait for a timestamp or a retry end with ClosedError. A request that has been sent may still be answered. Idempotent. */
   close(): void {
     this.#isClosed = true
+    this.#members.close()
     this.#timestamps.close()
     this.#reports.close()
     for (const reports of this.#heartbeats) reports.close()

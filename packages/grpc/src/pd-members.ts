@@ -1,4 +1,12 @@
-import { type Clock, type ClusterId, type Instant, type Rpc, RpcStatusError, type Timer } from '@stratakv/core'
+import {
+  type Clock,
+  ClosedError,
+  type ClusterId,
+  type Instant,
+  type Rpc,
+  RpcStatusError,
+  type Timer,
+} from '@stratakv/core'
 import { pdMethods } from '@stratakv/proto'
 import { type GetMembersResponse, type Member, RequestHeader } from '@stratakv/proto/pdpb'
 import { identifyCluster } from './pd-cluster-id.ts'
@@ -33,6 +41,8 @@ const patienceMs = 100
  * a second while an election goes on.
  */
 const askAgainMs = 50
+/** Interval of member list refreshes. Waiting for a failure is too late: by then all known members may have been replaced. */
+const refreshIntervalMs = 5000
 
 /**
  * Knows the leader, and finds the new one by asking the members. The given endpoints are only a start: the addresses that members announce
@@ -54,6 +64,8 @@ export class PdMembers {
   #answering: string | undefined
   #asking: Promise<PdLeader> | undefined
   #lastSearch: { readonly endedAt: Instant; readonly error: unknown } | undefined
+  #refreshTimer: Timer | undefined
+  #isClosed = false
 
   constructor(deps: PdMembersDeps, endpoints: readonly string[], timeoutMs: number, clusterId?: ClusterId) {
     this.#deps = deps
@@ -105,12 +117,30 @@ export class PdMembers {
     return this.#members
   }
 
+  close(): void {
+    this.#isClosed = true
+    this.#refreshTimer?.cancel()
+  }
+
+  #scheduleRefresh(): void {
+    if (this.#isClosed) return
+    this.#refreshTimer ??= this.#deps.clock.after(refreshIntervalMs, () => {
+      this.#refreshTimer = undefined
+      // A follower's list may lag.
+      this.#answering = this.#leader?.address ?? this.#answering
+      this.#ask().catch((error) => {
+        if (!(error instanceof ClosedError)) this.#scheduleRefresh()
+      })
+    })
+  }
+
   /** @param failed a leader that is believed only when it says itself that it leads */
   #ask(failed = this.#failed): Promise<PdLeader> {
     this.#asking ??= this.#search(failed)
       .then(
         (leader) => {
           this.#lastSearch = undefined
+          this.#scheduleRefresh()
           return leader
         },
         (error) => {
@@ -218,8 +248,10 @@ export class PdMembers {
     this.#answering = address
     this.#clusterId = clusterId
     const leaderUrl = leader?.clientUrls[0]
+    // Without a leader the list may be stale, as on a removed member. It is still better than none.
+    if (leaderUrl !== undefined || this.#members.length === 0)
+      this.#members = members.map((member) => toMember(member, leader?.memberId))
     if (leader === undefined || leaderUrl === undefined) return undefined
-    this.#members = members.map((member) => toMember(member, leader.memberId))
     const found = addressOf(leaderUrl)
     const saysItself = leader.clientUrls.some((url) => addressOf(url) === address)
     if (found === failed && !saysItself) return undefined
@@ -237,7 +269,7 @@ export class PdMembers {
   }
 }
 
-function toMember({ name, memberId, clientUrls }: Member, leaderId: bigint): PdMember {
+function toMember({ name, memberId, clientUrls }: Member, leaderId: bigint | undefined): PdMember {
   return { name, memberId, clientUrls: [...clientUrls], isLeader: memberId === leaderId }
 }
 

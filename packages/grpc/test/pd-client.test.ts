@@ -24,6 +24,7 @@ describe('placement driver client', () => {
     pds.stop(addresses[0])
     pds.stop(addresses[1])
     expect(await pd.allocateIds(1)).toBe(103)
+    pd.close()
     pds.clock.assertIdle()
   })
 
@@ -42,6 +43,7 @@ describe('placement driver client', () => {
     expect(error).toBeInstanceOf(PdUnavailableError)
     expect((error as PdUnavailableError).endpoints).toEqual(addresses)
     expect((error as PdUnavailableError).cause).toBeInstanceOf(RpcStatusError)
+    pd.close()
     pds.clock.assertIdle()
   })
 
@@ -54,6 +56,7 @@ describe('placement driver client', () => {
     await pds.clock.advance(300)
     abort.abort()
     expect(await call).toMatchObject({ status: rpcStatus.cancelled })
+    pd.close()
     pds.clock.assertIdle()
   })
 

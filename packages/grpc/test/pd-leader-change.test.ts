@@ -48,6 +48,7 @@ describe('placement driver client at a change of the leader', () => {
     expect(pds.memberCalls - callsBefore).toBeLessThanOrEqual(2 * (2 * 20 + 1))
     electSecond(pds)
     await pds.clock.settle(Promise.all(callers), 1000)
+    pd.close()
     pds.clock.assertIdle()
   })
 

@@ -2,7 +2,7 @@ import { inProcessRpc, noTelemetry } from '@stratakv/core'
 import { PdClient, type PdClientOptions, PdClusterMismatchError, PdUnavailableError } from '@stratakv/grpc/pd-client'
 import { pdServices } from '@stratakv/pd-scheduler/edge'
 import { describe, expect, it } from 'vitest'
-import { type GroupMachine, MemberGroup } from '../../pd-scheduler/test/member-group.ts'
+import { GroupMachine, MemberGroup } from '../../pd-scheduler/test/member-group.ts'
 import { sampleDriver } from '../../pd-scheduler/test/sample-driver.ts'
 
 /** Three real members on a simulated clock. The first one leads. */
@@ -80,4 +80,30 @@ it('never moves the transaction safe point back under concurrent updates', async
   const pd = connect()
   await settle(Promise.all([pd.advanceTxnSafePoint(9n), pd.advanceTxnSafePoint(5n)]))
   expect(await settle(pd.advanceTxnSafePoint(1n))).toBe(9n)
+})
+
+describe('changes of the PD membership', () => {
+  it('are followed by an idle client, so that it survives the loss of the last original member', async () => {
+    const { group, leader, connect, settle } = await startCluster()
+    const pd = connect()
+    const before = await settle(pd.timestamps(1))
+    for (const old of group.machines.filter((machine) => machine !== leader)) {
+      const added = new GroupMachine(group, `new-${old.address}`)
+      ;(group.machines as GroupMachine[]).push(added)
+      await settle(added.start({ join: [leader.address, added.address] }))
+      await group.clock.advance(1100)
+      await settle(leader.member!.removeMember(old.member!.self.id))
+      old.crash()
+    }
+    await group.clock.advance(5000)
+    leader.crash()
+    expect(await settle(pd.timestamps(1))).toBeGreaterThan(before)
+  })
+
+  it('do not strand a client whose only endpoint is a removed member', async () => {
+    const { leader, clusterId, connect, settle } = await startCluster()
+    await settle(leader.member!.removeMember(leader.member!.self.id))
+    await settle(leader.member!.failed)
+    expect(await settle(connect({ endpoints: [leader.address] }).clusterId())).toBe(clusterId)
+  })
 })
