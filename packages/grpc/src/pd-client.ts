@@ -46,7 +46,13 @@ import {
 import { KeyspaceState, LoadKeyspaceRequest } from '@stratakv/proto/keyspacepb'
 import type { Peer as PeerMessage, Region as RegionMessage } from '@stratakv/proto/metapb'
 import { AskBatchSplitRequest, ErrorType, RequestHeader, type ResponseHeader } from '@stratakv/proto/pdpb'
-import { PdClusterMismatchError, PdCountError, PdProtocolError, PdRefusedError } from './pd-errors.ts'
+import {
+  PdClusterMismatchError,
+  PdCountError,
+  PdProtocolError,
+  PdRefusedError,
+  type PdUnavailableError,
+} from './pd-errors.ts'
 import { type PdLeader, type PdMember, PdMembers } from './pd-members.ts'
 import { pdRecords } from './pd-records.ts'
 import { PdRegionReports } from './pd-reports.ts'
@@ -68,6 +74,8 @@ export interface PdClientDeps {
   readonly rpc: Rpc
   readonly clock: Clock
   readonly random: Random
+  /** Called whenever a call is about to fail because its budget is spent. While this returns true, the call is retried instead. */
+  readonly keepRetrying?: (error: PdUnavailableError) => boolean
   /** Called once for each endpoint that is skipped because it belongs to another cluster. */
   readonly onForeignEndpoint?: (error: PdClusterMismatchError) => void
 }
@@ -407,7 +415,7 @@ export class PdClient implements PlacementDriver {
 
   /** Calls `work` until it succeeds, fails for good, or the budget is spent. */
   async #retried<T>(options: PdCallOptions | undefined, work: () => Promise<T>): Promise<T> {
-    const budget = new RetryBudget(this.#deps.clock, this.#deps.random, this.#budgetMs)
+    const budget = new RetryBudget(this.#deps.clock, this.#deps.random, this.#budgetMs, this.#deps.keepRetrying)
     for (;;) {
       if (this.#isClosed) throw new ClosedError('placement driver client')
       try {

@@ -24,9 +24,11 @@ export class RetryBudget {
   readonly #clock: Clock
   readonly #random: Random
   readonly #endsAt: Instant
+  readonly #keepRetrying: (error: PdUnavailableError) => boolean
   #retryCount = 0
 
-  constructor(clock: Clock, random: Random, budgetMs: number) {
+  constructor(clock: Clock, random: Random, budgetMs: number, keepRetrying = (_error: PdUnavailableError) => false) {
+    this.#keepRetrying = keepRetrying
     this.#clock = clock
     this.#random = random
     this.#endsAt = clock.now() + budgetMs
@@ -39,7 +41,10 @@ export class RetryBudget {
     // Half of the wait is random, so that the clients of a cluster do not all come back at the same moment.
     const waitMs = this.#retryCount === 0 ? 0 : growing * (0.5 + fraction(this.#random) / 2)
     this.#retryCount++
-    if (this.#clock.now() + waitMs >= this.#endsAt) throw new PdUnavailableError(endpoints, cause)
+    if (this.#clock.now() + waitMs >= this.#endsAt) {
+      const error = new PdUnavailableError(endpoints, cause)
+      if (!this.#keepRetrying(error)) throw error
+    }
     if (waitMs > 0) await pause(this.#clock, waitMs, signal)
     if (signal?.aborted) throw callerGaveUp(signal)
   }

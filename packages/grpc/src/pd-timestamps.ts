@@ -51,6 +51,7 @@ export interface PdTimestampsDeps {
   readonly clock: Clock
   readonly random: Random
   readonly members: PdMembers
+  readonly keepRetrying?: (error: PdUnavailableError) => boolean
 }
 
 export interface PdTimestampsOptions {
@@ -264,7 +265,7 @@ export class PdTimestamps {
     for (const waiter of this.#waiting) {
       if (now < waiter.expiresAt) continue
       const error = new PdUnavailableError(this.#deps.members.addresses, this.#lastError)
-      settle(waiter, () => waiter.reject(error))
+      if (!this.#deps.keepRetrying?.(error)) settle(waiter, () => waiter.reject(error))
     }
     this.#waiting = this.#waiting.filter(({ isSettled }) => !isSettled)
   }

@@ -26,6 +26,8 @@ export interface NodePlacementDriver {
   readonly embedded: EmbeddedPlacementDriver | undefined
   /** This node's member of a placement driver that several nodes form. */
   readonly member?: OpenPdMember
+  /** See {@link PdConnection.duringStartup}. The signal of `openNodePd` cancels it too. */
+  duringStartup<T>(phase: () => Promise<T>, isCancelled?: () => boolean): Promise<T>
   close(): Promise<void>
 }
 
@@ -60,10 +62,21 @@ export async function openNodePd(
   config: Config,
   signal?: AbortSignal,
 ): Promise<NodePlacementDriver> {
-  const connect = async (endpoints: readonly string[], expectedId: ClusterId | undefined) => {
+  const connect = async (
+    endpoints: readonly string[],
+    expectedId: ClusterId | undefined,
+  ): Promise<NodePlacementDriver> => {
     const clusterId = await awaitPlacementDriver({ rpc, ...deps }, endpoints, signal, expectedId)
-    const { client } = new PdConnection({ rpc, ...deps }, { endpoints, clusterId })
-    return { face: client, records: client.records, embedded: undefined, close: async () => client.close() }
+    const connection = new PdConnection({ rpc, ...deps }, { endpoints, clusterId })
+    const { client } = connection
+    return {
+      face: client,
+      records: client.records,
+      embedded: undefined,
+      duringStartup: (phase, isCancelled) =>
+        connection.duringStartup(phase, () => Boolean(signal?.aborted || isCancelled?.())),
+      close: async () => client.close(),
+    }
   }
   if (config['pd.endpoints'].length > 0) return connect(config['pd.endpoints'], directory?.clusterId)
   const place = directory?.placementDriverPath ?? '/pd'
@@ -80,7 +93,13 @@ export async function openNodePd(
     }
   }
   const { placementDriver, close } = await openEmbeddedPd(deps, place, config)
-  return { face: placementDriver, records: etcdRecords(placementDriver.etcd), embedded: placementDriver, close }
+  return {
+    face: placementDriver,
+    records: etcdRecords(placementDriver.etcd),
+    embedded: placementDriver,
+    duringStartup: (phase) => phase(),
+    close,
+  }
 }
 
 /** The folder belongs to one of several placement drivers, and the configuration names no others. */

@@ -54,6 +54,7 @@ export async function awaitPlacementDriver(
 export class PdConnection {
   /** The caller closes it. */
   readonly client: PdClient
+  #startup: { readonly isCancelled: () => boolean; hasWarned: boolean } | undefined
 
   constructor({ rpc, clock, random, logger }: AwaitPlacementDriverDeps, options: PdClientOptions) {
     this.client = new PdClient(
@@ -61,6 +62,14 @@ export class PdConnection {
         rpc,
         clock,
         random,
+        keepRetrying: (error) => {
+          const startup = this.#startup
+          if (startup === undefined || startup.isCancelled()) return false
+          if (!startup.hasWarned)
+            logger.warn('PD is unavailable during startup; retrying until it responds', { error: error.message })
+          startup.hasWarned = true
+          return true
+        },
         onForeignEndpoint({ endpoint, expected, got }) {
           logger.warn('skipping a PD endpoint that belongs to another cluster', {
             endpoint,
@@ -71,5 +80,18 @@ export class PdConnection {
       },
       options,
     )
+  }
+
+  /**
+   * Runs a phase of the node's startup, during which every call of the client is retried until PD responds. Phases must not overlap.
+   * @param isCancelled once this returns true, calls fail again when their retry budget is spent
+   */
+  async duringStartup<T>(phase: () => Promise<T>, isCancelled: () => boolean = () => false): Promise<T> {
+    this.#startup = { isCancelled, hasWarned: false }
+    try {
+      return await phase()
+    } finally {
+      this.#startup = undefined
+    }
   }
 }

@@ -12,7 +12,6 @@ import {
   StrataError,
   systemRandom,
 } from '@stratakv/core'
-import { PdClient } from '@stratakv/grpc/pd-client'
 import { createMemoryRaftLog } from '@stratakv/memory'
 import { MemberRemovedError, PlacementDriverMember } from '@stratakv/pd-scheduler'
 import { ClusterToken } from './access/cluster-token.ts'
@@ -23,6 +22,7 @@ import type { Logger } from './log/logger.ts'
 import { machineMemoryBytes } from './machine-memory.ts'
 import { memoryShares } from './memory-shares.ts'
 import { isSecured, openServerSecurity } from './node-security.ts'
+import { PdConnection } from './pd-connection.ts'
 import { openMemberEdge } from './pd-edge.ts'
 import { PdMemberNews } from './pd-member-news.ts'
 import type { PprofHttpDeps } from './pprof/pprof-http.ts'
@@ -57,8 +57,8 @@ export interface OpenPdMember {
    * @throws JoinListError, the error of a failed disk, RpcStatusError CANCELLED when `signal` is aborted
    */
   joined(signal?: AbortSignal): Promise<ClusterId>
-  /** URL of the pages in a browser, with the token of the cluster if they ask for one. Rejects while no member leads. */
-  dashboardUrl(): Promise<string>
+  /** URL of the pages in a browser, with the token of the cluster if they ask for one. Waits for a leader until `signal` aborts. */
+  dashboardUrl(signal?: AbortSignal): Promise<string>
   /** Lets another member lead, if this one does, so that nobody waits for an election after `close`. Never rejects. */
   handOver(): Promise<void>
   close(): Promise<void>
@@ -97,7 +97,8 @@ export async function openPdMember(deps: PdMemberDeps, directory: string, config
     const news = new PdMemberNews({ member, clock, logger })
     steps.push(async () => news.close())
     // Any member may be asked, and only the one that leads has the records.
-    const client = new PdClient(deps, { endpoints: config['embedded-pd.join'], clusterId: member.clusterId })
+    const connection = new PdConnection(deps, { endpoints: config['embedded-pd.join'], clusterId: member.clusterId })
+    const { client } = connection
     steps.push(async () => client.close())
     // The pages ask for a token that cannot be predicted, whatever `deps.random` is.
     const token = new ClusterToken(
@@ -128,7 +129,11 @@ export async function openPdMember(deps: PdMemberDeps, directory: string, config
     })
     return {
       ...{ member, address: edge.address, diskFailed, close },
-      dashboardUrl: () => dashboardUrl(token, config, 'pd', edge.address),
+      dashboardUrl: (signal) =>
+        connection.duringStartup(
+          () => dashboardUrl(token, config, 'pd', edge.address),
+          () => signal?.aborted === true,
+        ),
       joined: (signal) => joined(member, signal),
       handOver: () => handOver(member, logger),
     }

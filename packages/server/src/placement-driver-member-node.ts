@@ -23,7 +23,7 @@ export class PlacementDriverMemberNode implements AsyncDisposable {
   /** Resolves with the cause when this member cannot go on: its disk has failed, or the others have removed it. */
   readonly failed: Promise<Error>
   readonly #config: Config
-  readonly #dashboardUrl: () => Promise<string>
+  readonly #dashboardUrl: (signal?: AbortSignal) => Promise<string>
   readonly #awaitLeader: (signal?: AbortSignal) => Promise<ClusterId>
   readonly #steps: readonly ShutdownStep[]
   #closing: Promise<void> | undefined
@@ -92,11 +92,11 @@ export class PlacementDriverMemberNode implements AsyncDisposable {
   }
 
   /**
-   * URL of the pages in a browser. It has the token of the cluster if the pages ask for one, so show it only to operators. Call it once a
-   * member leads: see `ready`.
+   * URL of the pages in a browser. It has the token of the cluster if the pages ask for one, so show it only to operators. Waits for a
+   * leader until `signal` is aborted.
    */
-  dashboardUrl(): Promise<string> {
-    return this.#dashboardUrl()
+  dashboardUrl(signal?: AbortSignal): Promise<string> {
+    return this.#dashboardUrl(signal)
   }
 
   /** Lets another member lead, ends calls and releases the directory. Idempotent. */

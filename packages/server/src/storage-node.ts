@@ -168,30 +168,32 @@ export class StorageNode implements AsyncDisposable {
         return made
       }
       const { engine, logEngine } = await openEngines({ fs, clock, telemetry, logger }, directory, config)
-      const node = await composeNode(
-        {
-          engine,
-          ...(logEngine === undefined ? {} : { logEngine }),
-          ...(directory === undefined ? {} : { snapshots: { fileSystem: fs, directory: directory.snapshotPath } }),
-          faults,
-          placementDriver: placementDriver.face,
-          records: placementDriver.records,
-          transport,
-          rpc,
-          clock,
-          random,
-          // All requests that came in during this round of the event loop share one write of the log and one message to each follower.
-          schedule: (turn) => void setImmediate(turn),
-          telemetry,
-          logger,
-          openLoopDelay: systemLoopDelay,
-          ...(options.configFile === undefined
-            ? {}
-            : { saveConfig: savingTo(options.configFile), loadConfig: loadingFrom(options.configFile) }),
-          ...(directory === undefined ? {} : { diskSpace: () => fs.diskSpace(directory.path) }),
-          logAvailableBytes: directory && logAvailableBytes(fs, config),
-        },
-        config,
+      const node = await placementDriver.duringStartup(() =>
+        composeNode(
+          {
+            engine,
+            ...(logEngine === undefined ? {} : { logEngine }),
+            ...(directory === undefined ? {} : { snapshots: { fileSystem: fs, directory: directory.snapshotPath } }),
+            faults,
+            placementDriver: placementDriver.face,
+            records: placementDriver.records,
+            transport,
+            rpc,
+            clock,
+            random,
+            // All requests that came in during this round of the event loop share one write of the log and one message to each follower.
+            schedule: (turn) => void setImmediate(turn),
+            telemetry,
+            logger,
+            openLoopDelay: systemLoopDelay,
+            ...(options.configFile === undefined
+              ? {}
+              : { saveConfig: savingTo(options.configFile), loadConfig: loadingFrom(options.configFile) }),
+            ...(directory === undefined ? {} : { diskSpace: () => fs.diskSpace(directory.path) }),
+            logAvailableBytes: directory && logAvailableBytes(fs, config),
+          },
+          config,
+        ),
       )
       undo.push(() => node.close())
       const pdFolder = config['pd.endpoints'].length > 0 ? [] : [placementDriverFolder]
@@ -313,7 +315,10 @@ export class StorageNode implements AsyncDisposable {
    */
   async serve(): Promise<Endpoints> {
     if (this.#closing !== undefined) throw new ClosedError('storage node')
-    this.#served ??= this.#serve()
+    this.#served ??= this.#owned.placementDriver.duringStartup(
+      () => this.#serve(),
+      () => this.#closing !== undefined,
+    )
     return (await this.#served).endpoints
   }
 

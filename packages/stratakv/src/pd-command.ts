@@ -91,7 +91,7 @@ async function runMember(
     const clusterId = await member.ready(stopping.signal)
     const all = member.join.join(',')
     greet(
-      `\nThis member of StrataKV's placement driver is ready (cluster ${clusterId})\n\n  member             ${member.address}\n  placement driver   stratakv server --pd-endpoints ${all}\n  dashboard          ${await member.dashboardUrl()}\n\nCtrl-C stops it.\n`,
+      `\nThis member of StrataKV's placement driver is ready (cluster ${clusterId})\n\n  member             ${member.address}\n  placement driver   stratakv server --pd-endpoints ${all}\n  dashboard          ${await member.dashboardUrl(stopping.signal)}\n\nCtrl-C stops it.\n`,
       logger,
     )
   } catch (error) {
