@@ -300,7 +300,7 @@ describe('the members of a group', () => {
     const next = await group.leader()
     expect(next.member!.current!.bootstrapped).toBe(true)
     const deps = { fs: next.disk, clock: group.clock, random: seededRandom(1), telemetry: noTelemetry() }
-    await next.stop()
+    await group.clock.settle(next.stop(), 5000)
     await expect(openPlacementDriver(deps, { directory: 'pd', clientUrls: ['http://x'] })).rejects.toThrow(
       GroupFolderError,
     )

@@ -4,7 +4,7 @@ import { InvalidRegionLabelError } from '../schedule/placement/region-label-form
 import { InvalidHexKeyError, InvalidPlacementRuleError } from '../schedule/placement/rule-format.ts'
 import { RuleCoverageError } from '../schedule/placement/rule-set.ts'
 import { InvalidPlacementConfigError } from '../schedule/placement-config.ts'
-import { HttpError } from './http-routes.ts'
+import { HttpError, isInvalidRequest } from './http-routes.ts'
 
 /** Status and name of an error in PD. Its texts begin with the name, and tools look for it. */
 const pdErrors: ReadonlyMap<unknown, readonly [status: number, name: string]> = new Map<unknown, [number, string]>([
@@ -22,7 +22,7 @@ export async function withRuleStatus<T>(request: () => T | Promise<T>): Promise<
   try {
     return await request()
   } catch (error) {
-    if (!(error instanceof StrataError)) throw error
+    if (!(error instanceof StrataError) || isInvalidRequest(error)) throw error
     const [status, name] = pdErrors.get(error.constructor) ?? [500, '']
     throw new HttpError(status, `${name}${error.message}`)
   }
