@@ -15,7 +15,7 @@ export const apiMigrationFeature: Feature = {
   kind: 'workload',
   chance: 0.15,
   // Other workloads keep one API version, and their transactions would stop the migration.
-  excludes: ['api-v2', 'gc', ...workloadFeatures.map(({ name }) => name)],
+  excludes: ['api-v2', 'disk-space', 'gc', ...workloadFeatures.map(({ name }) => name)],
   create(random, enabled) {
     const workload = new ApiMigrationWorkload(random)
     return {

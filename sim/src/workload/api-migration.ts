@@ -91,6 +91,7 @@ export class ApiMigrationWorkload implements Workload {
   async #operate(): Promise<void> {
     const migration = this.#migration
     if (this.stage === 'begin') {
+      if (this.#races && this.#txnCount === 0) return
       await migration.begin()
       this.stage = 'copy'
     } else if (this.stage === 'copy') {
@@ -110,7 +111,8 @@ export class ApiMigrationWorkload implements Workload {
   async #transact({ client, random }: WorkloadClient): Promise<void> {
     if (below(random, 2) === 0) return
     const mayStrand = this.#races || (this.stage !== 'begin' && this.#rollbacksLeft === 0)
-    const prefixes = mayStrand && below(random, 2) === 0 ? [bytes('order/'), bytes('user/')] : [tidbRowPrefix]
+    const prefixes =
+      mayStrand && (this.#races || below(random, 2) === 0) ? [bytes('order/'), bytes('user/')] : [tidbRowPrefix]
     const keys = prefixes.map((prefix) => concatBytes(prefix, bytes(String(this.#txnCount++))))
     await client.txn((txn) => {
       for (const key of keys) txn.put(key, longValue)
