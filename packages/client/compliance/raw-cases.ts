@@ -113,7 +113,9 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
       test('refuses column families', async ({ raw }) => {
         expect(await failure(raw.put('k', 'v', { columnFamily: 'default' }))).toBeInstanceOf(InvalidArgumentError)
         expect(await failure(raw.get('k', { columnFamily: 'write' }))).toBeInstanceOf(InvalidArgumentError)
-        expect(await failure(raw.deleteRange({}, { columnFamily: 'write' }))).toBeInstanceOf(InvalidArgumentError)
+        expect(await failure(raw.deleteRange({ prefix: 'k' }, { columnFamily: 'write' }))).toBeInstanceOf(
+          InvalidArgumentError,
+        )
       })
       return
     }
@@ -250,7 +252,8 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
       ]) {
         expect(await keysOf(client.raw.scan(range))).toEqual([])
         expect(await keysOf(client.raw.reverseScan(range))).toEqual([])
-        await client.raw.deleteRange(range)
+        if (range.start <= range.end) await client.raw.deleteRange(range)
+        else expect(await failure(client.raw.deleteRange(range))).toBeInstanceOf(InvalidArgumentError)
       }
       expect((await keysOf(client.raw.scan({}))).length).toBe(50)
     })
@@ -274,7 +277,8 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
 
     test('refuses a page of a size that makes no sense', async ({ raw }) => {
       for (const pageCount of [0, -1, 1.5, 10_241, Number.NaN]) {
-        expect(await failure(collect(raw.scan({}, { pageCount })))).toBeInstanceOf(InvalidArgumentError)
+        const scan = async () => raw.scan({}, { pageCount })
+        expect(await failure(scan())).toBeInstanceOf(InvalidArgumentError)
       }
     })
 
@@ -292,7 +296,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
       await fill(client)
       await client.raw.deleteRange({ start: 'k05', end: 'k45' })
       expect(await keysOf(client.raw.scan({}))).toEqual([...keys.slice(0, 5), ...keys.slice(45)])
-      await client.raw.deleteRange({})
+      await client.raw.deleteRange({}, { allowAll: true })
       expect(await keysOf(client.raw.scan({}))).toEqual([])
     })
 
@@ -400,7 +404,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
         raw.put('k', 'v', { signal }),
         raw.batchGet(['k'], { signal }),
         raw.batchPut([{ key: 'k', value: 'v' }], { signal }),
-        raw.deleteRange({}, { signal }),
+        raw.deleteRange({ prefix: 'k' }, { signal }),
         collect(raw.scan({}, { signal })),
         raw.compareAndSwap('k', { previous: undefined, value: 'v' }, { signal }),
       ]

@@ -500,7 +500,8 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
     test('refuse counts that are none', async (client) => {
       const snapshot = await client.snapshot()
       for (const options of [{ pageCount: 0 }, { pageCount: 1.5 }, { limitCount: -1 }]) {
-        expect(await failure(collect(snapshot.scan({}, options)))).toBeInstanceOf(InvalidArgumentError)
+        const scan = async () => snapshot.scan({}, options)
+        expect(await failure(scan())).toBeInstanceOf(InvalidArgumentError)
       }
     })
   })

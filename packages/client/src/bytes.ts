@@ -1,7 +1,36 @@
-import { emptyBytes } from '@stratakv/core'
+/// <reference lib="es2024.string" />
+import { type Check, checkArgument, emptyBytes, InvalidArgumentError, is, type Shape } from '@stratakv/core'
 
 /** A key or a value as callers pass it. Text means its UTF-8 bytes. */
 export type Bytes = Uint8Array | string
+
+const byteArray = is.satisfying(
+  'a string or a Uint8Array',
+  (value) => ArrayBuffer.isView(value) && is.bytes(value) === undefined,
+)
+// UTF-8 encodes every lone surrogate as U+FFFD, so different strings would be the same key.
+const loneSurrogate = {
+  path: '',
+  reason: 'contains a lone surrogate, which UTF-8 cannot encode; pass binary data as a Uint8Array',
+}
+const detached = { path: '', reason: 'is a view of a detached ArrayBuffer; copy the bytes before transferring it' }
+
+export const validBytes: Check = (value) => {
+  if (typeof value === 'string') return value.isWellFormed() ? undefined : loneSurrogate
+  return byteArray(value) ?? (isDetached(value as Uint8Array) ? detached : undefined)
+}
+
+const validKeys = is.arrayOf(validBytes)
+
+/** A detached view looks empty. Node 20 has no `ArrayBuffer.detached`, but the methods of such a view throw. */
+function isDetached(view: Uint8Array): boolean {
+  try {
+    if (view.length === 0) view.at(0)
+    return false
+  } catch {
+    return true
+  }
+}
 
 /** Size of a slab. It holds many small arrays, because an allocation for each would cost more than the copies. */
 const slabBytes = 16 * 1024
@@ -17,6 +46,19 @@ export class ByteSlab {
   #slab = new Uint8Array(0)
   #used = 0
 
+  /** Validates and copies the argument `name`. @throws InvalidArgumentError */
+  takeArgument(name: string, bytes: Bytes): Uint8Array {
+    checkArgument(name, bytes, validBytes)
+    return this.take(bytes)
+  }
+
+  /** Validates and copies the argument `keys`. @throws InvalidArgumentError */
+  takeKeys(keys: readonly Bytes[]): Uint8Array[] {
+    checkArgument('keys', keys, validKeys)
+    return keys.map((key) => this.take(key))
+  }
+
+  /** Only for validated bytes: a value of another type would corrupt the slab's offset. */
   take(bytes: Bytes): Uint8Array {
     if (typeof bytes === 'string') return this.#takeText(bytes)
     const length = bytes.length
@@ -59,8 +101,17 @@ export interface ByteRange {
   readonly end: Uint8Array
 }
 
-export function toByteRange(slab: ByteSlab, range: KeyRange): ByteRange {
+const bound = is.optional(validBytes)
+export const keyRangeShape: Shape<KeyRange> = { start: bound, end: bound, prefix: bound }
+export const validKeyRange = is.object<KeyRange>(keyRangeShape)
+
+/** Validates and copies the argument `name`. @throws InvalidArgumentError */
+export function toByteRange(slab: ByteSlab, range: KeyRange, name = 'range', check = validKeyRange): ByteRange {
+  checkArgument(name, range, check)
   if (range.prefix === undefined) return { start: slab.take(range.start ?? ''), end: slab.take(range.end ?? '') }
+  if (range.start !== undefined || range.end !== undefined) {
+    throw new InvalidArgumentError(`${name}.prefix`, 'cannot be combined with start or end')
+  }
   const start = slab.take(range.prefix)
   return { start, end: endOfPrefix(start) }
 }

@@ -1,4 +1,17 @@
-import type { Clock, KeyspaceInfo, PlacementDriver, Random, Rpc, Telemetry, Timestamp } from '@stratakv/core'
+import {
+  type Clock,
+  checkArgument,
+  checkNoSurplus,
+  is,
+  type KeyspaceInfo,
+  type PlacementDriver,
+  type Random,
+  type Rpc,
+  type Shape,
+  type Telemetry,
+  type Timestamp,
+  withDefaults,
+} from '@stratakv/core'
 import { APIVersion } from '@stratakv/proto/kvrpcpb'
 import { type BatchTransportOptions, batchTransport, defaultBatchTransportOptions } from './batch-transport.ts'
 import type { Bytes, KeyRange } from './bytes.ts'
@@ -8,6 +21,7 @@ import { ChangesClient } from './changes/changes-client.ts'
 import { directTransport } from './command-transport.ts'
 import { KeyspaceKeys } from './keyspace/keyspace-keys.ts'
 import { KeyspaceRegions } from './keyspace/keyspace-regions.ts'
+import { validRawClientOptions } from './raw-arguments.ts'
 import { RawClient } from './raw-client.ts'
 import type { RawClientOptions } from './raw-options.ts'
 import { defaultRegionCacheOptions, type RegionCacheOptions } from './region-cache.ts'
@@ -17,6 +31,12 @@ import type { KeyVersions } from './txn/key-versions.ts'
 import type { LockSweepOptions, LockSweepReport } from './txn/lock-sweep.ts'
 import type { Snapshot } from './txn/snapshot.ts'
 import {
+  validLockSweepOptions,
+  validRunOptions,
+  validSnapshotOptions,
+  validTxnClientOptions,
+} from './txn/txn-arguments.ts'
+import {
   type RunOptions,
   type SnapshotAtOptions,
   type TransactionByMode,
@@ -24,7 +44,7 @@ import {
   TxnClient,
   type TxnClientOptions,
 } from './txn/txn-client.ts'
-import type { TxnCallOptions } from './txn/txn-env.ts'
+import { type TxnCallOptions, validCallOptions } from './txn/txn-env.ts'
 import { UserCalls } from './user-calls.ts'
 
 export interface ClientDeps {
@@ -53,6 +73,35 @@ export interface ClientOptions {
   /** Names the origin of requests (`Context.request_source`) in the server's metrics. */
   readonly requestSource?: string
 }
+
+const validDeps = is.having<ClientDeps>({
+  rpc: is.rpc,
+  placementDriver: is.placementDriver,
+  clock: is.clock,
+  random: is.random,
+  telemetry: is.telemetry,
+})
+
+export const clientOptionsShape: Shape<ClientOptions> = {
+  // A key has three bytes for the keyspace id.
+  keyspace: is.having<ClientKeyspace>({ id: is.integer(0, 2 ** 24 - 1), name: is.string }),
+  raw: validRawClientOptions,
+  txn: validTxnClientOptions,
+  regionCache: is.options<RegionCacheOptions>({
+    regionCountMax: is.integer(1),
+    idleMsMax: is.number(0),
+    idleJitterMs: is.integer(0),
+  }),
+  batch: is.options<BatchTransportOptions>({
+    batchCountMax: is.integer(1),
+    inFlightMax: is.integer(1),
+    waitingMax: is.integer(0),
+    reopenMsMin: is.number(0),
+    reopenMsMax: is.number(0),
+  }),
+  requestSource: is.string,
+}
+const validOptions = is.options<ClientOptions>(clientOptionsShape)
 
 /** A client of one cluster. One is enough for a whole program, and its calls share what it learns. */
 export interface TikvClient extends AsyncDisposable {
@@ -100,17 +149,20 @@ export interface TikvClient extends AsyncDisposable {
   close(): Promise<void>
 }
 
-/** Makes a client. Nothing is asked or connected before the first call. */
-export function createClient(deps: ClientDeps, options: ClientOptions = {}): TikvClient {
+/** Makes a client. Nothing is asked or connected before the first call. @throws InvalidArgumentError */
+export function createClient(deps: ClientDeps, options: ClientOptions = {}, ...surplus: []): TikvClient {
+  checkArgument('deps', deps, validDeps)
+  checkArgument('options', options, validOptions)
+  checkNoSurplus(2, surplus)
   const { rpc, telemetry } = deps
   const transport = rpc.supports.batchingPays
-    ? batchTransport(deps, { ...defaultBatchTransportOptions, ...options.batch })
+    ? batchTransport(deps, withDefaults(defaultBatchTransportOptions, options.batch))
     : directTransport(rpc)
   const scopes = new CallScopes(deps)
   const requests = new RegionDispatcher(
     { ...deps, transport },
     {
-      cache: { ...defaultRegionCacheOptions, ...options.regionCache },
+      cache: withDefaults(defaultRegionCacheOptions, options.regionCache),
       context: contextOf(options),
     },
   )
@@ -139,13 +191,42 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}): Tik
   }
   return {
     raw: new RawClient({ requests: regionsFor('raw'), calls, telemetry, sharesMessages }, options.raw),
-    txn: (work, runOptions) => txn.run(work, runOptions),
-    begin: (runOptions) => txn.begin(runOptions),
-    snapshot: (snapshotOptions) => txn.snapshot(snapshotOptions),
-    versions: (key, versionsOptions) => txn.versions(key, versionsOptions),
-    changes: (changesOptions) => changes.changes(changesOptions),
-    timestamp: (callOptions) => txn.timestamp(callOptions),
-    resolveLocksBefore: (safePoint, range, sweepOptions) => txn.resolveLocksBefore(safePoint, range, sweepOptions),
+    async txn(work, options, ...surplus) {
+      checkArgument('work', work, is.function)
+      checkArgument('options', options, validRunOptions)
+      checkNoSurplus(2, surplus)
+      return await txn.run(work, { ...options })
+    },
+    async begin(options, ...surplus) {
+      checkArgument('options', options, validRunOptions)
+      checkNoSurplus(1, surplus)
+      return await txn.begin(options)
+    },
+    async snapshot(options, ...surplus) {
+      checkArgument('options', options, validSnapshotOptions)
+      checkNoSurplus(1, surplus)
+      return await txn.snapshot(options)
+    },
+    async versions(key, options, ...surplus) {
+      checkArgument('options', options, validCallOptions)
+      checkNoSurplus(2, surplus)
+      return await txn.versions(key, options)
+    },
+    changes(options, ...surplus) {
+      checkNoSurplus(1, surplus)
+      return changes.changes(options)
+    },
+    async timestamp(options, ...surplus) {
+      checkArgument('options', options, validCallOptions)
+      checkNoSurplus(1, surplus)
+      return await txn.timestamp(options)
+    },
+    async resolveLocksBefore(safePoint, range, options, ...surplus) {
+      checkArgument('safePoint', safePoint, is.uint64)
+      checkArgument('options', options, validLockSweepOptions)
+      checkNoSurplus(3, surplus)
+      return await txn.resolveLocksBefore(safePoint, range, { ...options })
+    },
     close,
     [Symbol.asyncDispose]: close,
   }

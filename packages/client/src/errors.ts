@@ -1,6 +1,8 @@
 import { type RegionId, type RpcStatusError, StrataError } from '@stratakv/core'
 import type { BackoffKind } from './backoff-curve.ts'
 
+export { InvalidArgumentError } from '@stratakv/core'
+
 /** Base class of this package's errors. */
 export abstract class ClientError extends StrataError {
   /** True: an attempt may have been executed although its answer never came. A write may then be there, now or a moment later. */
@@ -227,16 +229,5 @@ export class UndeterminedError extends ClientError {
     const detail = cause instanceof Error ? cause.message : String(cause)
     super(`whether ${command} was executed is not known: ${detail}. Read the keys before you repeat it`, { cause })
     this.command = command
-  }
-}
-
-/** An argument is invalid. */
-export class InvalidArgumentError extends ClientError {
-  readonly code = 'CLIENT_INVALID_ARGUMENT'
-  readonly argument: string
-
-  constructor(argument: string, message: string) {
-    super(`${argument} ${message}`)
-    this.argument = argument
   }
 }

@@ -1,4 +1,4 @@
-import { below, isPromise, type Random, RpcStatusError } from '@stratakv/core'
+import { below, is, isPromise, type Random, RpcStatusError } from '@stratakv/core'
 import type * as errorpb from '@stratakv/proto/errorpb'
 import { Context } from '@stratakv/proto/kvrpcpb'
 import type { CallScope } from './call-scope.ts'
@@ -13,6 +13,8 @@ import type { StoreCache } from './store-cache.ts'
  * follower cannot serve a read, the client asks the leader.
  */
 export type ReadFrom = 'leader' | 'follower'
+
+export const validReadFrom = is.oneOf('leader', 'follower')
 
 /** The context of a raw read. `undefined`: the defaults. */
 export function contextFor(readFrom: ReadFrom | undefined): Context | undefined {

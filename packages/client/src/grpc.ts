@@ -6,10 +6,19 @@
  * await using client = await connect({ pd: ['127.0.0.1:2379'] })
  * await client.raw.put('key', 'value')
  */
-import { type KeyspaceInfo, noTelemetry, systemClock, systemRandom, type Telemetry } from '@stratakv/core'
-import { type GrpcRpcOptions, grpcRpc } from '@stratakv/grpc/channel'
-import { PdClient } from '@stratakv/grpc/pd-client'
-import { type ClientOptions, createClient, type TikvClient } from './client.ts'
+import {
+  checkArgument,
+  checkNoSurplus,
+  is,
+  type KeyspaceInfo,
+  noTelemetry,
+  systemClock,
+  systemRandom,
+  type Telemetry,
+} from '@stratakv/core'
+import { type GrpcRpcOptions, grpcRpc, validGrpcRpcOptions } from '@stratakv/grpc/channel'
+import { PdClient, validEndpoints } from '@stratakv/grpc/pd-client'
+import { type ClientOptions, clientOptionsShape, createClient, type TikvClient } from './client.ts'
 import { findKeyspace } from './keyspace/find-keyspace.ts'
 
 export interface ConnectOptions extends Omit<ClientOptions, 'keyspace'> {
@@ -26,17 +35,29 @@ export interface ConnectOptions extends Omit<ClientOptions, 'keyspace'> {
   readonly grpc?: GrpcRpcOptions
 }
 
+const validOptions = is.options<ConnectOptions>({
+  ...clientOptionsShape,
+  pd: validEndpoints,
+  keyspace: is.nonEmptyString,
+  telemetry: is.telemetry,
+  grpc: validGrpcRpcOptions,
+})
+
 /**
  * Makes a client of the cluster behind these placement drivers. Closing the client closes its
  * connections. Until then they keep the process alive.
  *
- * @throws PdUnavailableError when none of them answers, KeyspaceNotFoundError, KeyspaceNotEnabledError; nothing is left open then
+ * @throws InvalidArgumentError, PdUnavailableError when none of them answers, KeyspaceNotFoundError, KeyspaceNotEnabledError; nothing is left open then
  */
-export async function connect(options: ConnectOptions): Promise<TikvClient> {
+export async function connect(options: ConnectOptions, ...surplus: []): Promise<TikvClient> {
+  checkArgument('options', options, validOptions)
+  checkNoSurplus(1, surplus)
+  checkArgument('options.pd', options?.pd, validEndpoints)
+  const { pd, grpc, keyspace: keyspaceName, telemetry = noTelemetry(), ...clientOptions } = options
   const clock = systemClock()
   const random = systemRandom()
-  const rpc = grpcRpc({ clock, random }, options.grpc)
-  const placementDriver = new PdClient({ rpc, clock, random }, { endpoints: options.pd })
+  const rpc = grpcRpc({ clock, random }, grpc)
+  const placementDriver = new PdClient({ rpc, clock, random }, { endpoints: pd })
   const disconnect = async () => {
     placementDriver.close()
     await rpc.close()
@@ -44,13 +65,12 @@ export async function connect(options: ConnectOptions): Promise<TikvClient> {
   let keyspace: KeyspaceInfo | undefined
   try {
     await placementDriver.clusterId()
-    if (options.keyspace !== undefined) keyspace = await findKeyspace(placementDriver, options.keyspace)
+    if (keyspaceName !== undefined) keyspace = await findKeyspace(placementDriver, keyspaceName)
   } catch (error) {
     await disconnect()
     throw error
   }
-  const telemetry = options.telemetry ?? noTelemetry()
-  const client = createClient({ rpc, placementDriver, clock, random, telemetry }, { ...options, keyspace })
+  const client = createClient({ rpc, placementDriver, clock, random, telemetry }, { ...clientOptions, keyspace })
   let closing: Promise<void> | undefined
   const close = () => {
     closing ??= client.close().finally(disconnect)

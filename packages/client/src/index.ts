@@ -49,6 +49,7 @@ export {
   type RawCallOptions,
   type RawChecksum,
   type RawClientOptions,
+  type RawDeleteRangeOptions,
   type RawPair,
   type RawPutOptions,
   type RawReadOptions,

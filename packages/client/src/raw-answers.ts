@@ -1,5 +1,5 @@
 import type * as kvrpcpb from '@stratakv/proto/kvrpcpb'
-import { InvalidArgumentError, serverError } from './errors.ts'
+import { serverError } from './errors.ts'
 import type { KeyValue } from './raw-options.ts'
 import type { CallKind } from './user-calls.ts'
 
@@ -18,10 +18,4 @@ export function ownPairs(
     if (error !== undefined) throw serverError(kind.name, error.abort || error.retryable)
     return { key: own(key), value: own(value) }
   })
-}
-
-/** @throws InvalidArgumentError unless `count` is a whole number from `least` to `most` */
-export function checkCount(argument: string, count: number, most: number, least = 0): void {
-  if (Number.isInteger(count) && count >= least && count <= most) return
-  throw new InvalidArgumentError(argument, `is a whole number from ${least} to ${most}, not ${count}`)
 }

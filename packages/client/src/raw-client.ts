@@ -1,12 +1,24 @@
-import { chain, equalBytes, type Histogram, type MaybePromise, type Telemetry, toHex } from '@stratakv/core'
+import {
+  type Check,
+  chain,
+  checkArgument,
+  checkNoSurplus,
+  equalBytes,
+  type Histogram,
+  type MaybePromise,
+  type Telemetry,
+  toHex,
+  withDefaults,
+} from '@stratakv/core'
 import { tikvMethods } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
-import { type ByteRange, ByteSlab, type Bytes, type KeyRange, toByteRange } from './bytes.ts'
+import { type ByteRange, ByteSlab, type Bytes, type KeyRange, toByteRange, validKeyRange } from './bytes.ts'
 import type { CallScope } from './call-scope.ts'
 import { UndeterminedError } from './errors.ts'
 import { contextFor } from './follower-reads.ts'
 import { PageSize, smallerRequests } from './page-size.ts'
-import { checkCount, ownPairs, refuseText } from './raw-answers.ts'
+import { ownPairs, refuseText } from './raw-answers.ts'
+import { rangeToDelete, validCount, validOptions, validPairs, validRanges, validSwap } from './raw-arguments.ts'
 import { cutIntoChunks, type RawChunk, runBounded } from './raw-batches.ts'
 import {
   type CompareAndSwap,
@@ -16,12 +28,12 @@ import {
   type RawCallOptions,
   type RawChecksum,
   type RawClientOptions,
+  type RawDeleteRangeOptions,
   type RawPair,
   type RawPutOptions,
   type RawReadOptions,
   type RawScanOptions,
   type RawWriteOptions,
-  scanPageCountMax,
 } from './raw-options.ts'
 import { RawRanges, type RawScan } from './raw-ranges.ts'
 import type { RegionCommand, RegionRequests } from './region-requests.ts'
@@ -35,21 +47,35 @@ export interface RawClientDeps {
   readonly sharesMessages: boolean
 }
 
+interface RawCallKind extends CallKind {
+  /** Number of parameters, including the options. */
+  readonly arity: number
+  readonly options: Check
+}
+
 const kinds = {
-  get: { name: 'raw_get', isWrite: false },
-  batchGet: { name: 'raw_batch_get', isWrite: false },
-  put: { name: 'raw_put', isWrite: true },
-  batchPut: { name: 'raw_batch_put', isWrite: true },
-  delete: { name: 'raw_delete', isWrite: true },
-  batchDelete: { name: 'raw_batch_delete', isWrite: true },
-  deleteRange: { name: 'raw_delete_range', isWrite: true },
-  compareAndSwap: { name: 'raw_compare_and_swap', isWrite: true },
-  getKeyTtl: { name: 'raw_get_key_ttl', isWrite: false },
-  scan: { name: 'raw_scan', isWrite: false },
-  reverseScan: { name: 'raw_reverse_scan', isWrite: false },
-  batchScan: { name: 'raw_batch_scan', isWrite: false },
-  checksum: { name: 'raw_checksum', isWrite: false },
-} as const satisfies Record<string, CallKind>
+  get: { name: 'raw_get', isWrite: false, arity: 2, options: validOptions.read },
+  batchGet: { name: 'raw_batch_get', isWrite: false, arity: 2, options: validOptions.read },
+  put: { name: 'raw_put', isWrite: true, arity: 3, options: validOptions.put },
+  batchPut: { name: 'raw_batch_put', isWrite: true, arity: 2, options: validOptions.write },
+  delete: { name: 'raw_delete', isWrite: true, arity: 2, options: validOptions.write },
+  batchDelete: { name: 'raw_batch_delete', isWrite: true, arity: 2, options: validOptions.write },
+  deleteRange: { name: 'raw_delete_range', isWrite: true, arity: 2, options: validOptions.deleteRange },
+  compareAndSwap: { name: 'raw_compare_and_swap', isWrite: true, arity: 3, options: validOptions.put },
+  getKeyTtl: { name: 'raw_get_key_ttl', isWrite: false, arity: 2, options: validOptions.call },
+  scan: { name: 'raw_scan', isWrite: false, arity: 2, options: validOptions.scan },
+  reverseScan: { name: 'raw_reverse_scan', isWrite: false, arity: 2, options: validOptions.scan },
+  batchScan: { name: 'raw_batch_scan', isWrite: false, arity: 3, options: validOptions.batchScan },
+  checksum: { name: 'raw_checksum', isWrite: false, arity: 2, options: validOptions.checksum },
+} as const satisfies Record<string, RawCallKind>
+
+/** The default of `options`. Most calls have none, and skip their validation. */
+const noOptions = {}
+
+function checkOptions(kind: RawCallKind, options: unknown, surplus: []): void {
+  if (options !== noOptions) checkArgument('options', options, kind.options)
+  checkNoSurplus(kind.arity, surplus)
+}
 
 /**
  * Plain keys and values, without transactions. Text means its UTF-8 bytes. Without a keyspace, a key must be written either by this API or by
@@ -58,7 +84,7 @@ const kinds = {
  * **Buffers.** Arguments are copied before the call returns, so the caller may change them at once. Results belong to the caller. Several
  * may share one ArrayBuffer, so it must not be transferred.
  *
- * **Errors** of every call: BackoffExhaustedError, CallAbortedError, CallRefusedError, RegionRefusedError, ServerError, ClosedError. A
+ * **Errors** of every call: InvalidArgumentError, BackoffExhaustedError, CallAbortedError, CallRefusedError, RegionRefusedError, ServerError, ClosedError. A
  * write that failed but may have been executed rejects with UndeterminedError, whatever went wrong.
  */
 export class RawClient {
@@ -84,7 +110,7 @@ export class RawClient {
 
   constructor(deps: RawClientDeps, options: Partial<RawClientOptions> = {}) {
     this.#deps = deps
-    this.#options = { ...defaultRawClientOptions, ...options }
+    this.#options = withDefaults(defaultRawClientOptions, options)
     const { timeoutMs } = this.#options
     this.#get = { method: tikvMethods.rawGet, batchName: 'rawGet', timeoutMs }
     this.#put = { method: tikvMethods.rawPut, batchName: 'rawPut', timeoutMs }
@@ -105,9 +131,9 @@ export class RawClient {
   }
 
   /** `undefined`: not found. */
-  get(key: Bytes, options: RawReadOptions = {}): Promise<Uint8Array | undefined> {
-    return this.#run(kinds.get, options, (scope) => {
-      const keyBytes = this.#callBytes.take(key)
+  get(key: Bytes, options: RawReadOptions = noOptions, ...surplus: []): Promise<Uint8Array | undefined> {
+    return this.#run(kinds.get, options, surplus, (scope) => {
+      const keyBytes = this.#callBytes.takeArgument('key', key)
       const request = { context: contextFor(options.readFrom), key: keyBytes, cf: this.#cf(options) }
       return chain(this.#deps.requests.callKey(scope, this.#get, keyBytes, request), (response) => {
         refuseText(kinds.get, response)
@@ -116,10 +142,10 @@ export class RawClient {
     })
   }
 
-  put(key: Bytes, value: Bytes, options: RawPutOptions = {}): Promise<void> {
-    return this.#run(kinds.put, options, (scope) => {
-      const keyBytes = this.#writtenBytes.take(key)
-      const valueBytes = this.#writtenBytes.take(value)
+  put(key: Bytes, value: Bytes, options: RawPutOptions = noOptions, ...surplus: []): Promise<void> {
+    return this.#run(kinds.put, options, surplus, (scope) => {
+      const keyBytes = this.#writtenBytes.takeArgument('key', key)
+      const valueBytes = this.#writtenBytes.takeArgument('value', value)
       this.#keyValueBytes.observe(keyBytes.length, 'key')
       this.#keyValueBytes.observe(valueBytes.length, 'value')
       const request: kvrpcpb.RawPutRequest = {
@@ -127,7 +153,7 @@ export class RawClient {
         key: keyBytes,
         value: valueBytes,
         cf: this.#cf(options),
-        ttl: checkTtl(options.ttlSeconds),
+        ttl: options.ttlSeconds ?? 0,
         forCas: this.#isAtomic(options),
       }
       return chain(this.#deps.requests.callKey(scope, this.#put, keyBytes, request), (response) =>
@@ -137,9 +163,9 @@ export class RawClient {
   }
 
   /** A missing key is not an error. */
-  delete(key: Bytes, options: RawWriteOptions = {}): Promise<void> {
-    return this.#run(kinds.delete, options, (scope) => {
-      const keyBytes = this.#writtenBytes.take(key)
+  delete(key: Bytes, options: RawWriteOptions = noOptions, ...surplus: []): Promise<void> {
+    return this.#run(kinds.delete, options, surplus, (scope) => {
+      const keyBytes = this.#writtenBytes.takeArgument('key', key)
       const request: kvrpcpb.RawDeleteRequest = {
         context: undefined,
         key: keyBytes,
@@ -153,13 +179,18 @@ export class RawClient {
   }
 
   /** Values in the order of `keys`; `undefined`: not found. Not a snapshot: keys are read at slightly different times. */
-  batchGet(keys: readonly Bytes[], options: RawReadOptions = {}): Promise<(Uint8Array | undefined)[]> {
-    return this.#run(kinds.batchGet, options, async (scope) => {
-      const keyBytes = keys.map((key) => this.#callBytes.take(key))
+  batchGet(
+    keys: readonly Bytes[],
+    options: RawReadOptions = noOptions,
+    ...surplus: []
+  ): Promise<(Uint8Array | undefined)[]> {
+    return this.#run(kinds.batchGet, options, surplus, async (scope) => {
+      const keyBytes = this.#callBytes.takeKeys(keys)
       const found = new Array<Uint8Array | undefined>(keys.length).fill(undefined)
       const cf = this.#cf(options)
+      const { readFrom } = options
       const read = async (part: CallScope, { region, indexes }: RawChunk): Promise<unknown> => {
-        const context = contextFor(options.readFrom)
+        const context = contextFor(readFrom)
         const request = { context, keys: indexes.map((index) => keyBytes[index]!), cf }
         try {
           const response = await this.#deps.requests.callRegion(part, this.#batchGet, region, request)
@@ -182,15 +213,16 @@ export class RawClient {
    * Writes all pairs. Many pairs, or pairs in several regions, take several requests. Each request is written as a whole or not at all, but
    * the call is not. If a key is given twice, either value may stay.
    */
-  batchPut(pairs: readonly RawPair[], options: RawWriteOptions = {}): Promise<void> {
-    return this.#run(kinds.batchPut, options, async (scope) => {
+  batchPut(pairs: readonly RawPair[], options: RawWriteOptions = noOptions, ...surplus: []): Promise<void> {
+    return this.#run(kinds.batchPut, options, surplus, async (scope) => {
+      checkArgument('pairs', pairs, validPairs)
       const copies = pairs.map(({ key, value }) => {
         const copy = kvrpcpb.KvPair.create({ key: this.#writtenBytes.take(key), value: this.#writtenBytes.take(value) })
         this.#keyValueBytes.observe(copy.key.length, 'key')
         this.#keyValueBytes.observe(copy.value.length, 'value')
         return copy
       })
-      const ttls = pairs.some(({ ttlSeconds }) => ttlSeconds) ? pairs.map((pair) => checkTtl(pair.ttlSeconds)) : []
+      const ttls = pairs.some(({ ttlSeconds }) => ttlSeconds) ? pairs.map((pair) => pair.ttlSeconds ?? 0) : []
       const [cf, forCas] = [this.#cf(options), this.#isAtomic(options)]
       const keys = copies.map(({ key }) => key)
       const bytesOf = (index: number) => copies[index]!.key.length + copies[index]!.value.length
@@ -213,9 +245,9 @@ export class RawClient {
   }
 
   /** Deletes all keys, in several requests like `batchPut`. */
-  batchDelete(keys: readonly Bytes[], options: RawWriteOptions = {}): Promise<void> {
-    return this.#run(kinds.batchDelete, options, async (scope) => {
-      const keyBytes = keys.map((key) => this.#writtenBytes.take(key))
+  batchDelete(keys: readonly Bytes[], options: RawWriteOptions = noOptions, ...surplus: []): Promise<void> {
+    return this.#run(kinds.batchDelete, options, surplus, async (scope) => {
+      const keyBytes = this.#writtenBytes.takeKeys(keys)
       const [cf, forCas] = [this.#cf(options), this.#isAtomic(options)]
       await this.#inChunks(scope, keyBytes, keyCountOnly, async (part, { region, indexes }) => {
         const request = { context: undefined, keys: indexes.map((index) => keyBytes[index]!), cf, forCas }
@@ -230,39 +262,66 @@ export class RawClient {
    * Pairs in ascending order. Pages are fetched when they are needed, and leaving the loop ends the scan. It is not a snapshot: it sees new
    * writes to keys that it has not reached yet. Every page has the budget of a separate call.
    */
-  scan(range: KeyRange, options: RawScanOptions = {}): AsyncIterableIterator<KeyValue> {
-    return this.#walk(kinds.scan, toByteRange(this.#callBytes, range), options, false)
+  scan(range: KeyRange, options: RawScanOptions = noOptions, ...surplus: []): AsyncIterableIterator<KeyValue> {
+    const bytes = toByteRange(this.#callBytes, range)
+    checkOptions(kinds.scan, options, surplus)
+    return this.#walk(kinds.scan, bytes, { ...options }, false)
   }
 
   /** Pairs of `[start, end)` in descending order; otherwise as `scan`. */
-  reverseScan(range: KeyRange, options: RawScanOptions = {}): AsyncIterableIterator<KeyValue> {
-    return this.#walk(kinds.reverseScan, toByteRange(this.#callBytes, range), options, true)
+  reverseScan(range: KeyRange, options: RawScanOptions = noOptions, ...surplus: []): AsyncIterableIterator<KeyValue> {
+    const bytes = toByteRange(this.#callBytes, range)
+    checkOptions(kinds.reverseScan, options, surplus)
+    return this.#walk(kinds.reverseScan, bytes, { ...options }, true)
   }
 
   /** The first `limitCount` pairs of each range, in ascending order. */
-  batchScan(ranges: readonly KeyRange[], limitCount: number, options: RawScanOptions = {}): Promise<KeyValue[][]> {
-    return this.#run(kinds.batchScan, options, async (scope) => {
-      checkCount('limitCount', limitCount, Number.MAX_SAFE_INTEGER)
+  batchScan(
+    ranges: readonly KeyRange[],
+    limitCount: number,
+    options: Omit<RawScanOptions, 'limitCount'> = noOptions,
+    ...surplus: []
+  ): Promise<KeyValue[][]> {
+    return this.#run(kinds.batchScan, options, surplus, async (scope) => {
+      checkArgument('ranges', ranges, validRanges)
+      checkArgument('limitCount', limitCount, validCount)
+      const scanOptions = { ...options }
       const results: KeyValue[][] = ranges.map(() => [])
-      const byteRanges = ranges.map((range) => toByteRange(this.#callBytes, range))
+      const byteRanges = ranges.map((range, index) => toByteRange(this.#callBytes, range, `ranges[${index}]`))
       await runBounded([...byteRanges.entries()], this.#options.parallelRequestsMax, async ([index, range]) => {
-        const scan = this.#scanOf(kinds.batchScan, options, false)
+        const scan = this.#scanOf(kinds.batchScan, scanOptions, false)
         results[index] = await this.#ranges.scanUpTo(scope.fork(), range, scan, limitCount)
       })
       return results
     })
   }
 
-  /** Deletes all keys of the range, region by region and not at one moment. */
-  deleteRange(range: KeyRange, options: RawCallOptions = {}): Promise<void> {
-    return this.#run(kinds.deleteRange, options, (scope) =>
-      this.#ranges.deleteRange(scope, kinds.deleteRange, toByteRange(this.#callBytes, range), this.#cf(options)),
+  /**
+   * Deletes all keys of the range, region by region and not at one moment.
+   *
+   * @throws InvalidArgumentError if the range covers all keys and `allowAll` is not set, if `start` or `end` is present but `undefined`,
+   * or if `start` is greater than `end`
+   */
+  async deleteRange(range: KeyRange, options: RawDeleteRangeOptions = noOptions, ...surplus: []): Promise<void> {
+    // Checked before the options, so that the error for `deleteRange(start, end)` names the range.
+    checkArgument('range', range, validKeyRange)
+    return this.#run(kinds.deleteRange, options, surplus, (scope) =>
+      this.#ranges.deleteRange(
+        scope,
+        kinds.deleteRange,
+        rangeToDelete(this.#callBytes, range, options),
+        this.#cf(options),
+      ),
     )
   }
 
   /** Checksum of the range in column family `default`. Regions are read one by one, not at one moment. */
-  checksum(range: KeyRange, options: Omit<RawCallOptions, 'columnFamily'> = {}): Promise<RawChecksum> {
-    return this.#run(kinds.checksum, options, (scope) =>
+  checksum(
+    range: KeyRange,
+    options: Omit<RawCallOptions, 'columnFamily'> = noOptions,
+    ...surplus: []
+  ): Promise<RawChecksum> {
+    return this.#run(kinds.checksum, options, surplus, (scope) =>
       this.#ranges.checksum(scope, kinds.checksum, toByteRange(this.#callBytes, range)),
     )
   }
@@ -273,16 +332,22 @@ export class RawClient {
    * @throws UndeterminedError also when an attempt went unanswered and a later one found another value than `previous`. The first attempt
    * may have written that value, or somebody else after it.
    */
-  compareAndSwap(key: Bytes, swap: CompareAndSwap, options: RawPutOptions = {}): Promise<CompareAndSwapResult> {
-    return this.#run(kinds.compareAndSwap, options, (scope) => {
-      const keyBytes = this.#writtenBytes.take(key)
+  compareAndSwap(
+    key: Bytes,
+    swap: CompareAndSwap,
+    options: RawPutOptions = noOptions,
+    ...surplus: []
+  ): Promise<CompareAndSwapResult> {
+    return this.#run(kinds.compareAndSwap, options, surplus, (scope) => {
+      const keyBytes = this.#writtenBytes.takeArgument('key', key)
+      checkArgument('swap', swap, validSwap)
       const request = kvrpcpb.RawCASRequest.create({
         key: keyBytes,
         value: this.#writtenBytes.take(swap.value),
         previousNotExist: swap.previous === undefined,
         previousValue: this.#callBytes.take(swap.previous ?? ''),
         cf: this.#cf(options),
-        ttl: checkTtl(options.ttlSeconds),
+        ttl: options.ttlSeconds ?? 0,
       })
       return chain(this.#deps.requests.callKey(scope, this.#compareAndSwap, keyBytes, request), (response) => {
         refuseText(kinds.compareAndSwap, response)
@@ -296,9 +361,9 @@ export class RawClient {
   }
 
   /** Seconds until the key expires; 0: never; `undefined`: not found. */
-  getKeyTtl(key: Bytes, options: RawCallOptions = {}): Promise<number | undefined> {
-    return this.#run(kinds.getKeyTtl, options, (scope) => {
-      const keyBytes = this.#callBytes.take(key)
+  getKeyTtl(key: Bytes, options: RawCallOptions = noOptions, ...surplus: []): Promise<number | undefined> {
+    return this.#run(kinds.getKeyTtl, options, surplus, (scope) => {
+      const keyBytes = this.#callBytes.takeArgument('key', key)
       const request = { context: undefined, key: keyBytes, cf: this.#cf(options) }
       return chain(this.#deps.requests.callKey(scope, this.#getKeyTtl, keyBytes, request), (response) => {
         refuseText(kinds.getKeyTtl, response)
@@ -307,7 +372,17 @@ export class RawClient {
     })
   }
 
-  #run<T>(kind: CallKind, options: RawCallOptions, body: (scope: CallScope) => MaybePromise<T>): Promise<T> {
+  #run<T>(
+    kind: RawCallKind,
+    options: RawCallOptions,
+    surplus: [],
+    body: (scope: CallScope) => MaybePromise<T>,
+  ): Promise<T> {
+    try {
+      checkOptions(kind, options, surplus)
+    } catch (error) {
+      return Promise.reject(error)
+    }
     return this.#deps.calls.run(kind, this.#options.budgetMs, options.signal, body)
   }
 
@@ -319,8 +394,12 @@ export class RawClient {
   ): AsyncGenerator<KeyValue, undefined> {
     const scan = this.#scanOf(kind, options, reverse)
     let rest = range
-    for (;;) {
-      const page = await this.#run(kind, options, (scope) => this.#ranges.page(scope, rest, scan))
+    let leftCount = options.limitCount ?? Number.POSITIVE_INFINITY
+    while (leftCount > 0) {
+      const page = await this.#deps.calls.run(kind, this.#options.budgetMs, options.signal, (scope) =>
+        this.#ranges.page(scope, rest, scan, leftCount),
+      )
+      leftCount -= page.pairs.length
       yield* page.pairs
       if (page.rest === undefined) return
       rest = page.rest
@@ -329,7 +408,6 @@ export class RawClient {
 
   #scanOf(kind: CallKind, options: RawScanOptions, reverse: boolean): RawScan {
     const pageCount = options.pageCount ?? this.#options.scanPageCount
-    checkCount('pageCount', pageCount, scanPageCountMax, 1)
     const pageSize = new PageSize(pageCount)
     const { keyOnly = false, readFrom } = options
     return { kind, cf: this.#cf(options), keyOnly, readFrom, reverse, pageSize }
@@ -375,12 +453,6 @@ const sizeBuckets = Array.from({ length: 21 }, (_, index) => 16 * 2 ** index)
 
 /** For requests that contain only keys: their number is limited, not their size. */
 const keyCountOnly = () => 0
-
-function checkTtl(ttlSeconds: number | undefined): number {
-  if (ttlSeconds === undefined) return 0
-  checkCount('ttlSeconds', ttlSeconds, Number.MAX_SAFE_INTEGER)
-  return ttlSeconds
-}
 
 /** Puts the values of an answer at the positions of their keys. The server leaves out keys that it does not find. */
 function placePairs(

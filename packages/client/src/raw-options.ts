@@ -28,10 +28,17 @@ export interface RawPutOptions extends RawWriteOptions {
 }
 
 export interface RawScanOptions extends RawReadOptions {
+  /** Maximum number of pairs that the scan returns. Absent: no limit. */
+  readonly limitCount?: number | undefined
   /** Pairs fetched at once; 1 to {@link scanPageCountMax}. */
   readonly pageCount?: number | undefined
   /** Values come back empty, and are not sent. */
   readonly keyOnly?: boolean | undefined
+}
+
+export interface RawDeleteRangeOptions extends RawCallOptions {
+  /** Must be true to delete a range that covers all keys, such as `{}` or `{ prefix: '' }`. */
+  readonly allowAll?: boolean | undefined
 }
 
 export interface KeyValue {

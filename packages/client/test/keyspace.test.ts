@@ -62,7 +62,7 @@ describe('clients of a keyspace', () => {
     expect(values).toEqual(['empty of 1', 'middle of 1', 'last of 1'])
     expect((await keysOf(middle.reverseScan({}))).length).toBe(3)
     expect((await keysOf(middle.scan({ prefix: Uint8Array.of(0xff) }))).length).toBe(1)
-    await middle.deleteRange({})
+    await middle.deleteRange({}, { allowAll: true })
     expect(cluster.contents().length).toBe(6)
     expect(cluster.contents().some(({ key }) => key[3] === 5)).toBe(false)
   })

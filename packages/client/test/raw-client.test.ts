@@ -135,7 +135,8 @@ describe('raw client on regions that split, merge and move', () => {
           case 6: {
             const one = range()
             if (below(random, 5) > 0) return
-            await raw.deleteRange(one)
+            if (one.end !== '' && one.start > one.end) await expect(raw.deleteRange(one)).rejects.toThrow('range.start')
+            else await raw.deleteRange(one, { allowAll: true })
             for (const [gone] of inRange(one)) twin.delete(gone)
             return
           }

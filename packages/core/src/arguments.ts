@@ -37,6 +37,24 @@ export function checkArgument(name: string, value: unknown, check: Check): void 
   if (violation !== undefined) throw new InvalidArgumentError(name + violation.path, violation.reason)
 }
 
+/**
+ * Rejects arguments beyond the `count` that a function takes. Collect them with the parameter `...surplus: []`, which leaves the function's
+ * type unchanged.
+ * @throws InvalidArgumentError
+ */
+export function checkNoSurplus(count: number, surplus: readonly unknown[]): void {
+  for (let index = 0; index < surplus.length; index++) {
+    if (surplus[index] === undefined) continue
+    const reason = `is not supported: this function takes ${count} argument${count === 1 ? '' : 's'}`
+    throw new InvalidArgumentError(`arguments[${count + index}]`, reason)
+  }
+}
+
+/** Like `{ ...defaults, ...given }`, except that an option set to `undefined` keeps its default. */
+export function withDefaults<T extends object>(defaults: T, given: NoInfer<Partial<T>> = {}): T {
+  return { ...defaults, ...Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)) }
+}
+
 /** Unlike `instanceof`, this works for objects from another realm, such as a Jest sandbox. */
 const tagOf = (value: unknown): string => Object.prototype.toString.call(value).slice(8, -1)
 
@@ -165,6 +183,12 @@ export const is = {
     'a bigint from 0 to 2^64 - 1',
     (value) => typeof value === 'bigint' && value >= 0n && value <= maxTimestamp,
   ),
+  abortSignal: satisfying('an AbortSignal', (value) => value instanceof AbortSignal),
+  /** An object with any properties, but not an array, a Map or a Promise. */
+  record: satisfying('an object', (value) => tagOf(value) === 'Object'),
+  rpc: implementing('Rpc', 'unary', 'stream'),
+  telemetry: implementing('Telemetry', 'counter', 'histogram', 'span'),
+  placementDriver: implementing('PlacementDriver', 'regionByKey', 'store'),
   columnFamily: oneOf(...columnFamilies),
   clock: implementing('Clock', 'now', 'unixMs', 'after'),
   random: implementing('Random', 'uint32'),

@@ -20,7 +20,16 @@ export {
   type StoredVersion,
   TtlNotEnabledError,
 } from './api-version.ts'
-export { type Check, checkArgument, InvalidArgumentError, is, type Shape, type Violation } from './arguments.ts'
+export {
+  type Check,
+  checkArgument,
+  checkNoSurplus,
+  InvalidArgumentError,
+  is,
+  type Shape,
+  type Violation,
+  withDefaults,
+} from './arguments.ts'
 export { assert, unreachable } from './assert.ts'
 export { type ByteCount, bytes, GiB, KiB, MiB } from './byte-count.ts'
 export { compareBytes, concatBytes, emptyBytes, equalBytes, keyInRange } from './byte-order.ts'

@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import type { ConnectionOptions } from 'node:tls'
+import { type Check, is } from '@stratakv/core'
 
 /** Files for the client side of TLS. They are read for each new connection, so replaced files count from the next one on. */
 export interface ChannelSecurityOptions {
@@ -10,6 +11,23 @@ export interface ChannelSecurityOptions {
   readonly keyPath?: string
   /** Name that the server's certificate must contain. Absent: the host of the address. */
   readonly serverName?: string
+}
+
+const validFields = is.options<ChannelSecurityOptions>({
+  caPath: is.nonEmptyString,
+  certPath: is.nonEmptyString,
+  keyPath: is.nonEmptyString,
+  serverName: is.nonEmptyString,
+})
+
+/** Validates optional {@link ChannelSecurityOptions}, for `checkArgument` of `@stratakv/core`. */
+export const validChannelSecurity: Check = (value) => {
+  const { certPath, keyPath } = (value ?? {}) as ChannelSecurityOptions
+  const isPaired = (certPath === undefined) === (keyPath === undefined)
+  return (
+    validFields(value) ??
+    (isPaired ? undefined : { path: '', reason: 'must have both certPath and keyPath, or neither' })
+  )
 }
 
 /** Makes the TLS options of new connections. */

@@ -11,6 +11,8 @@
 import {
   type Clock,
   ClosedError,
+  checkArgument,
+  is,
   type MaybePromise,
   type MethodDefinition,
   type Random,
@@ -20,14 +22,15 @@ import {
   RpcStatusError,
   type RpcSupports,
   rpcStatus,
+  withDefaults,
 } from '@stratakv/core'
 import type { ChannelCall, ChannelContext } from './channel-call.ts'
 import { ChannelConnection, type ConnectionDeps } from './channel-connection.ts'
-import { type ChannelSecurityOptions, channelSecurity } from './channel-security.ts'
+import { type ChannelSecurityOptions, channelSecurity, validChannelSecurity } from './channel-security.ts'
 import { ChannelStream } from './channel-stream.ts'
 import { ChannelUnary } from './channel-unary.ts'
 
-export type { ChannelSecurityOptions } from './channel-security.ts'
+export { type ChannelSecurityOptions, validChannelSecurity } from './channel-security.ts'
 
 export interface GrpcRpcDeps {
   readonly clock: Clock
@@ -35,7 +38,7 @@ export interface GrpcRpcDeps {
 }
 
 export interface GrpcRpcOptions {
-  /** Connections to each address, used in turn. Default 1: the event loop reaches its limit before one connection does. */
+  /** Connections to each address, 1 to 1024, used in turn. Default 1: the event loop reaches its limit before one connection does. */
   readonly connectionsPerAddress?: number
   /**
    * Longest answer in bytes. A longer one ends its call with RESOURCE_EXHAUSTED. Default 256 MiB, because PD's lists of regions are long.
@@ -58,7 +61,28 @@ export interface GrpcRpcOptions {
   readonly security?: ChannelSecurityOptions
 }
 
-const defaults = {
+/** Validates optional {@link GrpcRpcOptions}, for `checkArgument` of `@stratakv/core`. */
+export const validGrpcRpcOptions = is.options<GrpcRpcOptions>({
+  connectionsPerAddress: is.integer(1, 1024),
+  messageBytesMax: is.integer(1),
+  connectMs: is.number(1),
+  keepaliveMs: is.number(1),
+  keepaliveTimeoutMs: is.number(1),
+  reconnectMsMin: is.number(0),
+  reconnectMsMax: is.number(0),
+  security: validChannelSecurity,
+})
+
+const validDeps = is.having<GrpcRpcDeps>({ clock: is.clock, random: is.random })
+const validMethod = is.having({ path: is.string })
+const validCallOptions = is.options<RpcCallOptions>({
+  signal: is.abortSignal,
+  timeoutMs: is.number(Number.NEGATIVE_INFINITY),
+  metadata: is.record,
+  skipsBackoff: is.boolean,
+})
+
+const defaults: Required<Omit<GrpcRpcOptions, 'security'>> = {
   connectionsPerAddress: 1,
   messageBytesMax: 256 * 1024 ** 2,
   connectMs: 5000,
@@ -66,11 +90,13 @@ const defaults = {
   keepaliveTimeoutMs: 3000,
   reconnectMsMin: 100,
   reconnectMsMax: 3000,
-} as const satisfies Required<Omit<GrpcRpcOptions, 'security'>>
+}
 
 /** Makes an `Rpc` over gRPC. Connections are made when first needed and kept until `close`. */
 export function grpcRpc(deps: GrpcRpcDeps, options: GrpcRpcOptions = {}): Rpc {
-  return new GrpcRpc(deps, { ...defaults, ...options })
+  checkArgument('deps', deps, validDeps)
+  checkArgument('options', options, validGrpcRpcOptions)
+  return new GrpcRpc(deps, withDefaults(defaults, options))
 }
 
 /** The connections to one address. */
@@ -103,6 +129,9 @@ class GrpcRpc implements Rpc {
     request: Req,
     options?: RpcCallOptions,
   ): MaybePromise<Res> {
+    checkArgument('address', address, is.string)
+    checkArgument('method', method, validMethod)
+    checkArgument('options', options, validCallOptions)
     const connection = this.#connectionTo(address)
     return new Promise((resolve, reject) => {
       const call = new ChannelUnary(method, this.#context, options, request, resolve, reject)
@@ -115,6 +144,9 @@ class GrpcRpc implements Rpc {
     method: MethodDefinition<Req, Res>,
     options?: RpcCallOptions,
   ): RpcCallStream<Req, Res> {
+    checkArgument('address', address, is.string)
+    checkArgument('method', method, validMethod)
+    checkArgument('options', options, validCallOptions)
     const connection = this.#connectionTo(address)
     const call = new ChannelStream(method, this.#context, options)
     if (call.begin()) connection.ask(call, options)

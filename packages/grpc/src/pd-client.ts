@@ -13,6 +13,8 @@ import {
   ClosedError,
   type ClusterId,
   type ClusterRecords,
+  checkArgument,
+  is,
   type KeyspaceInfo,
   type MethodDefinition,
   type PlacementDriver,
@@ -99,6 +101,41 @@ export interface PdCallOptions {
   readonly signal?: AbortSignal
 }
 
+/** Validates {@link PdClientOptions.endpoints}, for `checkArgument` of `@stratakv/core`. */
+export const validEndpoints = is.satisfying(
+  "a non-empty array of addresses such as ['127.0.0.1:2379']",
+  (value) => is.arrayOf(is.nonEmptyString)(value) === undefined && (value as unknown[]).length > 0,
+)
+
+const validDeps = is.having<PdClientDeps>({
+  rpc: is.rpc,
+  clock: is.clock,
+  random: is.random,
+  keepRetrying: is.optional(is.function),
+  onForeignEndpoint: is.optional(is.function),
+})
+const validOptions = is.object<PdClientOptions>({
+  endpoints: validEndpoints,
+  clusterId: is.optional(is.uint64),
+  timeoutMs: is.optional(is.number(1)),
+  budgetMs: is.optional(is.number(0)),
+})
+const validCallOptions = is.options<PdCallOptions>({ signal: is.abortSignal })
+const validStoresOptions = is.object<Parameters<PdClient['stores']>[0]>({
+  includeTombstones: is.boolean,
+  signal: is.optional(is.abortSignal),
+})
+const unsigned = is.integer(0)
+const validStore = is.having({ id: unsigned, address: is.string })
+const validRegion = is.having({
+  id: unsigned,
+  startKey: is.bytes,
+  endKey: is.bytes,
+  epoch: is.record,
+  peers: is.arrayOf(is.having({ id: unsigned, storeId: unsigned })),
+})
+const validHeartbeat = is.having({ region: validRegion, leader: is.record })
+
 const timeoutMsDefault = 3000
 const budgetMsDefault = 10_000
 /** Regions asked for in one request when all are wanted. Keeps the answer below 4 MiB, which every gRPC client accepts. */
@@ -136,7 +173,7 @@ interface LeaderFields {
  * A placement driver that is called over the network. Calls that fail for a passing reason (server unreachable, leader changed) are
  * repeated within the budget. A change may therefore be carried out twice, which does no harm for any of these calls.
  *
- * Rejects with PdUnavailableError, PdClusterMismatchError, PdRefusedError, PdProtocolError; with RpcStatusError when the placement driver
+ * Rejects with InvalidArgumentError, PdUnavailableError, PdClusterMismatchError, PdRefusedError, PdProtocolError; with RpcStatusError when the placement driver
  * refuses by status; with ClosedError after `close`.
  */
 export class PdClient implements PlacementDriver {
@@ -152,6 +189,8 @@ export class PdClient implements PlacementDriver {
   #isClosed = false
 
   constructor(deps: PdClientDeps, options: PdClientOptions) {
+    checkArgument('deps', deps, validDeps)
+    checkArgument('options', options, validOptions)
     const { endpoints, timeoutMs = timeoutMsDefault, budgetMs = budgetMsDefault } = options
     this.#deps = deps
     this.#timeoutMs = timeoutMs
@@ -188,6 +227,8 @@ export class PdClient implements PlacementDriver {
    * attempt. The caller can tell by looking at the region.
    */
   async bootstrap(store: StoreMeta, region: Region): Promise<BootstrapOutcome> {
+    checkArgument('store', store, validStore)
+    checkArgument('region', region, validRegion)
     try {
       await this.#call(pdMethods.bootstrap, { store: storeToMessage(store), region: regionToMessage(region) })
       return 'bootstrapped'
@@ -219,10 +260,12 @@ export class PdClient implements PlacementDriver {
   }
 
   async putStore(store: StoreMeta): Promise<void> {
+    checkArgument('store', store, validStore)
     await this.#call(pdMethods.putStore, { store: storeToMessage(store) })
   }
 
   async store(id: StoreId, options?: PdCallOptions): Promise<StoreMeta | undefined> {
+    checkArgument('id', id, unsigned)
     try {
       const { store } = await this.#call(pdMethods.getStore, { storeId: id }, options)
       return store && storeFromMessage(store)
@@ -237,11 +280,14 @@ export class PdClient implements PlacementDriver {
   }
 
   async stores(options: { readonly includeTombstones: boolean } & PdCallOptions): Promise<readonly StoreMeta[]> {
-    const request = { excludeTombstoneStores: !options.includeTombstones }
-    return (await this.#call(pdMethods.getAllStores, request, options)).stores.map(storeFromMessage)
+    checkArgument('options', options, validStoresOptions)
+    const { includeTombstones, ...callOptions } = options
+    const request = { excludeTombstoneStores: !includeTombstones }
+    return (await this.#call(pdMethods.getAllStores, request, callOptions)).stores.map(storeFromMessage)
   }
 
   async storeHeartbeat(stats: StoreStats): Promise<void> {
+    checkArgument('stats', stats, is.having({ storeId: unsigned }))
     await this.#call(pdMethods.storeHeartbeat, {
       stats: storeStatsToMessage(stats),
       storeReport: undefined,
@@ -250,11 +296,14 @@ export class PdClient implements PlacementDriver {
   }
 
   async reportResolvedTs(storeId: StoreId, timestamp: Timestamp): Promise<void> {
+    checkArgument('storeId', storeId, unsigned)
+    checkArgument('timestamp', timestamp, is.uint64)
     await this.#call(pdMethods.reportMinResolvedTS, { storeId, minResolvedTs: timestamp })
   }
 
   /** Resolves when the report has been sent. The placement driver does not confirm it. */
-  regionHeartbeat(heartbeat: RegionHeartbeat): Promise<void> {
+  async regionHeartbeat(heartbeat: RegionHeartbeat): Promise<void> {
+    checkArgument('heartbeat', heartbeat, validHeartbeat)
     return this.#retried(undefined, () => this.#reports.send(heartbeat))
   }
 
@@ -267,6 +316,8 @@ export class PdClient implements PlacementDriver {
     onOperator: (operator: RegionOperator) => void,
     onRenewed: () => void = () => {},
   ): RegionHeartbeats {
+    checkArgument('onOperator', onOperator, is.function)
+    checkArgument('onRenewed', onRenewed, is.function)
     if (this.#isClosed) throw new ClosedError('placement driver client')
     const reports = new PdRegionReports({ ...this.#deps, members: this.#members }, { onOperator, onRenewed })
     this.#heartbeats.add(reports)
@@ -280,6 +331,7 @@ export class PdClient implements PlacementDriver {
   }
 
   async askSplit(region: Region, count: number): Promise<readonly SplitIds[]> {
+    checkArgument('region', region, validRegion)
     checkCount('splits', count, splitCountMax)
     const request = AskBatchSplitRequest.create({ region: regionToMessage(region), splitCount: count })
     const { ids } = await this.#call(pdMethods.askBatchSplit, request)
@@ -287,14 +339,17 @@ export class PdClient implements PlacementDriver {
   }
 
   async regionByKey(key: Uint8Array, options?: PdCallOptions): Promise<RegionWithLeader | undefined> {
+    checkArgument('key', key, is.bytes)
     return withLeader(await this.#call(pdMethods.getRegion, { regionKey: key, needBuckets: false }, options))
   }
 
   async regionBefore(key: Uint8Array, options?: PdCallOptions): Promise<RegionWithLeader | undefined> {
+    checkArgument('key', key, is.bytes)
     return withLeader(await this.#call(pdMethods.getPrevRegion, { regionKey: key, needBuckets: false }, options))
   }
 
   async regionById(id: RegionId, options?: PdCallOptions): Promise<RegionWithLeader | undefined> {
+    checkArgument('id', id, unsigned)
     return withLeader(await this.#call(pdMethods.getRegionByID, { regionId: id, needBuckets: false }, options))
   }
 
@@ -304,6 +359,9 @@ export class PdClient implements PlacementDriver {
     limitCount: number,
     options?: PdCallOptions,
   ): Promise<readonly RegionWithLeader[]> {
+    checkArgument('start', start, is.bytes)
+    checkArgument('end', end, is.bytes)
+    checkArgument('limitCount', limitCount, unsigned)
     const found: RegionWithLeader[] = []
     for (let startKey = start; ; ) {
       const wanted = limitCount === 0 ? scanCountMax : Math.min(scanCountMax, limitCount - found.length)
@@ -322,10 +380,18 @@ export class PdClient implements PlacementDriver {
   }
 
   timestamps(count: number, options?: PdCallOptions): Promise<Timestamp> {
+    // Not an async function, which would cost every transaction another promise.
+    try {
+      if (typeof count !== 'number') checkArgument('count', count, unsigned)
+      checkArgument('options', options, validCallOptions)
+    } catch (error) {
+      return Promise.reject(error)
+    }
     return this.#timestamps.take(count, options?.signal)
   }
 
   async advanceTxnSafePoint(target: Timestamp): Promise<Timestamp> {
+    checkArgument('target', target, is.uint64)
     // All versions of PD and its clients know the safe point by this etcd key. PD's method for it is newer than most of them.
     for (;;) {
       const record = (await this.records.read(savedSafePointKey)).find(({ name }) => name === savedSafePointKey)
@@ -340,10 +406,15 @@ export class PdClient implements PlacementDriver {
   }
 
   async updateGcSafePoint(safePoint: Timestamp, caller = ''): Promise<Timestamp> {
-    return (await this.#call(pdMethods.updateGCSafePoint, { safePoint }, { caller })).newSafePoint
+    checkArgument('safePoint', safePoint, is.uint64)
+    checkArgument('caller', caller, is.string)
+    return (await this.#call(pdMethods.updateGCSafePoint, { safePoint }, undefined, caller)).newSafePoint
   }
 
   async updateServiceSafePoint(serviceId: string, safePoint: Timestamp, ttlSeconds: number): Promise<ServiceSafePoint> {
+    checkArgument('serviceId', serviceId, is.string)
+    checkArgument('safePoint', safePoint, is.uint64)
+    checkArgument('ttlSeconds', ttlSeconds, is.number(Number.MIN_SAFE_INTEGER))
     const reply = await this.#call(pdMethods.updateServiceGCSafePoint, {
       serviceId: new TextEncoder().encode(serviceId),
       safePoint,
@@ -358,6 +429,7 @@ export class PdClient implements PlacementDriver {
   }
 
   async keyspace(name: string, options?: PdCallOptions): Promise<KeyspaceInfo | undefined> {
+    checkArgument('name', name, is.string)
     try {
       const { keyspace } = await this.#call(keyspaceMethods.loadKeyspace, LoadKeyspaceRequest.create({ name }), options)
       if (keyspace?.keyspace?.case === 'keyspaceIdentity') {
@@ -375,7 +447,8 @@ export class PdClient implements PlacementDriver {
   #call<Req extends { header: RequestHeader | undefined }, Res extends WithResponseHeader>(
     method: MethodDefinition<Req, Res>,
     request: Omit<Req, 'header'>,
-    options?: PdCallOptions & { readonly caller?: string },
+    options?: PdCallOptions,
+    caller = '',
   ): Promise<Res> {
     const callOptions = {
       timeoutMs: this.#timeoutMs,
@@ -383,7 +456,7 @@ export class PdClient implements PlacementDriver {
       ...(options?.signal && { signal: options.signal }),
     }
     return this.#onLeader(options, async (leader) => {
-      const header = RequestHeader.create({ clusterId: leader.clusterId, callerComponent: options?.caller ?? '' })
+      const header = RequestHeader.create({ clusterId: leader.clusterId, callerComponent: caller })
       const reply = await this.#deps.rpc.unary(leader.address, method, { ...request, header } as Req, callOptions)
       checkHeader(leader, reply.header)
       return reply
@@ -415,6 +488,7 @@ export class PdClient implements PlacementDriver {
 
   /** Calls `work` until it succeeds, fails for good, or the budget is spent. */
   async #retried<T>(options: PdCallOptions | undefined, work: () => Promise<T>): Promise<T> {
+    checkArgument('options', options, validCallOptions)
     const budget = new RetryBudget(this.#deps.clock, this.#deps.random, this.#budgetMs, this.#deps.keepRetrying)
     for (;;) {
       if (this.#isClosed) throw new ClosedError('placement driver client')
@@ -438,6 +512,7 @@ function checkHeader(leader: PdLeader, header: ResponseHeader | undefined): void
 }
 
 function checkCount(what: string, count: number, countMax: number): void {
+  if (typeof count !== 'number') checkArgument('count', count, unsigned)
   if (!Number.isInteger(count) || count < 1 || count > countMax) throw new PdCountError(what, count, countMax)
 }
 

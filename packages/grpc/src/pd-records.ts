@@ -1,4 +1,4 @@
-import type { ClusterRecord, ClusterRecords, MethodDefinition } from '@stratakv/core'
+import { type ClusterRecord, type ClusterRecords, checkArgument, is, type MethodDefinition } from '@stratakv/core'
 import { etcdKvMethods } from '@stratakv/proto'
 import {
   Compare,
@@ -19,6 +19,7 @@ const decoder = new TextDecoder()
 export function pdRecords(call: CallLeader): ClusterRecords {
   return {
     async read(prefix) {
+      checkArgument('prefix', prefix, is.string)
       const { kvs } = await call(etcdKvMethods.range, RangeRequest.create(prefixRange(prefix)))
       return kvs.map(
         ({ key, value, modRevision }): ClusterRecord => ({
@@ -30,6 +31,9 @@ export function pdRecords(call: CallLeader): ClusterRecords {
     },
 
     async replace(name, revision, text) {
+      checkArgument('name', name, is.string)
+      checkArgument('revision', revision, is.integer(0))
+      checkArgument('text', text, is.optional(is.string))
       const key = encoder.encode(name)
       const isUnchanged = Compare.create({
         key,

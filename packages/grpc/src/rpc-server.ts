@@ -1,6 +1,6 @@
 import { createServer as createHttpServer, type RequestListener } from 'node:http'
 import type { Socket } from 'node:net'
-import { ByteQuota, type Clock, type MethodBinding, MiB } from '@stratakv/core'
+import { ByteQuota, type Clock, checkArgument, is, type MethodBinding, MiB } from '@stratakv/core'
 import { ActiveCalls } from './active-calls.ts'
 import { CallTurns } from './call-turns.ts'
 import { methodRoutes } from './method-routes.ts'
@@ -50,6 +50,31 @@ export interface RpcServerOptions {
   readonly unreadReplies?: UnreadRepliesOptions
 }
 
+// A misspelled `security` would leave the port unencrypted, so unknown dependencies are rejected too.
+const validDeps = is.object<RpcServerDeps>({
+  clock: is.clock,
+  methods: is.arrayOf(is.having({ method: is.having({ path: is.string }) })),
+  http1: is.optional(is.function),
+  security: is.optional(is.implementing('ServerSecurity', 'commonNames')),
+  http1AdmitsStrangers: is.optional(is.boolean),
+  onUnexpectedError: is.function,
+})
+
+const validOptions = is.object<RpcServerOptions>({
+  host: is.nonEmptyString,
+  port: is.integer(0, 65_535),
+  receiveBytesMax: is.number(1),
+  requestBytesMax: is.optional(is.number(1)),
+  concurrentStreamsMax: is.integer(1, 2 ** 32 - 1),
+  connectionCountMax: is.optional(is.number(1)),
+  unreadReplies: is.optional(
+    is.object<UnreadRepliesOptions>({
+      total: is.satisfying('a ByteQuota', (value) => value instanceof ByteQuota),
+      connectionBytesMax: is.number(0),
+    }),
+  ),
+})
+
 export interface RpcServer {
   readonly port: number
   readonly connectionCount: number
@@ -79,6 +104,8 @@ const http1IdleMs = 90_000
  * @throws AddressInUseError, ListenError
  */
 export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOptions): Promise<RpcServer> {
+  checkArgument('deps', deps, validDeps)
+  checkArgument('options', options, validOptions)
   const unread = new UnreadReplies(
     options.unreadReplies ?? { total: new ByteQuota(unreadBytesMax), connectionBytesMax: unreadConnectionBytesMax },
   )
@@ -131,6 +158,7 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
       return unread.totalBytes
     },
     close(graceMs) {
+      checkArgument('graceMs', graceMs, is.number(0))
       closing ??= close(graceMs)
       return closing
     },

@@ -1,7 +1,7 @@
 import { readFile, stat } from 'node:fs/promises'
 import type { PeerCertificate, SecureContextOptions, TLSSocket } from 'node:tls'
 import { createSecureContext } from 'node:tls'
-import { StrataError } from '@stratakv/core'
+import { checkArgument, InvalidArgumentError, is, StrataError } from '@stratakv/core'
 
 export interface ServerSecurityOptions {
   /** PEM files: our certificate, followed by the intermediate ones up to the authority, and its key. */
@@ -21,6 +21,14 @@ export interface ServerSecurityDeps {
   /** Called when a client was turned away: its certificate is missing or wrong, or it offers no protocol that the port has. */
   readonly onRefused: (peer: string, reason: string) => void
 }
+
+const validDeps = is.having<ServerSecurityDeps>({ onUnusableFiles: is.function, onRefused: is.function })
+const validOptions = is.object<ServerSecurityOptions>({
+  certPath: is.nonEmptyString,
+  keyPath: is.nonEmptyString,
+  caPath: is.optional(is.nonEmptyString),
+  allowedCommonNames: is.arrayOf(is.string),
+})
 
 /** Certificate, key or authorities cannot be read, or do not belong together. */
 export class SecurityFilesError extends StrataError {
@@ -55,6 +63,11 @@ export class ServerSecurity {
 
   /** @throws SecurityFilesError */
   static async open(deps: ServerSecurityDeps, options: ServerSecurityOptions): Promise<ServerSecurity> {
+    checkArgument('deps', deps, validDeps)
+    checkArgument('options', options, validOptions)
+    if (options.allowedCommonNames.length > 0 && options.caPath === undefined) {
+      throw new InvalidArgumentError('options.allowedCommonNames', 'needs options.caPath to verify client certificates')
+    }
     const security = new ServerSecurity(deps, options)
     try {
       security.#stamp = await security.#stampOfFiles()

@@ -3,6 +3,8 @@ import type { ClientOptions } from '@stratakv/client'
 import {
   type ApiVersionName,
   ByteQuota,
+  checkArgument,
+  checkNoSurplus,
   columnFamilies,
   compareBytes,
   type DiskSpace,
@@ -37,7 +39,8 @@ import { checkRangeDeletion, collectedVersion, presentVersion, switchedVersion }
 import { apiVersionOf, learnRawWrites, rawTimestampOptions, rawVersionKeys } from './api-version.ts'
 import { openChangeData } from './change-data.ts'
 import { claimClusterApiVersion, tellClusterApiVersion } from './cluster-api-version.ts'
-import type { ComposedNode } from './composed-node.ts'
+import { type ComposedNode, validStoreAddresses } from './composed-node.ts'
+import { checkConfigArgument } from './config/config.ts'
 import type { Config } from './config/keys.ts'
 import { LiveConfig } from './config/live-config.ts'
 import { FaultyCalls } from './edge/faulty-calls.ts'
@@ -53,7 +56,7 @@ import { openLockManager } from './lock-manager.ts'
 import { silentLogger } from './log/logger.ts'
 import { machineMemoryBytes } from './machine-memory.ts'
 import { memoryShares } from './memory-shares.ts'
-import type { NodeParts } from './node-parts.ts'
+import { type NodeParts, validNodeParts } from './node-parts.ts'
 import { PlacementDriverNews } from './placement-driver-news.ts'
 import { raftStoreOptions, regionAgentOptions } from './raft-options.ts'
 import { ResolvedTsManager } from './resolved-ts-manager.ts'
@@ -77,10 +80,14 @@ export class LogEngineMissingError extends StrataError {
 /**
  * Wires the parts into a storage node.
  *
+ * @throws InvalidArgumentError, or ConfigValueError for a single invalid key, before any part is used. The engines stay open.
  * @throws LogEngineMissingError, ClusterIdMismatchError, ClusterApiVersionError, StoreNotEmptyError, ApiVersionSwitchError, StateRecordError,
  * RaftLogLostError, and what the parts throw. Both engines are closed then.
  */
-export async function composeNode(parts: NodeParts, config: Config): Promise<ComposedNode> {
+export async function composeNode(parts: NodeParts, config: Config, ...surplus: []): Promise<ComposedNode> {
+  checkArgument('parts', parts, validNodeParts)
+  checkConfigArgument(config)
+  checkNoSurplus(2, surplus)
   const { engine } = parts
   const undo: ShutdownStep[] = [() => engine.close()]
   try {
@@ -361,7 +368,7 @@ async function compose(
       records,
       // Every cluster has a first region, and it has one leader.
       isInCharge: () => raftStore.views().some(({ isLeader, region }) => isLeader && region.startKey.length === 0),
-      resolveLocksBefore: (safePoint, options) => client.resolveLocksBefore(safePoint, options),
+      resolveLocksBefore: (...args) => client.resolveLocksBefore(...args),
     },
     { lifeTimeMs: config['gc.life-time'], runIntervalMs: config['gc.run-interval'] },
   )
@@ -480,13 +487,14 @@ async function compose(
     get raw() {
       return client.get().raw
     },
-    txn: (work, options) => client.get().txn(work, options),
-    begin: (options) => client.get().begin(options),
-    snapshot: (options) => client.get().snapshot(options),
-    changes: (options) => client.get().changes(options),
-    versions: (key, options) => client.get().versions(key, options),
-    keyspace: (name) => client.keyspace(name),
+    txn: (...args) => client.get().txn(...args),
+    begin: (...args) => client.get().begin(...args),
+    snapshot: (...args) => client.get().snapshot(...args),
+    changes: (...args) => client.get().changes(...args),
+    versions: (...args) => client.get().versions(...args),
+    keyspace: (...args) => client.keyspace(...args),
     async announce(addresses) {
+      checkArgument('addresses', addresses, validStoreAddresses)
       await placementDriver.putStore({ ...description, ...addresses, id: storeId })
       ownAddress = addresses.address
       raftStore.greetMembers()

@@ -1,5 +1,15 @@
 import type { TikvClient } from '@stratakv/client'
-import type { ByteQuota, Clock, ClusterId, DiskSpace, Region, RegionId, StoreId, Telemetry } from '@stratakv/core'
+import {
+  type ByteQuota,
+  type Clock,
+  type ClusterId,
+  type DiskSpace,
+  is,
+  type Region,
+  type RegionId,
+  type StoreId,
+  type Telemetry,
+} from '@stratakv/core'
 import type { ReplicaStatus } from '@stratakv/raftstore'
 import type { Storage } from '@stratakv/storage'
 import type { OpenApiMove } from './api-move/open-api-move.ts'
@@ -94,3 +104,6 @@ export interface StoreAddresses {
   /** Empty when the store has no status server. */
   readonly statusAddress: string
 }
+
+export const validComposedNode = is.implementing('ComposedNode', 'announce', 'splitRegion')
+export const validStoreAddresses = is.object<StoreAddresses>({ address: is.nonEmptyString, statusAddress: is.string })

@@ -10,8 +10,11 @@ import {
 } from '@stratakv/client'
 import {
   type ApiVersionName,
+  checkArgument,
+  checkNoSurplus,
   InProcessServers,
   inProcessRpc,
+  is,
   type MethodBinding,
   type PlacementDriver,
   type Random,
@@ -79,7 +82,9 @@ export class EmbeddedClient {
   }
 
   /** @throws KeyspacesOffError, KeyspaceNotFoundError, KeyspaceNotEnabledError, and the errors of the placement driver */
-  async keyspace(name: string): Promise<TikvClient> {
+  async keyspace(name: string, ...surplus: []): Promise<TikvClient> {
+    checkArgument('name', name, is.nonEmptyString)
+    checkNoSurplus(1, surplus)
     const apiVersion = this.#deps.apiVersion()
     if (apiVersion !== 'V2') throw new KeyspacesOffError(apiVersion)
     return this.#clientOf(await findKeyspace(this.#deps.placementDriver, name))

@@ -11,6 +11,7 @@
  * const { pd } = await node.serve() // give this address to any TiKV client
  */
 
+export { InvalidArgumentError } from '@stratakv/core'
 export {
   type ClusterStatus,
   expiredLocks,

@@ -1,4 +1,13 @@
-import { type ClusterRecords, type HttpHandler, type MethodBinding, type StoreId, systemRandom } from '@stratakv/core'
+import {
+  type ClusterRecords,
+  checkArgument,
+  checkNoSurplus,
+  type HttpHandler,
+  is,
+  type MethodBinding,
+  type StoreId,
+  systemRandom,
+} from '@stratakv/core'
 import type { ClusterAccess } from '@stratakv/dashboard'
 import {
   healthService,
@@ -12,7 +21,7 @@ import { type EmbeddedPlacementDriver, etcdRecords } from '@stratakv/pd-schedule
 import { ClusterToken } from './access/cluster-token.ts'
 import { dashboardUrl, portGate, reachableAddress } from './access/port-access.ts'
 import { askingOver } from './cluster-access.ts'
-import type { ComposedNode } from './composed-node.ts'
+import { type ComposedNode, validComposedNode } from './composed-node.ts'
 import { dashboardPages } from './dashboard-pages.ts'
 import { dataHttp } from './data/data-http.ts'
 import { DrainWatch } from './drain-watch.ts'
@@ -80,13 +89,26 @@ export interface NodeEdgesDeps {
   readonly recordingStore?: StoreId | undefined
 }
 
+const validDeps = is.having<Omit<NodeEdgesDeps, 'faults' | 'historyPlace' | 'recordingStore'>>({
+  node: validComposedNode,
+  placementDriver: is.optional(is.implementing('EmbeddedPlacementDriver', 'announce', 'timestamps')),
+  memberAddress: is.optional(is.string),
+  leading: is.optional(is.function),
+  records: is.optional(is.implementing('ClusterRecords', 'read', 'replace')),
+  telemetry: is.implementing('PrometheusTelemetry', 'exposition'),
+  storeMethods: is.optional(is.arrayOf(is.record)),
+  profiler: is.optional(is.implementing('NodeProfiler', 'close')),
+})
+
 /**
  * Opens the sockets that the configuration names (store, placement driver, status) and tells the placement driver their addresses.
  * `close` ends calls and closes the sockets. The caller closes the node and the placement driver afterwards.
  *
  * @throws AddressTakenError naming the configuration key, ListenError, SecurityFilesError, ConfigValueError. Nothing is left open then.
  */
-export async function serveNode(deps: NodeEdgesDeps): Promise<ServedNode> {
+export async function serveNode(deps: NodeEdgesDeps, ...surplus: []): Promise<ServedNode> {
+  checkArgument('deps', deps, validDeps)
+  checkNoSurplus(1, surplus)
   const { node, placementDriver } = deps
   const { clock, config, logger } = node
   const closers: (() => Promise<void>)[] = []

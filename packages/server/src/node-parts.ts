@@ -1,26 +1,27 @@
-import type {
-  ApiVersion,
-  Checksum,
-  Clock,
-  ClusterId,
-  ClusterRecords,
-  DiskSpace,
-  FileSystem,
-  KvEngine,
-  LockWaits,
-  MemoryLockTable,
-  PlacementDriver,
-  RaftLogEngine,
-  Random,
-  Rpc,
-  StoreId,
-  Telemetry,
-  Transport,
-  WriteAdmission,
+import {
+  type ApiVersion,
+  type Checksum,
+  type Clock,
+  type ClusterId,
+  type ClusterRecords,
+  type DiskSpace,
+  type FileSystem,
+  is,
+  type KvEngine,
+  type LockWaits,
+  type MemoryLockTable,
+  type PlacementDriver,
+  type RaftLogEngine,
+  type Random,
+  type Rpc,
+  type StoreId,
+  type Telemetry,
+  type Transport,
+  type WriteAdmission,
 } from '@stratakv/core'
 import type { LoadConfig, SaveConfig } from './config/live-config.ts'
 import type { NodeFaults } from './faults/node-faults.ts'
-import type { Logger } from './log/logger.ts'
+import { type Logger, validLogger } from './log/logger.ts'
 import type { LoopDelay } from './loop-delay.ts'
 
 /** Ids of a store and of its cluster. They are fixed at the store's first start. */
@@ -100,3 +101,34 @@ export interface NodeParts {
   /** Reads the configuration anew when an operator asks for it. Default: it cannot be read again. */
   readonly loadConfig?: LoadConfig
 }
+
+export const validNodeParts = is.object<NodeParts>({
+  engine: is.implementing('KvEngine', 'write', 'snapshot', 'close'),
+  placementDriver: is.placementDriver,
+  logEngine: is.optional(is.implementing('RaftLogEngine', 'write', 'entries', 'close')),
+  transport: is.optional(is.function),
+  rpc: is.optional(is.rpc),
+  snapshots: is.optional(
+    is.object<SnapshotPlace>({
+      fileSystem: is.implementing('FileSystem', 'open', 'list'),
+      directory: is.nonEmptyString,
+    }),
+  ),
+  records: is.optional(is.implementing('ClusterRecords', 'read', 'replace')),
+  clock: is.optional(is.clock),
+  schedule: is.optional(is.function),
+  random: is.optional(is.random),
+  faults: is.optional(is.implementing('NodeFaults', 'wrapKv')),
+  telemetry: is.optional(is.telemetry),
+  logger: is.optional(validLogger),
+  apiVersion: is.optional(is.implementing('ApiVersion', 'checkKeys', 'encodeRawKey')),
+  admission: is.optional(is.implementing('WriteAdmission', 'admit', 'charge', 'refund')),
+  memoryLocks: is.optional(is.implementing('MemoryLockTable', 'ofRegion', 'forgetRange')),
+  lockWaits: is.optional(is.implementing('LockWaits', 'wait', 'release')),
+  checksum: is.optional(is.implementing('Checksum', 'crc32', 'crc32c', 'crc64')),
+  diskSpace: is.optional(is.function),
+  logAvailableBytes: is.optional(is.function),
+  openLoopDelay: is.optional(is.function),
+  saveConfig: is.optional(is.function),
+  loadConfig: is.optional(is.function),
+})

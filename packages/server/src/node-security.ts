@@ -53,8 +53,9 @@ function warnOfOpenPorts(config: Config, logger: Logger): void {
   }
 }
 
-/** TLS options for calls that this node makes to other stores and to the placement driver. */
+/** TLS options for calls that this node makes to other stores and to the placement driver. @throws ConfigValueError */
 export function channelSecurityOf(config: Config): { readonly security?: ChannelSecurityOptions } {
+  checkSecurityKeys(config)
   if (!isSecured(config)) return {}
   const caPath = config['security.ca-path']
   const security = { certPath: config['security.cert-path'], keyPath: config['security.key-path'] }

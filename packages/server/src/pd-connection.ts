@@ -1,6 +1,6 @@
-import type { Clock, ClusterId, Random, Rpc } from '@stratakv/core'
-import { PdClient, type PdClientOptions, PdUnavailableError } from '@stratakv/grpc/pd-client'
-import type { Logger } from './log/logger.ts'
+import { type Clock, type ClusterId, checkArgument, is, type Random, type Rpc } from '@stratakv/core'
+import { PdClient, type PdClientOptions, PdUnavailableError, validEndpoints } from '@stratakv/grpc/pd-client'
+import { type Logger, validLogger } from './log/logger.ts'
 
 /** After this time without an answer the log says that the store is waiting. */
 const silenceMsMax = 2000
@@ -22,15 +22,16 @@ export interface AwaitPlacementDriverDeps {
  * @throws PdClusterMismatchError when all endpoints belong to other clusters
  */
 export async function awaitPlacementDriver(
-  { rpc, clock, random, logger }: AwaitPlacementDriverDeps,
+  deps: AwaitPlacementDriverDeps,
   endpoints: readonly string[],
   signal?: AbortSignal,
   expectedId?: ClusterId,
 ): Promise<ClusterId> {
-  const { client } = new PdConnection(
-    { rpc, clock, random, logger },
-    { endpoints, clusterId: expectedId, budgetMs: silenceMsMax },
-  )
+  checkArgument('endpoints', endpoints, validEndpoints)
+  checkArgument('signal', signal, is.optional(is.abortSignal))
+  checkArgument('expectedId', expectedId, is.optional(is.uint64))
+  const { client } = new PdConnection(deps, { endpoints, clusterId: expectedId, budgetMs: silenceMsMax })
+  const { logger } = deps
   let isWaiting = false
   try {
     for (;;) {
@@ -56,7 +57,9 @@ export class PdConnection {
   readonly client: PdClient
   #startup: { readonly isCancelled: () => boolean; hasWarned: boolean } | undefined
 
-  constructor({ rpc, clock, random, logger }: AwaitPlacementDriverDeps, options: PdClientOptions) {
+  constructor(deps: AwaitPlacementDriverDeps, options: PdClientOptions) {
+    checkArgument('deps', deps, is.having({ logger: validLogger }))
+    const { rpc, clock, random, logger } = deps
     this.client = new PdClient(
       {
         rpc,
@@ -87,6 +90,8 @@ export class PdConnection {
    * @param isCancelled once this returns true, calls fail again when their retry budget is spent
    */
   async duringStartup<T>(phase: () => Promise<T>, isCancelled: () => boolean = () => false): Promise<T> {
+    checkArgument('phase', phase, is.function)
+    checkArgument('isCancelled', isCancelled, is.function)
     this.#startup = { isCancelled, hasWarned: false }
     try {
       return await phase()

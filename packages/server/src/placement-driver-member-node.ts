@@ -1,4 +1,4 @@
-import { type ClusterId, systemClock, systemRandom } from '@stratakv/core'
+import { type ClusterId, checkArgument, checkNoSurplus, is, systemClock, systemRandom } from '@stratakv/core'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { createMemoryDisk } from '@stratakv/memory'
 import { nodeConfig } from './config/join-list.ts'
@@ -9,7 +9,7 @@ import { openPdProfiler } from './node-profiler.ts'
 import { channelSecurityOf } from './node-security.ts'
 import { awaitPlacementDriver } from './pd-connection.ts'
 import { type OpenPdMember, openPdMember } from './pd-member.ts'
-import type { PlacementDriverNodeOptions } from './placement-driver-node.ts'
+import { type PlacementDriverNodeOptions, validPdNodeOptions } from './placement-driver-node.ts'
 import { prometheusTelemetry } from './prometheus-telemetry.ts'
 import { type ShutdownStep, shutDown } from './shutdown.ts'
 
@@ -48,12 +48,15 @@ export class PlacementDriverMemberNode implements AsyncDisposable {
    * @throws ConfigValueError, JoinPlaceError, AddressTakenError, ListenError, SecurityFilesError, FileLockedError, MetadataCorruptionError,
    * FileIoError
    */
-  static async open(options: PlacementDriverNodeOptions): Promise<PlacementDriverMemberNode> {
+  static async open(options: PlacementDriverNodeOptions, ...surplus: []): Promise<PlacementDriverMemberNode> {
+    checkArgument('options', options, validPdNodeOptions)
+    checkNoSurplus(1, surplus)
     const config = await nodeConfig(options.config ?? {})
     const logger = options.logger ?? silentLogger()
     const [clock, random] = [systemClock(), systemRandom()]
     const telemetry = prometheusTelemetry({ clock }, { processMetrics: options.processMetrics ?? false })
     const isMemory = config['storage.engine'] === 'memory'
+    if (!isMemory) checkArgument('options.directory', options.directory, is.nonEmptyString)
     const disk = isMemory ? undefined : await openNodeDisk(config['storage.io-backend'], { logger })
     const steps: ShutdownStep[] = [async () => disk?.close()]
     try {

@@ -1,4 +1,4 @@
-import { ByteQuota, ClosedError, systemClock, systemRandom } from '@stratakv/core'
+import { ByteQuota, ClosedError, checkArgument, checkNoSurplus, is, systemClock, systemRandom } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
 import { type EmbeddedPlacementDriver, etcdRecords } from '@stratakv/pd-scheduler'
 import { ClusterToken } from './access/cluster-token.ts'
@@ -6,7 +6,7 @@ import { dashboardUrl } from './access/port-access.ts'
 import { completeConfig } from './config/config.ts'
 import type { Config } from './config/keys.ts'
 import { reportingUnexpected, servingLimits } from './listen.ts'
-import { type Logger, silentLogger } from './log/logger.ts'
+import { type Logger, silentLogger, validLogger } from './log/logger.ts'
 import { machineMemoryBytes } from './machine-memory.ts'
 import { memoryShares } from './memory-shares.ts'
 import { openNodeDisk } from './node-disk.ts'
@@ -28,6 +28,14 @@ export interface PlacementDriverNodeOptions {
   /** As `StorageNodeOptions.profiling`. Default false. */
   readonly profiling?: boolean
 }
+
+export const validPdNodeOptions = is.object<PlacementDriverNodeOptions>({
+  directory: is.string,
+  config: is.optional(is.record),
+  logger: is.optional(validLogger),
+  processMetrics: is.optional(is.boolean),
+  profiling: is.optional(is.boolean),
+})
 
 /**
  * A placement driver in a process without a store. Stores find it at `pd.endpoints`. It does not replicate itself: while it is down
@@ -68,12 +76,15 @@ export class PlacementDriverNode implements AsyncDisposable {
   }
 
   /** Opens the metadata, but no socket. @throws ConfigValueError, FileLockedError, MetadataCorruptionError, FileIoError */
-  static async open(options: PlacementDriverNodeOptions): Promise<PlacementDriverNode> {
+  static async open(options: PlacementDriverNodeOptions, ...surplus: []): Promise<PlacementDriverNode> {
+    checkArgument('options', options, validPdNodeOptions)
+    checkNoSurplus(1, surplus)
     const config = completeConfig(options.config ?? {})
     const logger = options.logger ?? silentLogger()
     const [clock, random] = [systemClock(), systemRandom()]
     const telemetry = prometheusTelemetry({ clock }, { processMetrics: options.processMetrics ?? false })
     const isMemory = config['storage.engine'] === 'memory'
+    if (!isMemory) checkArgument('options.directory', options.directory, is.nonEmptyString)
     const disk = isMemory ? undefined : await openNodeDisk(config['storage.io-backend'], { logger })
     const steps: ShutdownStep[] = [async () => disk?.close()]
     try {
@@ -98,7 +109,8 @@ export class PlacementDriverNode implements AsyncDisposable {
   }
 
   /** Listens at `embedded-pd.addr` and returns the address as `host:port`. @throws AddressTakenError, ListenError, SecurityFilesError */
-  async serve(): Promise<string> {
+  async serve(...surplus: []): Promise<string> {
+    checkNoSurplus(0, surplus)
     if (this.#closing !== undefined) throw new ClosedError('placement driver')
     if (this.#edge !== undefined) return this.#edge.address
     const security = await openNodeSecurity(this.#config, this.#logger)

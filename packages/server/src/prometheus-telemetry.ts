@@ -1,12 +1,14 @@
-import type {
-  Clock,
-  Counter,
-  Gauge,
-  Histogram,
-  HistogramDefinition,
-  MetricDefinition,
-  Span,
-  Telemetry,
+import {
+  type Clock,
+  type Counter,
+  checkArgument,
+  type Gauge,
+  type Histogram,
+  type HistogramDefinition,
+  is,
+  type MetricDefinition,
+  type Span,
+  type Telemetry,
 } from '@stratakv/core'
 import type { Metric, Registry } from 'prom-client'
 import { threadCpuMetric } from './thread-cpu.ts'
@@ -51,6 +53,8 @@ export function prometheusTelemetry(
    */
   options: { readonly processMetrics: boolean },
 ): PrometheusTelemetry {
+  checkArgument('deps', deps, is.having({ clock: is.clock }))
+  checkArgument('options', options, is.object<typeof options>({ processMetrics: is.boolean }))
   /** prom-client is loaded at the first `exposition`: it would add a sixth to the start of a node, and many nodes are never asked. */
   let opening: Promise<Registry> | undefined
   const open = async () => {

@@ -1,7 +1,8 @@
-import { MiB, type StoreId } from '@stratakv/core'
+import { checkArgument, is, MiB, type StoreId } from '@stratakv/core'
 import { type PlacementConfig, placementOptions } from '@stratakv/pd-scheduler'
 import type { RaftEngineOptions } from '@stratakv/raft-engine'
 import { defaultRaftStoreOptions, type RaftStoreOptions, type RegionAgentOptions } from '@stratakv/raftstore'
+import { checkConfigArgument } from './config/config.ts'
 import { ConfigValueError } from './config/errors.ts'
 import { type Config, configKeys } from './config/keys.ts'
 
@@ -10,6 +11,12 @@ export function raftStoreOptions(
   config: Config,
   store: { readonly storeId: StoreId; readonly snapshotDirectory: string },
 ): RaftStoreOptions {
+  checkConfigArgument(config)
+  checkArgument(
+    'store',
+    store,
+    is.object<typeof store>({ storeId: is.integer(1), snapshotDirectory: is.nonEmptyString }),
+  )
   const baseTickMs = config['raftstore.raft-base-tick-interval']
   const electionTicks = config['raftstore.raft-election-timeout-ticks']
   const heartbeatTicks = config['raftstore.raft-heartbeat-ticks']

@@ -10,7 +10,11 @@ import type {
 } from '@stratakv/client'
 import {
   below,
+  type Check,
   ClosedError,
+  checkArgument,
+  checkNoSurplus,
+  is,
   type KvEngine,
   type MethodBinding,
   MiB,
@@ -42,7 +46,7 @@ import {
 import { faultableMethods } from './edge/faulty-calls.ts'
 import { FaultsExposedError, FaultsOffError } from './faults/errors.ts'
 import { type FaultOptions, type Faults, NodeFaults } from './faults/node-faults.ts'
-import { type Logger, silentLogger } from './log/logger.ts'
+import { type Logger, silentLogger, validLogger } from './log/logger.ts'
 import { systemLoopDelay } from './loop-delay.ts'
 import { type NodeDisk, openNodeDisk } from './node-disk.ts'
 import { type Endpoints, type ServedNode, serveNode } from './node-edges.ts'
@@ -84,6 +88,22 @@ export interface StorageNodeOptions {
   readonly faults?: FaultOptions
 }
 
+const validOptions: Check = is.options<StorageNodeOptions>({
+  dataDir: is.nonEmptyString,
+  config: is.record,
+  configFile: is.nonEmptyString,
+  logger: validLogger,
+  signal: is.abortSignal,
+  processMetrics: is.boolean,
+  profiling: is.satisfying(
+    'a boolean or a StorageNode',
+    (value) => typeof value === 'boolean' || value instanceof StorageNode,
+  ),
+  faults: is.options<FaultOptions>({ seed: is.integer(0), exposed: is.boolean }),
+})
+
+const optionsObject = is.satisfying("an object such as { dataDir: './data' }", (value) => typeof value === 'object')
+
 interface Owned {
   readonly node: ComposedNode
   readonly placementDriver: NodePlacementDriver
@@ -120,11 +140,14 @@ export class StorageNode implements AsyncDisposable {
    * Opens the node in its data directory, and creates the directory if it is missing. With `embedded-pd.join`, also opens the
    * port of the placement driver, and waits until one of the members leads.
    *
-   * @throws ConfigValueError, JoinPlaceError, JoinMissingError, IoBackendUnavailableError, DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError,
+   * @throws InvalidArgumentError, ConfigValueError, JoinPlaceError, JoinMissingError, IoBackendUnavailableError, DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError,
    * DamagedMarkerError, EngineMismatchError, DataDirectoryIncompleteError, DataDirectoryClusterError, FaultsExposedError, and what
    * the engine, the placement driver and composeNode throw. Nothing is left open or locked then.
    */
-  static async open(options: StorageNodeOptions = {}): Promise<StorageNode> {
+  static async open(options: StorageNodeOptions = {}, ...surplus: []): Promise<StorageNode> {
+    checkArgument('options', options, optionsObject)
+    checkArgument('options', options, validOptions)
+    checkNoSurplus(1, surplus)
     const given = options.dataDir === undefined ? {} : { 'storage.data-dir': options.dataDir }
     const config = await nodeConfig({ ...options.config, ...given })
     const logger = options.logger ?? silentLogger()
@@ -240,26 +263,30 @@ export class StorageNode implements AsyncDisposable {
   txn<T, Mode extends TransactionMode = 'optimistic'>(
     work: (txn: TransactionByMode[Mode]) => Promise<T> | T,
     options?: RunOptions<Mode>,
+    ...surplus: []
   ): Promise<T> {
-    return this.#owned.node.txn(work, options)
+    return this.#owned.node.txn(work, options, ...surplus)
   }
 
   /** Begins a transaction that the caller commits or rolls back. */
-  begin<Mode extends TransactionMode = 'optimistic'>(options?: RunOptions<Mode>): Promise<TransactionByMode[Mode]> {
-    return this.#owned.node.begin(options)
+  begin<Mode extends TransactionMode = 'optimistic'>(
+    options?: RunOptions<Mode>,
+    ...surplus: []
+  ): Promise<TransactionByMode[Mode]> {
+    return this.#owned.node.begin(options, ...surplus)
   }
 
   /** All keys as they are now, or were at an earlier timestamp. */
-  snapshot(options?: SnapshotAtOptions): Promise<Snapshot> {
-    return this.#owned.node.snapshot(options)
+  snapshot(options?: SnapshotAtOptions, ...surplus: []): Promise<Snapshot> {
+    return this.#owned.node.snapshot(options, ...surplus)
   }
 
   /**
    * What is written and deleted from now on, or since `from`, in commit order: by anybody, on all stores of the cluster. Raw keys have changes
    * only when the node stores API V2. @throws as `TikvClient.changes` does
    */
-  changes(options?: ChangesOptions): Changes {
-    return this.#owned.node.changes(options)
+  changes(options?: ChangesOptions, ...surplus: []): Changes {
+    return this.#owned.node.changes(options, ...surplus)
   }
 
   /**
@@ -268,8 +295,8 @@ export class StorageNode implements AsyncDisposable {
    *
    * @throws KeyspacesOffError when the node stores API V1, KeyspaceNotFoundError, KeyspaceNotEnabledError, and what the placement driver throws
    */
-  keyspace(name: string): Promise<EmbeddedCalls> {
-    return this.#owned.node.keyspace(name)
+  keyspace(name: string, ...surplus: []): Promise<EmbeddedCalls> {
+    return this.#owned.node.keyspace(name, ...surplus)
   }
 
   /**
@@ -313,7 +340,8 @@ export class StorageNode implements AsyncDisposable {
    *
    * @throws AddressTakenError naming the configuration key, ListenError, SecurityFilesError, ConfigValueError, ClosedError
    */
-  async serve(): Promise<Endpoints> {
+  async serve(...surplus: []): Promise<Endpoints> {
+    checkNoSurplus(0, surplus)
     if (this.#closing !== undefined) throw new ClosedError('storage node')
     this.#served ??= this.#owned.placementDriver.duringStartup(
       () => this.#serve(),

@@ -1,6 +1,6 @@
-import type { MethodBinding } from '@stratakv/core'
+import { checkArgument, is, type MethodBinding } from '@stratakv/core'
 import type { ReportUnexpected } from '@stratakv/grpc'
-import type { ComposedNode } from './composed-node.ts'
+import { type ComposedNode, validComposedNode } from './composed-node.ts'
 import { tikvService } from './edge/tikv-service.ts'
 
 /**
@@ -11,6 +11,8 @@ import { tikvService } from './edge/tikv-service.ts'
  * servers.serve('store-1:20160', storeMethods(node, (path, error) => console.error(path, error)))
  */
 export function storeMethods(node: ComposedNode, onUnexpectedError: ReportUnexpected): readonly MethodBinding[] {
+  checkArgument('node', node, validComposedNode)
+  checkArgument('onUnexpectedError', onUnexpectedError, is.function)
   return [
     ...tikvService({ node, faultyCalls: undefined, onUnexpectedError }),
     ...node.resolvedTs.methods,

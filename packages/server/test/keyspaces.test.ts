@@ -69,7 +69,7 @@ describe('applications side by side in one cluster', () => {
     expect(await keysOf(rows.scan({ prefix: 't' }))).toEqual(['t1'])
     expect(text(await rows.get('t1'))).toBe('of TiDB')
 
-    await cache.raw.deleteRange({})
+    await cache.raw.deleteRange({}, { allowAll: true })
     expect(await keysOf(cache.raw.scan({}))).toEqual([])
     expect((await keysOf((await ledger.snapshot()).scan())).length).toBe(3)
     expect(text(await (await tidb.snapshot()).get('t1'))).toBe('of TiDB')

@@ -143,9 +143,11 @@ describe('a node with security.*', () => {
       { config: { ...server, 'security.key-path': folder.path('missing.key') }, error: SecurityFilesError },
     ]
     for (const { config, error } of refused) {
-      const broken = await StorageNode.open({ config: { ...anyPorts, ...config } })
-      await expect(broken.serve()).rejects.toThrow(error)
-      await broken.close()
+      const start = async () => {
+        await using broken = await StorageNode.open({ config: { ...anyPorts, ...config } })
+        await broken.serve()
+      }
+      await expect(start()).rejects.toThrow(error)
     }
   })
 })

@@ -1,5 +1,5 @@
-import type { Timestamp } from '@stratakv/core'
-import type { KeyRange } from '../bytes.ts'
+import { is, type Timestamp } from '@stratakv/core'
+import { type KeyRange, keyRangeShape } from '../bytes.ts'
 
 /** Raw keys are written by `raw`, transactional ones by transactions. */
 export type ChangeKind = 'raw' | 'txn'
@@ -70,6 +70,16 @@ export interface ChangeOptions {
 
 /** A range of keys and the other options of `TikvClient.changes`. */
 export type ChangesOptions = KeyRange & ChangeOptions
+
+export const validChangesOptions = is.options<ChangesOptions>({
+  ...keyRangeShape,
+  from: is.uint64,
+  kind: is.oneOf('raw', 'txn'),
+  keepFor: is.object<HistoryFor>({ name: is.nonEmptyString, seconds: is.integer(1) }),
+  signal: is.abortSignal,
+  bufferBytesMax: is.integer(0),
+  checkpointIntervalMs: is.number(0),
+})
 
 export const defaultChangeBufferBytes = 64 * 1024 * 1024
 export const defaultCheckpointIntervalMs = 1000

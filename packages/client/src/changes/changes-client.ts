@@ -1,11 +1,25 @@
-import { type Clock, ClosedError, type PlacementDriver, type Rpc, type Timestamp } from '@stratakv/core'
-import { ByteSlab, type KeyRange, toByteRange } from '../bytes.ts'
+import {
+  type Clock,
+  ClosedError,
+  checkNoSurplus,
+  compareBytes,
+  type PlacementDriver,
+  type Rpc,
+  type Timestamp,
+} from '@stratakv/core'
+import { ByteSlab, toByteRange } from '../bytes.ts'
 import { askUntilAnswered, type CallScopes } from '../call-scope.ts'
 import { InvalidArgumentError, RouteUnknownError } from '../errors.ts'
 import { StoreCache } from '../store-cache.ts'
 import { SafePointCache } from '../txn/safe-point-cache.ts'
 import type { ResolveLocks } from './abandoned-locks.ts'
-import { type Changes, type ChangesOptions, defaultChangeBufferBytes, defaultCheckpointIntervalMs } from './change.ts'
+import {
+  type Changes,
+  type ChangesOptions,
+  defaultChangeBufferBytes,
+  defaultCheckpointIntervalMs,
+  validChangesOptions,
+} from './change.ts'
 import { ChangeFeed } from './change-feed.ts'
 import { iterateBatches, iterateChanges } from './change-iterator.ts'
 import { type ChangeSource, changeSources } from './change-source.ts'
@@ -39,16 +53,20 @@ export class ChangesClient {
   }
 
   /** As `TikvClient.changes`. */
-  changes(given: ChangesOptions = {}): Changes {
-    const range = toByteRange(new ByteSlab(), given as KeyRange)
-    const { keepFor } = given
-    if (keepFor !== undefined && !(Number.isInteger(keepFor.seconds) && keepFor.seconds > 0)) {
-      throw new InvalidArgumentError('keepFor.seconds', `is ${keepFor.seconds}, not a whole number above 0`)
+  changes(options: ChangesOptions = {}): Changes {
+    const range = toByteRange(new ByteSlab(), options, 'options', validChangesOptions)
+    if (range.end.length > 0 && compareBytes(range.start, range.end) >= 0) {
+      throw new InvalidArgumentError('options.start', 'must be less than options.end: an empty range has no changes')
     }
+    // Iterations start later, when the caller may have changed its object.
+    const given = { ...options, keepFor: options.keepFor && { ...options.keepFor } }
     const sources = changeSources(range, given.kind, this.#deps.keyspaceId)
     const batches = () => iterateBatches((signal) => this.#open(sources, given, signal), given.signal)
     return {
-      batches: () => ({ [Symbol.asyncIterator]: batches }),
+      batches(...surplus) {
+        checkNoSurplus(0, surplus)
+        return { [Symbol.asyncIterator]: batches }
+      },
       [Symbol.asyncIterator]: () => iterateChanges(batches()),
     }
   }

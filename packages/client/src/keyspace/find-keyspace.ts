@@ -1,4 +1,4 @@
-import type { KeyspaceInfo, PlacementDriver } from '@stratakv/core'
+import { checkArgument, is, type KeyspaceInfo, type PlacementDriver } from '@stratakv/core'
 import { ClientError } from '../errors.ts'
 
 /**
@@ -10,6 +10,8 @@ export async function findKeyspace(
   placementDriver: Pick<PlacementDriver, 'keyspace'>,
   name: string,
 ): Promise<KeyspaceInfo> {
+  checkArgument('placementDriver', placementDriver, is.implementing('PlacementDriver', 'keyspace'))
+  checkArgument('name', name, is.nonEmptyString)
   const found = await placementDriver.keyspace(name)
   if (found === undefined) throw new KeyspaceNotFoundError(name)
   if (found.state !== 'enabled') throw new KeyspaceNotEnabledError(name, found.state)

@@ -1,5 +1,5 @@
-import type { Timestamp } from '@stratakv/core'
-import { type Bytes, type KeyRange, toByteRange } from '../bytes.ts'
+import { checkArgument, checkNoSurplus, type Timestamp } from '@stratakv/core'
+import { type ByteRange, type Bytes, type KeyRange, toByteRange } from '../bytes.ts'
 import type { CallScope } from '../call-scope.ts'
 import type { KeyValue } from '../raw-options.ts'
 import { bufferedScan } from './buffered-scan.ts'
@@ -9,8 +9,8 @@ import { TransactionFinishedError, UndeterminedCommitError } from './errors.ts'
 import { defaultMemBufferLimits, MemBuffer, type MemBufferLimits } from './mem-buffer.ts'
 import { Snapshot } from './snapshot.ts'
 import { SnapshotReads } from './snapshot-reads.ts'
-import { scanPairs, type TxnScanOptions } from './snapshot-scan.ts'
-import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
+import { scanPairs, type TxnScanOptions, validScanOptions } from './snapshot-scan.ts'
+import { type TxnCallOptions, type TxnEnv, validCallOptions } from './txn-env.ts'
 
 /** As long as TiDB waits by default (`innodb_lock_wait_timeout`). */
 export const defaultLockWaitMs = 50_000
@@ -33,7 +33,8 @@ export type TransactionState = 'active' | 'committing' | 'committed' | 'undeterm
  *
  * Text means its UTF-8 bytes. Arguments are copied before the call returns. Results belong to the caller.
  *
- * **Errors** of every call: TransactionFinishedError. Reads also have those of {@link Snapshot}.
+ * **Errors** of every call: InvalidArgumentError, which leaves the transaction unchanged, and
+ * TransactionFinishedError. Reads also have those of {@link Snapshot}.
  */
 export abstract class BaseTransaction implements AsyncDisposable {
   protected readonly env: TxnEnv
@@ -62,17 +63,25 @@ export abstract class BaseTransaction implements AsyncDisposable {
   }
 
   /** `undefined`: not found. */
-  async get(key: Bytes, options?: TxnCallOptions): Promise<Uint8Array | undefined> {
+  async get(key: Bytes, options?: TxnCallOptions, ...surplus: []): Promise<Uint8Array | undefined> {
     this.checkActive()
-    const own = this.#read(key)
-    if (own === undefined) return this.#snapshot.get(key, options)
+    const own = this.buffer.read(this.env.bytes.call.takeArgument('key', key))
+    checkArgument('options', options, validCallOptions)
+    checkNoSurplus(2, surplus)
+    if (own === undefined) return await this.#snapshot.get(key, options)
     return own === 'deleted' ? undefined : new Uint8Array(own)
   }
 
   /** Values in the order of `keys`; `undefined`: not found. */
-  async batchGet(keys: readonly Bytes[], options?: TxnCallOptions): Promise<(Uint8Array | undefined)[]> {
+  async batchGet(
+    keys: readonly Bytes[],
+    options?: TxnCallOptions,
+    ...surplus: []
+  ): Promise<(Uint8Array | undefined)[]> {
     this.checkActive()
-    const own = keys.map((key) => this.#read(key))
+    const own = this.env.bytes.call.takeKeys(keys).map((key) => this.buffer.read(key))
+    checkArgument('options', options, validCallOptions)
+    checkNoSurplus(2, surplus)
     const missing = keys.filter((_, index) => own[index] === undefined)
     const stored = missing.length === 0 ? [] : await this.#snapshot.batchGet(missing, options)
     let next = 0
@@ -86,22 +95,31 @@ export abstract class BaseTransaction implements AsyncDisposable {
    * Pairs in ascending order. Pages are fetched when they are needed, and leaving the loop ends the scan. It includes the
    * transaction's own writes as they were when the loop began.
    */
-  async *scan(range: KeyRange = {}, options: TxnScanOptions = {}): AsyncGenerator<KeyValue, void, undefined> {
-    this.checkActive()
-    yield* this.#scan(range, { ...options, reverse: false })
+  scan(range: KeyRange = {}, options?: TxnScanOptions, ...surplus: []): AsyncGenerator<KeyValue, void, undefined> {
+    const bytes = toByteRange(this.env.bytes.call, range)
+    checkArgument('options', options, validScanOptions)
+    checkNoSurplus(2, surplus)
+    return this.#scan(bytes, { ...options, reverse: false })
   }
 
   /** Pairs of `[start, end)` in descending order; otherwise as `scan`. */
-  async *reverseScan(range: KeyRange = {}, options: TxnScanOptions = {}): AsyncGenerator<KeyValue, void, undefined> {
-    this.checkActive()
-    yield* this.#scan(range, { ...options, reverse: true })
+  reverseScan(
+    range: KeyRange = {},
+    options?: TxnScanOptions,
+    ...surplus: []
+  ): AsyncGenerator<KeyValue, void, undefined> {
+    const bytes = toByteRange(this.env.bytes.call, range)
+    checkArgument('options', options, validScanOptions)
+    checkNoSurplus(2, surplus)
+    return this.#scan(bytes, { ...options, reverse: true })
   }
 
   /** @throws EntryTooLargeError, TransactionTooLargeError: the transaction is unchanged */
-  put(key: Bytes, value: Bytes): void {
+  put(key: Bytes, value: Bytes, ...surplus: []): void {
+    checkNoSurplus(2, surplus)
     this.checkActive()
     const { written } = this.env.bytes
-    this.buffer.put(written.take(key), written.take(value))
+    this.buffer.put(written.takeArgument('key', key), written.takeArgument('value', value))
   }
 
   /**
@@ -109,16 +127,18 @@ export abstract class BaseTransaction implements AsyncDisposable {
    *
    * @throws KeyExistsError when this transaction itself has written the key, and the errors of `put`
    */
-  insert(key: Bytes, value: Bytes): void {
+  insert(key: Bytes, value: Bytes, ...surplus: []): void {
+    checkNoSurplus(2, surplus)
     this.checkActive()
     const { written } = this.env.bytes
-    this.buffer.insert(written.take(key), written.take(value))
+    this.buffer.insert(written.takeArgument('key', key), written.takeArgument('value', value))
   }
 
   /** A missing key is not an error. @throws the errors of `put` */
-  delete(key: Bytes): void {
+  delete(key: Bytes, ...surplus: []): void {
+    checkNoSurplus(1, surplus)
     this.checkActive()
-    this.buffer.delete(this.env.bytes.written.take(key))
+    this.buffer.delete(this.env.bytes.written.takeArgument('key', key))
   }
 
   /**
@@ -127,7 +147,9 @@ export abstract class BaseTransaction implements AsyncDisposable {
    * @throws WriteConflictError, TransactionRolledBackError, KeyExistsError, KeyRefusedError, BackoffExhaustedError, CallAbortedError: the
    * transaction has no effect. UndeterminedCommitError: it may or may not be committed. TransactionFinishedError
    */
-  async commit({ signal }: TxnCallOptions = {}): Promise<Timestamp | undefined> {
+  async commit(options?: TxnCallOptions, ...surplus: []): Promise<Timestamp | undefined> {
+    checkArgument('options', options, validCallOptions)
+    checkNoSurplus(1, surplus)
     this.checkActive()
     if (this.isUntouched) {
       this.#state = 'committed'
@@ -135,7 +157,7 @@ export abstract class BaseTransaction implements AsyncDisposable {
     }
     this.#state = 'committing'
     try {
-      const commitTs = await this.env.call(commitKind, signal, (scope) => this.commitBuffer(scope))
+      const commitTs = await this.env.call(commitKind, options?.signal, (scope) => this.commitBuffer(scope))
       this.#state = 'committed'
       return commitTs
     } catch (error) {
@@ -180,18 +202,14 @@ export abstract class BaseTransaction implements AsyncDisposable {
     if (this.#state !== 'active') throw new TransactionFinishedError(this.startTs, this.#state)
   }
 
-  #scan(
-    range: KeyRange,
+  async *#scan(
+    bytes: ByteRange,
     options: TxnScanOptions & { readonly reverse: boolean },
   ): AsyncGenerator<KeyValue, void, undefined> {
-    const bytes = toByteRange(this.env.bytes.call, range)
-    return bufferedScan(this.buffer, bytes, options, (below) =>
+    this.checkActive()
+    yield* bufferedScan(this.buffer, bytes, options, (below) =>
       scanPairs(this.env, this.#reads, bytes, { ...below, reverse: options.reverse }),
     )
-  }
-
-  #read(key: Bytes): Uint8Array | 'deleted' | undefined {
-    return this.buffer.read(this.env.bytes.call.take(key))
   }
 }
 

@@ -2,7 +2,7 @@ import { compareBytes, emptyBytes } from '@stratakv/core'
 import type { ByteRange } from '../bytes.ts'
 import type { KeyValue } from '../raw-options.ts'
 import type { BufferedKey, MemBuffer } from './mem-buffer.ts'
-import { checkScanOptions, defaultScanPageCount, type TxnScanOptions } from './snapshot-scan.ts'
+import { defaultScanPageCount, type TxnScanOptions } from './snapshot-scan.ts'
 
 /**
  * Scans the stored pairs with the transaction's own writes laid over them, as they are when the scan begins.
@@ -14,7 +14,6 @@ export async function* bufferedScan(
   options: TxnScanOptions & { readonly reverse: boolean },
   stored: (options: TxnScanOptions) => AsyncGenerator<KeyValue, void, undefined>,
 ): AsyncGenerator<KeyValue, void, undefined> {
-  checkScanOptions(options)
   const own = buffer.range(range.start, range.end)
   if (own.length === 0) {
     yield* stored(options)

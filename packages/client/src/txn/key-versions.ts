@@ -30,7 +30,7 @@ const kind = { name: 'txn_versions', isWrite: false }
 
 /** As `TikvClient.versions`. */
 export function readVersions(env: TxnEnv, key: Bytes, { signal }: TxnCallOptions): Promise<KeyVersions> {
-  const keyBytes = env.bytes.call.take(key)
+  const keyBytes = env.bytes.call.takeArgument('key', key)
   return env.call(kind, signal, async (scope) => {
     const request = kvrpcpb.MvccGetByKeyRequest.create({ key: keyBytes })
     const response = await env.regions.callKey(scope, txnCommands.mvccGetByKey, encodeBytes(keyBytes), request)

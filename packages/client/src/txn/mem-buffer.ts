@@ -105,10 +105,27 @@ export class MemBuffer {
     this.#set(name, { kind, key, value: noValue })
   }
 
-  /** Makes the commit fail when another transaction writes `key` meanwhile. Keys that this transaction writes are locked anyway. */
-  lock(key: Uint8Array): void {
-    const name = keyName(key)
-    if (!this.#entries.has(name)) this.#set(name, { kind: 'lock', key, value: noValue })
+  /**
+   * Makes the commit fail when another transaction writes one of `keys` meanwhile. Keys that this transaction writes are locked anyway.
+   * Adds all keys or none.
+   *
+   * @throws EntryTooLargeError, TransactionTooLargeError
+   */
+  lock(keys: readonly Uint8Array[]): void {
+    const added: string[] = []
+    const bytes = this.#bytes
+    try {
+      for (const key of keys) {
+        const name = keyName(key)
+        if (this.#entries.has(name)) continue
+        this.#set(name, { kind: 'lock', key, value: noValue })
+        added.push(name)
+      }
+    } catch (error) {
+      for (const name of added) this.#entries.delete(name)
+      this.#bytes = bytes
+      throw error
+    }
   }
 
   /**

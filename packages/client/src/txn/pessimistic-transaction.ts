@@ -1,5 +1,5 @@
-import type { Timestamp } from '@stratakv/core'
-import type { Bytes } from '../bytes.ts'
+import { checkArgument, checkNoSurplus, is, type Timestamp } from '@stratakv/core'
+import { type Bytes, validBytes } from '../bytes.ts'
 import type { CallScope } from '../call-scope.ts'
 import { BaseTransaction, defaultLockWaitMs, type TransactionOptions } from './base-transaction.ts'
 import { Committer } from './committer.ts'
@@ -13,6 +13,8 @@ export interface LockOptions extends TxnCallOptions {
   /** Longest wait for locks of other transactions, in milliseconds. 0: do not wait. Default: `lockWaitMs` of the transaction. */
   readonly lockWaitMs?: number | undefined
 }
+
+const validLockOptions = is.options<LockOptions>({ signal: is.abortSignal, lockWaitMs: is.number(0) })
 
 /**
  * A pessimistic transaction. It locks keys before it changes them, and waits while another transaction has them. `getForUpdate` and `lock`
@@ -35,8 +37,9 @@ export class PessimisticTransaction extends BaseTransaction {
   }
 
   /** Locks one key and returns its value; `undefined`: not found. As `lock` otherwise. */
-  async getForUpdate(key: Bytes, options?: LockOptions): Promise<Uint8Array | undefined> {
-    const [value] = await this.lock([key], options)
+  async getForUpdate(key: Bytes, options?: LockOptions, ...surplus: []): Promise<Uint8Array | undefined> {
+    checkArgument('key', key, validBytes)
+    const [value] = await this.lock([key], options, ...surplus)
     return value
   }
 
@@ -48,12 +51,12 @@ export class PessimisticTransaction extends BaseTransaction {
    * CallAbortedError, KeyRefusedError, TransactionTooLargeError. The transaction can go on after these. DeadlockError,
    * TransactionRolledBackError, and WriteConflictError for a key that was written before it was locked: the transaction was rolled back
    */
-  async lock(
-    keys: readonly Bytes[],
-    { lockWaitMs = this.#lockWaitMs, signal }: LockOptions = {},
-  ): Promise<(Uint8Array | undefined)[]> {
+  async lock(keys: readonly Bytes[], options?: LockOptions, ...surplus: []): Promise<(Uint8Array | undefined)[]> {
     this.checkActive()
-    const own = keys.map((key) => this.env.bytes.written.take(key))
+    const own = this.env.bytes.written.takeKeys(keys)
+    checkArgument('options', options, validLockOptions)
+    checkNoSurplus(2, surplus)
+    const { lockWaitMs = this.#lockWaitMs, signal } = options ?? {}
     const ended = this.#ended.signal
     const eitherSignal = signal === undefined ? ended : AbortSignal.any([signal, ended])
     try {

@@ -1,9 +1,8 @@
-import { compareBytes, emptyBytes, type Region } from '@stratakv/core'
+import { compareBytes, emptyBytes, is, type Region } from '@stratakv/core'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
 import { type ByteRange, keyAfter } from '../bytes.ts'
 import type { CallScope } from '../call-scope.ts'
-import { InvalidArgumentError } from '../errors.ts'
 import { PageSize } from '../page-size.ts'
 import { type KeyValue, scanPageCountMax } from '../raw-options.ts'
 import type { RegionRequests } from '../region-requests.ts'
@@ -25,15 +24,12 @@ export interface TxnScanOptions extends TxnCallOptions {
 /** client-go's default. */
 export const defaultScanPageCount = 256
 
-/** @throws InvalidArgumentError */
-export function checkScanOptions({ limitCount, pageCount = 1 }: TxnScanOptions): void {
-  if (limitCount !== undefined && !(Number.isSafeInteger(limitCount) && limitCount >= 0)) {
-    throw new InvalidArgumentError('limitCount', `is a whole number, not ${limitCount}`)
-  }
-  if (!(Number.isSafeInteger(pageCount) && pageCount >= 1 && pageCount <= scanPageCountMax)) {
-    throw new InvalidArgumentError('pageCount', `is a whole number from 1 to ${scanPageCountMax}, not ${pageCount}`)
-  }
-}
+export const validScanOptions = is.options<TxnScanOptions>({
+  signal: is.abortSignal,
+  limitCount: is.integer(0),
+  keyOnly: is.boolean,
+  pageCount: is.integer(1, scanPageCountMax),
+})
 
 const scanKind = { name: 'txn_scan', isWrite: false }
 
@@ -46,7 +42,6 @@ export async function* scanPairs(
   range: ByteRange,
   options: DirectedScanOptions,
 ): AsyncGenerator<KeyValue, void, undefined> {
-  checkScanOptions(options)
   const scan = new SnapshotScan(env.regions, reads, range, options)
   for (;;) {
     const page = await env.call(scanKind, options.signal, async (scope) => {

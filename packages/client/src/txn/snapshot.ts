@@ -1,10 +1,10 @@
-import type { Timestamp } from '@stratakv/core'
+import { checkArgument, checkNoSurplus, type Timestamp } from '@stratakv/core'
 import { type Bytes, type KeyRange, toByteRange } from '../bytes.ts'
 import type { KeyValue } from '../raw-options.ts'
 import { keyName } from './key-name.ts'
 import type { SnapshotReads } from './snapshot-reads.ts'
-import { scanPairs, type TxnScanOptions } from './snapshot-scan.ts'
-import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
+import { scanPairs, type TxnScanOptions, validScanOptions } from './snapshot-scan.ts'
+import { type TxnCallOptions, type TxnEnv, validCallOptions } from './txn-env.ts'
 
 /**
  * All keys as they were at one timestamp. Reads wait for transactions that may still commit before it, and remove locks
@@ -12,7 +12,7 @@ import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
  *
  * Text means its UTF-8 bytes. Arguments are copied before the call returns. Results belong to the caller.
  *
- * **Errors** of every call: SnapshotTooOldError, BackoffExhaustedError, CallAbortedError, CallRefusedError, ClosedError.
+ * **Errors** of every call: InvalidArgumentError, SnapshotTooOldError, BackoffExhaustedError, CallAbortedError, CallRefusedError, ClosedError.
  */
 export class Snapshot {
   readonly #env: TxnEnv
@@ -29,9 +29,11 @@ export class Snapshot {
   }
 
   /** `undefined`: not found. */
-  get(key: Bytes, { signal }: TxnCallOptions = {}): Promise<Uint8Array | undefined> {
-    const keyBytes = this.#env.bytes.call.take(key)
-    return this.#env.call(kinds.get, signal, async (scope) => {
+  async get(key: Bytes, options?: TxnCallOptions, ...surplus: []): Promise<Uint8Array | undefined> {
+    const keyBytes = this.#env.bytes.call.takeArgument('key', key)
+    checkArgument('options', options, validCallOptions)
+    checkNoSurplus(2, surplus)
+    return await this.#env.call(kinds.get, options?.signal, async (scope) => {
       const value = await this.#reads.get(scope, keyBytes)
       await this.#reads.checkSafePoint(scope)
       return value === undefined ? undefined : this.#env.bytes.own(value)
@@ -39,9 +41,15 @@ export class Snapshot {
   }
 
   /** Values in the order of `keys`; `undefined`: not found. */
-  batchGet(keys: readonly Bytes[], { signal }: TxnCallOptions = {}): Promise<(Uint8Array | undefined)[]> {
-    const keyBytes = keys.map((key) => this.#env.bytes.call.take(key))
-    return this.#env.call(kinds.batchGet, signal, async (scope) => {
+  async batchGet(
+    keys: readonly Bytes[],
+    options?: TxnCallOptions,
+    ...surplus: []
+  ): Promise<(Uint8Array | undefined)[]> {
+    const keyBytes = this.#env.bytes.call.takeKeys(keys)
+    checkArgument('options', options, validCallOptions)
+    checkNoSurplus(2, surplus)
+    return await this.#env.call(kinds.batchGet, options?.signal, async (scope) => {
       const found = await this.#reads.batchGet(scope, keyBytes)
       await this.#reads.checkSafePoint(scope)
       return keyBytes.map((key) => {
@@ -55,14 +63,22 @@ export class Snapshot {
    * Pairs in ascending order. Pages are fetched when they are needed, and leaving the loop ends the
    * scan. Every page has the budget of a separate call.
    */
-  scan(range: KeyRange = {}, options: TxnScanOptions = {}): AsyncGenerator<KeyValue, void, undefined> {
+  scan(range: KeyRange = {}, options?: TxnScanOptions, ...surplus: []): AsyncGenerator<KeyValue, void, undefined> {
     const bytes = toByteRange(this.#env.bytes.call, range)
+    checkArgument('options', options, validScanOptions)
+    checkNoSurplus(2, surplus)
     return scanPairs(this.#env, this.#reads, bytes, { ...options, reverse: false })
   }
 
   /** Pairs of `[start, end)` in descending order; otherwise as `scan`. */
-  reverseScan(range: KeyRange = {}, options: TxnScanOptions = {}): AsyncGenerator<KeyValue, void, undefined> {
+  reverseScan(
+    range: KeyRange = {},
+    options?: TxnScanOptions,
+    ...surplus: []
+  ): AsyncGenerator<KeyValue, void, undefined> {
     const bytes = toByteRange(this.#env.bytes.call, range)
+    checkArgument('options', options, validScanOptions)
+    checkNoSurplus(2, surplus)
     return scanPairs(this.#env, this.#reads, bytes, { ...options, reverse: true })
   }
 }

@@ -16,7 +16,7 @@ export class Transaction extends BaseTransaction {
    */
   lock(...keys: readonly Bytes[]): void {
     this.checkActive()
-    for (const key of keys) this.buffer.lock(this.env.bytes.written.take(key))
+    this.buffer.lock(this.env.bytes.written.takeKeys(keys))
   }
 
   protected commitBuffer(scope: CallScope): Promise<Timestamp | undefined> {

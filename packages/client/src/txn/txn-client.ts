@@ -1,11 +1,12 @@
 import {
-  assert,
   type Clock,
   composeTimestamp,
+  InvalidArgumentError,
   type PlacementDriver,
   physicalMs,
   type Telemetry,
   type Timestamp,
+  withDefaults,
 } from '@stratakv/core'
 import { type Bytes, type KeyRange, toByteRange } from '../bytes.ts'
 import type { CallScopes } from '../call-scope.ts'
@@ -85,7 +86,7 @@ export class TxnClient {
   readonly #calls: UserCalls
 
   constructor(deps: TxnClientDeps, given: Partial<TxnClientOptions> = {}) {
-    const options = { ...defaultTxnClientOptions, ...given }
+    const options = withDefaults(defaultTxnClientOptions, given)
     const { regions, placementDriver, scopes, clock, telemetry, sharesMessages } = deps
     const lostSecondaries = telemetry.counter({
       name: 'tikv_client_txn_lost_secondaries_total',
@@ -117,7 +118,9 @@ export class TxnClient {
 
   /** @throws the errors of `timestamp`. If `at` is below the safe point, only the reads fail */
   async snapshot({ at, ageMs, signal, ...options }: SnapshotAtOptions = {}): Promise<Snapshot> {
-    assert(at === undefined || ageMs === undefined, 'a snapshot has a timestamp or an age')
+    if (at !== undefined && ageMs !== undefined) {
+      throw new InvalidArgumentError('options.ageMs', 'cannot be combined with options.at')
+    }
     let timestamp = at ?? (await this.timestamp({ signal }))
     if (ageMs !== undefined) timestamp = composeTimestamp(Math.max(0, physicalMs(timestamp) - Math.ceil(ageMs)), 0)
     return new Snapshot(
@@ -155,7 +158,7 @@ export class TxnClient {
       await using txn = await this.begin(options)
       try {
         const result = await work(txn)
-        if (txn.state === 'active') await txn.commit(options)
+        if (txn.state === 'active') await txn.commit({ signal: options.signal })
         // `work` has started the commit without awaiting it, so nobody can say how it ends.
         if (txn.state === 'committing') throw new TransactionFinishedError(txn.startTs, txn.state)
         return result

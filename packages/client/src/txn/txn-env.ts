@@ -1,4 +1,4 @@
-import type { Clock, MaybePromise, PlacementDriver, StrataError } from '@stratakv/core'
+import { type Clock, is, type MaybePromise, type PlacementDriver, type StrataError } from '@stratakv/core'
 import type { CallScope } from '../call-scope.ts'
 import type { RegionRequests } from '../region-requests.ts'
 import type { CallKind } from '../user-calls.ts'
@@ -12,6 +12,8 @@ export interface TxnCallOptions {
   /** Aborting ends the call with CallAbortedError. */
   readonly signal?: AbortSignal | undefined
 }
+
+export const validCallOptions = is.options<TxnCallOptions>({ signal: is.abortSignal })
 
 /** What the transactions and snapshots of one client share. */
 export interface TxnEnv {

@@ -28,7 +28,8 @@ describe('a buffer of mutations', () => {
     const buffer = new MemBuffer(limits)
     for (const step of steps.split(', ')) {
       if (step === 'put' || step === 'insert') buffer[step](key, none)
-      else if (step === 'delete' || step === 'lock') buffer[step](key)
+      else if (step === 'delete') buffer.delete(key)
+      else if (step === 'lock') buffer.lock([key])
     }
     expect(buffer.mutations().map((mutation) => mutation.kind)).toEqual([kind])
     expect(buffer.read(key)).toEqual({ value: none, deleted: 'deleted', nothing: undefined }[seen])

@@ -1,6 +1,8 @@
 import {
   type Clock,
+  checkArgument,
   type Instant,
+  is,
   type MethodBinding,
   MiB,
   type Random,
@@ -72,6 +74,31 @@ export interface GrpcTransportOptions {
   readonly backoffMsMax?: number
 }
 
+const validDeps = is.having<GrpcTransportDeps>({
+  rpc: is.rpc,
+  clock: is.clock,
+  random: is.random,
+  resolve: is.function,
+  onTrouble: is.optional(is.function),
+  onShutDown: is.optional(is.function),
+})
+
+const limit = is.optional(is.integer(1))
+const nonNegative = is.optional(is.number(0))
+const validOptions = is.object<GrpcTransportOptions>({
+  clusterId: is.uint64,
+  storeId: is.integer(1),
+  queueCountMax: limit,
+  queueBytesMax: limit,
+  batchCountMax: limit,
+  batchBytesMax: limit,
+  sendingCountMax: limit,
+  receivingCountMax: limit,
+  snapshotBytesPerSecond: nonNegative,
+  backoffMsMin: nonNegative,
+  backoffMsMax: nonNegative,
+})
+
 /** A way that was open for so long has worked, and its end is news. */
 const steadyMs = 1000
 
@@ -102,6 +129,8 @@ export class GrpcTransport implements Transport {
   #droppedCount = 0
 
   constructor(deps: GrpcTransportDeps, options: GrpcTransportOptions) {
+    checkArgument('deps', deps, validDeps)
+    checkArgument('options', options, validOptions)
     this.storeId = options.storeId
     this.#deps = deps
     this.#clusterId = options.clusterId

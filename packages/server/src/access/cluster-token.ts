@@ -1,4 +1,4 @@
-import { type Clock, type ClusterRecords, type Instant, type Random, sleep } from '@stratakv/core'
+import { type Clock, type ClusterRecords, checkArgument, type Instant, is, type Random, sleep } from '@stratakv/core'
 
 /** The token of the cluster. Whoever can read this record can read all data as well: both come from the same port. */
 const recordName = 'stratakv/dashboard-token'
@@ -21,6 +21,8 @@ function drawToken(random: Random): string {
 
 /** The token of the cluster. The first one who asks makes it. @param random must be the system's: others can be predicted */
 export async function readToken(records: ClusterRecords, random: Random): Promise<string> {
+  checkArgument('records', records, is.implementing('ClusterRecords', 'read', 'replace'))
+  checkArgument('random', random, is.random)
   for (;;) {
     const found = (await records.read(recordName)).find(({ name }) => name === recordName)
     if (found !== undefined) return found.text
@@ -31,6 +33,8 @@ export async function readToken(records: ClusterRecords, random: Random): Promis
 
 /** Makes a new token. The old one opens nothing any more, nor do the cookies that browsers got for it. */
 export async function replaceToken(records: ClusterRecords, random: Random): Promise<string> {
+  checkArgument('records', records, is.implementing('ClusterRecords', 'read', 'replace'))
+  checkArgument('random', random, is.random)
   const next = drawToken(random)
   for (;;) {
     const found = (await records.read(recordName)).find(({ name }) => name === recordName)

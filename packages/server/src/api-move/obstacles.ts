@@ -1,7 +1,10 @@
 import { isVersionKey, v1KeyKindOf } from '@stratakv/api-v2'
-import { type EngineReader, maxTimestamp, type RequestRange } from '@stratakv/core'
+import { checkArgument, type EngineReader, is, maxTimestamp, type RequestRange } from '@stratakv/core'
 import { appendTs, decodeLock, decodeWrite, keyOf, MvccCorruptionError, wait, withReader } from '@stratakv/mvcc'
 import { readPage, type StoredPair } from './region-scan.ts'
+
+const validColumnFamily = is.oneOf('lock', 'write')
+const validPair = is.having<StoredPair>({ key: is.bytes, value: is.bytes })
 
 /**
  * What a stored pair of column family `lock` or `write` means for the migration to API V2:
@@ -9,7 +12,10 @@ import { readPage, type StoredPair } from './region-scan.ts'
  * - `empty`: a record without data, such as the rollback of a transaction that the migration has rejected;
  * - `obstacle`: data of another transaction or of a raw client, which no client of API V2 could read.
  */
-export function txnRecordKindOf(cf: 'lock' | 'write', { key, value }: StoredPair): 'tidb' | 'empty' | 'obstacle' {
+export function txnRecordKindOf(cf: 'lock' | 'write', pair: StoredPair): 'tidb' | 'empty' | 'obstacle' {
+  checkArgument('cf', cf, validColumnFamily)
+  checkArgument('pair', pair, validPair)
+  const { key, value } = pair
   const version = cf === 'lock' ? appendTs(key, 1n) : key
   if (!isVersionKey(version)) return 'obstacle'
   try {

@@ -1,3 +1,4 @@
+import { checkArgument, InvalidArgumentError, is } from '@stratakv/core'
 import { distance } from 'fastest-levenshtein'
 import { parse as parseToml, stringify as stringifyToml, TomlError } from 'smol-toml'
 import { ConfigFileError, ConfigValueError, ConfigValuesError } from './errors.ts'
@@ -42,6 +43,7 @@ export function defaultConfig(): Config {
  * @throws ConfigValueError for one value that its key does not allow or a `security.*` key that is not implemented, ConfigValuesError for several
  */
 export function checkConfig(values: ReadonlyMap<string, unknown>): CheckedConfig {
+  checkArgument('values', values, is.implementing('Map', 'has', 'get'))
   const config: Record<string, unknown> = { ...defaultConfig() }
   const unknownKeys: UnknownKey[] = []
   const errors: ConfigValueError[] = []
@@ -69,16 +71,13 @@ export function checkConfig(values: ReadonlyMap<string, unknown>): CheckedConfig
  * @throws ConfigValueError for the first value that its key does not allow, and for a key that does not exist
  */
 export function completeConfig(given: Partial<Config>): Config {
+  checkArgument('config', given, is.record)
   const config: Record<string, unknown> = { ...defaultConfig() }
   for (const [name, value] of Object.entries(given)) {
-    if (!isKnown(name) && name.startsWith('security')) throw unsupportedSecurity(name)
-    if (!isKnown(name)) throw new ConfigValueError(name, value, `nothing: it is no key${suggestion(nearestKey(name))}`)
-    if (value === undefined) continue
-    const key = keyOf(name)
-    // A duration is a number in `Config` and a text in the file. `parse` checks the text.
-    const parsed = key.parse(name, typeof value === typeof key.default ? key.show(value) : value)
-    if (parsed !== value) throw new ConfigValueError(name, value, `whole bytes or milliseconds, such as ${parsed}`)
-    config[name] = value
+    checkValue(name, value)
+    // Lists and tables are copied, so that the caller cannot change them after the check.
+    if (typeof value === 'object') config[name] = Array.isArray(value) ? [...value] : { ...value }
+    else if (value !== undefined) config[name] = value
   }
   return related(config as unknown as Config, (key) => given[key] !== undefined)
 }
@@ -101,6 +100,33 @@ function unsupportedSecurity(key: string): ConfigValueError {
   return new ConfigValueError(key, '******', `no value (this security setting is not implemented: ${advice})`)
 }
 
+/**
+ * Validates the keys and types of a complete configuration. Unlike {@link completeConfig} it accepts any non-negative quantity, because
+ * simulations compose nodes with limits far below the supported ranges.
+ *
+ * @throws InvalidArgumentError, ConfigValueError
+ */
+export function checkConfigArgument(config: Config): void {
+  checkArgument('config', config, is.record)
+  for (const [name, value] of Object.entries(config)) {
+    const isQuantity = isKnown(name) && typeof keyOf(name).default === 'number' && name !== 'storage.api-version'
+    if (!(isQuantity && typeof value === 'number' && value >= 0)) checkValue(name, value)
+  }
+  const missing = names.find((name) => config[name] === undefined)
+  if (missing !== undefined)
+    throw new InvalidArgumentError('config', `has no value for ${missing}; fill in the defaults with completeConfig`)
+}
+
+function checkValue(name: string, value: unknown): void {
+  if (!isKnown(name) && name.startsWith('security')) throw unsupportedSecurity(name)
+  if (!isKnown(name)) throw new ConfigValueError(name, value, `nothing: it is no key${suggestion(nearestKey(name))}`)
+  if (value === undefined) return
+  const key = keyOf(name)
+  // A duration is a number in `Config` and a text in the file. `parse` checks the text.
+  const parsed = key.parse(name, typeof value === typeof key.default ? key.show(value) : value)
+  if (parsed !== value) throw new ConfigValueError(name, value, `whole bytes or milliseconds, such as ${parsed}`)
+}
+
 /** Sets and checks the keys that depend on others. @throws ConfigValueError */
 function related(config: Config, isGiven: (key: ConfigKeyName) => boolean): Config {
   const whole = { ...config, ...relatedDefaults(config, isGiven) }
@@ -118,6 +144,8 @@ function suggestion(nearest: ConfigKeyName | undefined): string {
  * @throws ConfigFileError with the line that is not valid
  */
 export function readToml(path: string, source: string): Map<string, unknown> {
+  checkArgument('path', path, is.string)
+  checkArgument('source', source, is.string)
   const values = new Map<string, unknown>()
   try {
     flatten(parseToml(source), '', values)
@@ -152,6 +180,11 @@ function nearestKey(key: string): ConfigKeyName | undefined {
 
 /** The configuration as nested tables, with every value written as in the file, secrets too. TiKV's `/config` has the same form. */
 export function showConfig(config: Config): Record<string, unknown> {
+  checkConfigArgument(config)
+  return nested(config)
+}
+
+function nested(config: Config): Record<string, unknown> {
   const root: Record<string, unknown> = {}
   for (const name of names) {
     const path = name.split('.')
@@ -169,7 +202,7 @@ export function showConfig(config: Config): Record<string, unknown> {
 /** The same for people who may not know secrets: each is replaced by asterisks. */
 export function publicConfig(config: Config): Record<string, unknown> {
   const secrets = names.filter((name) => keyOf(name).isSecret && config[name] !== keyOf(name).default)
-  return showConfig({ ...config, ...Object.fromEntries(secrets.map((name) => [name, '******'])) })
+  return nested({ ...config, ...Object.fromEntries(secrets.map((name) => [name, '******'])) })
 }
 
 /** The configuration as a TOML file, with its secrets. */

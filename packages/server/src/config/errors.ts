@@ -1,4 +1,5 @@
 import { StrataError } from '@stratakv/core'
+import { showValue } from '../show-value.ts'
 
 /** A configuration value is not allowed. The node does not start. */
 export class ConfigValueError extends StrataError {
@@ -10,7 +11,7 @@ export class ConfigValueError extends StrataError {
   /** Description of the values that the key allows. */
   readonly takes: string
   constructor(key: string, got: unknown, takes: string) {
-    const shown = typeof got === 'string' ? JSON.stringify(got) : (JSON.stringify(got) ?? String(got))
+    const shown = showValue(got)
     super(`configuration key ${key} takes ${takes}, but is ${shown}`)
     this.key = key
     this.got = shown

@@ -1,3 +1,4 @@
+import { is } from '@stratakv/core'
 import { parseAddress } from './addresses.ts'
 import { ConfigValueError } from './errors.ts'
 import { formatDuration, formatSize, parseDuration, parseSize } from './quantities.ts'
@@ -230,10 +231,10 @@ export function labels(doc: string): ConfigKey<Readonly<Record<string, string>>>
     default: {},
     doc,
     parse(key, value) {
-      const isTable = typeof value === 'object' && value !== null && !Array.isArray(value)
+      const isTable = is.record(value) === undefined
       const isLabel = ([name, text]: [string, unknown]) =>
         labelName.test(name) && typeof text === 'string' && labelValue.test(text)
-      if (!isTable || !Object.entries(value).every(isLabel)) {
+      if (!isTable || !Object.entries(value as object).every(isLabel)) {
         throw new ConfigValueError(
           key,
           value,

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
-import { StrataError } from '@stratakv/core'
+import { checkArgument, is, StrataError } from '@stratakv/core'
+import { checkConfigArgument } from './config.ts'
 import { type Config, type ConfigKeyName, configKeys } from './keys.ts'
 import { checkRelatedKeys } from './related-keys.ts'
 
@@ -62,6 +63,9 @@ export class LiveConfig {
 
   /** `save` and `load` absent: there is no file, and changes last as long as the node runs. */
   constructor(config: Config, save?: SaveConfig, load?: LoadConfig) {
+    checkConfigArgument(config)
+    checkArgument('save', save, is.optional(is.function))
+    checkArgument('load', load, is.optional(is.function))
     this.#current = config
     this.#save = save
     this.#load = load
@@ -74,6 +78,7 @@ export class LiveConfig {
 
   /** Calls `follower` after each change, for parts that do not read the values each time. */
   follow(follower: (config: Config) => void): void {
+    checkArgument('follower', follower, is.function)
     this.#followers.push(follower)
   }
 
@@ -104,6 +109,7 @@ export class LiveConfig {
    * @throws ConfigChangeError, ConfigNotSavedError
    */
   async change(values: Readonly<Record<string, unknown>>): Promise<void> {
+    checkArgument('values', values, is.record)
     const next: Record<string, unknown> = {}
     const changes = new Map<ConfigKeyName, unknown>()
     const refusals: string[] = []

@@ -1,3 +1,8 @@
+import { checkArgument, is } from '@stratakv/core'
+
+// Any number passes, so that the configuration reports a value out of range with its key.
+const quantity = is.satisfying('a number', (value) => typeof value === 'number')
+
 /** TiKV's size units, all powers of 1024, with or without the `i`. `B` is last, because every other name ends in it too. */
 const sizeUnits: readonly (readonly [string, number])[] = [
   ['PiB', 1024 ** 5],
@@ -15,6 +20,7 @@ const sizeUnits: readonly (readonly [string, number])[] = [
 
 /** Parses a size such as `8MiB` into bytes. A number without a unit is bytes. `undefined` when `text` is no size. */
 export function parseSize(text: string): number | undefined {
+  checkArgument('text', text, is.string)
   const trimmed = text.trim()
   const unit = sizeUnits.find(([name]) => trimmed.endsWith(name))
   const digits = unit === undefined ? trimmed : trimmed.slice(0, -unit[0].length).trim()
@@ -25,6 +31,7 @@ export function parseSize(text: string): number | undefined {
 
 /** Writes a size with the largest unit that is exact, as TiKV's `/config` does. */
 export function formatSize(bytes: number): string {
+  checkArgument('bytes', bytes, quantity)
   for (const [name, factor] of sizeUnits) {
     if (name.length === 3 && bytes >= factor && bytes % factor === 0) return `${bytes / factor}${name}`
   }
@@ -44,6 +51,7 @@ const durationUnits: readonly (readonly [string, number])[] = [
  * `text` is no duration.
  */
 export function parseDuration(text: string): number | undefined {
+  checkArgument('text', text, is.string)
   const match = /^(?:(\d+)d)?(?:(\d+)h)?(?:(\d+)m(?!s))?(?:(\d+(?:\.\d+)?)s)?(?:(\d+)ms)?$/.exec(text.trim())
   if (match === null || match[0] === '') return undefined
   let total = 0
@@ -53,6 +61,7 @@ export function parseDuration(text: string): number | undefined {
 }
 
 export function formatDuration(durationMs: number): string {
+  checkArgument('durationMs', durationMs, quantity)
   let rest = durationMs
   let text = ''
   for (const [name, factor] of durationUnits) {

@@ -1,4 +1,4 @@
-import { type FileSystem, StrataError } from '@stratakv/core'
+import { checkArgument, type FileSystem, is, StrataError } from '@stratakv/core'
 import {
   acceptMarker,
   directoryPath,
@@ -18,6 +18,19 @@ export interface DoctorOptions extends ExaminationOptions {
   readonly repair: boolean
 }
 
+const validDeps = is.having<DoctorDeps>({
+  fs: is.implementing('FileSystem', 'open', 'list'),
+  clock: is.clock,
+  checksum: is.implementing('Checksum', 'crc32', 'crc32c'),
+  onProgress: is.optional(is.function),
+})
+const validOptions = is.object<DoctorOptions>({
+  directory: is.nonEmptyString,
+  repair: is.boolean,
+  scratchParent: is.optional(is.nonEmptyString),
+  version: is.string,
+})
+
 /**
  * Examines the data directory of a node that is not running, and locks it meanwhile, so that no node can start. Without `repair` this
  * changes nothing but the file `LOCK`, which is created if missing. Damage is reported as findings, not thrown.
@@ -25,6 +38,8 @@ export interface DoctorOptions extends ExaminationOptions {
  * @throws DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError, NotThereError, FileIoError
  */
 export async function examineDirectory(deps: DoctorDeps, options: DoctorOptions): Promise<DoctorReport> {
+  checkArgument('deps', deps, validDeps)
+  checkArgument('options', options, validOptions)
   const path = directoryPath(options.directory)
   await checkOurs(deps.fs, path)
   const lock = await lockDirectory(deps.fs, path)

@@ -1,4 +1,5 @@
 import { StrataError } from '@stratakv/core'
+import { showValue } from '../show-value.ts'
 
 /** A fault rule is not valid. No rule was added. */
 export class FaultRuleError extends StrataError {
@@ -10,7 +11,7 @@ export class FaultRuleError extends StrataError {
   /** Description of the values that the field allows. */
   readonly takes: string
   constructor(field: string, got: unknown, takes: string) {
-    const shown = JSON.stringify(got) ?? String(got)
+    const shown = showValue(got)
     super(`fault rule: ${field} takes ${takes}, but is ${shown}`)
     this.field = field
     this.got = shown

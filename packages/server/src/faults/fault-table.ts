@@ -90,7 +90,7 @@ export class FaultTable {
 
   /** Adds rules in this order. @throws FaultRuleError, and then adds none of them */
   addAll(given: readonly (FaultRule | string)[]): readonly ArmedFault[] {
-    const checked = given.map((each) => {
+    const checked = Array.from(given, (each) => {
       const rule = typeof each === 'string' ? parseFaultRule(each) : checkFaultRule(each)
       return isDiskRule(rule) ? { rule } : { rule, paths: this.#pathsOf(rule) }
     })

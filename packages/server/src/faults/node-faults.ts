@@ -1,4 +1,4 @@
-import type { Counter, Kv, StoreId, Telemetry } from '@stratakv/core'
+import { type Counter, checkArgument, is, type Kv, type StoreId, type Telemetry } from '@stratakv/core'
 import type { Logger } from '../log/logger.ts'
 import type { FaultRule } from './fault-rule.ts'
 import { type ArmedFault, type CallAction, type FaultableMethod, FaultTable } from './fault-table.ts'
@@ -74,10 +74,12 @@ export class NodeFaults implements Faults {
   }
 
   addAll(rules: readonly (FaultRule | string)[]): readonly ArmedFault[] {
+    checkArgument('rules', rules, is.satisfying('an array', Array.isArray))
     return this.#table.addAll(rules)
   }
 
   remove(id: number): boolean {
+    checkArgument('id', id, is.number(0))
     const isFound = this.#table.remove(id)
     if (!this.#table.hasDiskRules) this.#kv?.heal()
     return isFound
@@ -135,5 +137,6 @@ export class NodeFaults implements Faults {
 }
 
 function partsOf(part: FrozenPart): readonly ('store' | 'pd')[] {
+  checkArgument('part', part, is.oneOf('store', 'pd', 'node'))
   return part === 'node' ? ['store', 'pd'] : [part]
 }

@@ -1,4 +1,4 @@
-import type { Clock } from '@stratakv/core'
+import { type Clock, checkArgument, is } from '@stratakv/core'
 import pino from 'pino'
 import { descriptorOutput, type LogFileOptions, type LogOutput, rotatingOutput } from './log-file.ts'
 import { logTime, textLine } from './log-line.ts'
@@ -32,6 +32,22 @@ export interface LogOptions {
   readonly output: { readonly fd: number } | LogFileOptions
 }
 
+export const validLogger = is.implementing('Logger', 'debug', 'info', 'warn', 'error')
+
+const validLevel = is.oneOf('debug', 'info', 'warn', 'error', 'fatal')
+const validDescriptor = is.object<{ fd: number }>({ fd: is.integer(0) })
+const validFile = is.object<LogFileOptions>({
+  path: is.nonEmptyString,
+  sizeBytesMax: is.integer(0),
+  daysMax: is.number(0),
+  backupCountMax: is.integer(0),
+})
+const validOptions = is.object<LogOptions>({
+  level: validLevel,
+  format: is.oneOf('text', 'json'),
+  output: (value) => ('fd' in Object(value) ? validDescriptor(value) : validFile(value)),
+})
+
 /** Drops every message. It is the default of an embedded node. */
 export function silentLogger(): Logger {
   return { debug() {}, info() {}, warn() {}, error() {} }
@@ -45,6 +61,8 @@ export function silentLogger(): Logger {
  * @throws LogFileError
  */
 export function pinoLogger(deps: { readonly clock: Clock }, options: LogOptions): Logger {
+  checkArgument('deps', deps, is.having({ clock: is.clock }))
+  checkArgument('options', options, validOptions)
   const { clock } = deps
   const output = 'fd' in options.output ? descriptorOutput(options.output.fd) : rotatingOutput(deps, options.output)
   const log = pino(
@@ -63,6 +81,7 @@ export function pinoLogger(deps: { readonly clock: Clock }, options: LogOptions)
     warn: (message, fields = {}) => log.warn(showBigints(fields), message),
     error: (message, fields = {}) => log.error(showBigints(fields), message),
     setLevel: (level) => {
+      checkArgument('level', level, validLevel)
       log.level = level
     },
   }

@@ -1,6 +1,7 @@
+import { checkArgument, is } from '@stratakv/core'
 import type { ClusterStatus, SchedulerStatus, StoreStatus } from '@stratakv/dashboard'
 import type { PdRegions, PdStore, PdStores } from './pd-answers.ts'
-import { type PdHttp, PdHttpRefusedError } from './pd-http.ts'
+import { type PdHttp, PdHttpRefusedError, validPdHttp } from './pd-http.ts'
 import { drainOf } from './store-drains.ts'
 
 /** A store with this slow score or a higher one loses its leaders, when evict-slow-store-scheduler is there. */
@@ -10,6 +11,8 @@ const paceSeconds = 30
 
 /** Asks a placement driver for the state of its cluster. What an older PD does not tell is left out. @param unixSeconds now */
 export async function clusterStatus(pd: PdHttp, unixSeconds: number): Promise<ClusterStatus> {
+  checkArgument('pd', pd, validPdHttp)
+  checkArgument('unixSeconds', unixSeconds, is.number(0))
   const regionCount = async (check: string) => (await pd.get<PdRegions>(`/regions/check/${check}`)).count
   const [members, stores, stats, missing, pending, down, names, running, ended] = await Promise.all([
     pd.get<MembersAnswer>('/members'),

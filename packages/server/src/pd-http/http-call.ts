@@ -1,7 +1,8 @@
 import { readFile } from 'node:fs/promises'
 import { type IncomingMessage, request as requestHttp } from 'node:http'
 import { request as requestHttps } from 'node:https'
-import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
+import { checkArgument, is } from '@stratakv/core'
+import { type ChannelSecurityOptions, validChannelSecurity } from '@stratakv/grpc/channel'
 
 /** A request over HTTP to a node of the cluster. */
 export interface HttpCall {
@@ -22,6 +23,18 @@ export interface HttpCall {
   readonly signal?: AbortSignal | undefined
 }
 
+const validCall = is.object<HttpCall>({
+  method: is.nonEmptyString,
+  address: is.nonEmptyString,
+  path: is.string,
+  body: () => undefined,
+  json: is.optional(is.string),
+  headers: is.optional(is.record),
+  security: validChannelSecurity,
+  timeoutMs: is.number(0),
+  signal: is.optional(is.abortSignal),
+})
+
 export interface HttpReply {
   readonly status: number
   readonly contentType: string
@@ -31,7 +44,9 @@ export interface HttpReply {
 }
 
 /** Makes a request. `fetch` of Node takes no certificates. @throws when no whole answer comes */
-export async function callHttp({ address, security, path, body, json, ...call }: HttpCall): Promise<HttpReply> {
+export async function callHttp(call: HttpCall): Promise<HttpReply> {
+  checkArgument('call', call, validCall)
+  const { address, security, path, body, json } = call
   const read = (file: string | undefined) => (file === undefined ? undefined : readFile(file))
   const [ca, cert, key] = await Promise.all([security?.caPath, security?.certPath, security?.keyPath].map(read))
   const { method, timeoutMs: timeout, signal } = call

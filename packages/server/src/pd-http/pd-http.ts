@@ -1,5 +1,5 @@
-import { StrataError } from '@stratakv/core'
-import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
+import { checkArgument, is, StrataError } from '@stratakv/core'
+import { type ChannelSecurityOptions, validChannelSecurity } from '@stratakv/grpc/channel'
 import { callHttp, type HttpCall, type HttpReply } from './http-call.ts'
 
 /** No address of the placement driver answers over HTTP. */
@@ -33,6 +33,9 @@ export interface PdHttpOptions {
   readonly security?: ChannelSecurityOptions | undefined
 }
 
+const validOptions = is.object<PdHttpOptions>({ endpoints: is.arrayOf(is.string), security: validChannelSecurity })
+export const validPdHttp = is.implementing('PdHttp', 'get', 'change')
+
 const answerMsMax = 10_000
 const version1 = '/pd/api/v1'
 
@@ -46,7 +49,10 @@ export class PdHttp {
   readonly #send: CarryHttp
 
   /** @param send carries the requests. Default: the network */
-  constructor({ endpoints, security }: PdHttpOptions, send: CarryHttp = callHttp) {
+  constructor(options: PdHttpOptions, send: CarryHttp = callHttp) {
+    checkArgument('options', options, validOptions)
+    checkArgument('send', send, is.function)
+    const { endpoints, security } = options
     this.#send = send
     this.#addresses = endpoints.map((endpoint) => endpoint.replace(/^https?:\/\//, '').replace(/\/+$/, ''))
     this.#security = security
@@ -54,11 +60,14 @@ export class PdHttp {
 
   /** The JSON at a path below `/pd/api/v1`. @throws PdHttpUnreachableError, PdHttpRefusedError */
   async get<T>(path: string, signal?: AbortSignal): Promise<T> {
+    checkArgument('path', path, is.string)
     return JSON.parse(await this.#call({ method: 'GET', path: `${version1}${path}`, signal })) as T
   }
 
   /** Changes something. A change may be made twice when an answer gets lost. @throws PdHttpUnreachableError, PdHttpRefusedError */
   async change(method: 'POST' | 'DELETE', path: string, body?: unknown, signal?: AbortSignal): Promise<void> {
+    checkArgument('method', method, is.oneOf('POST', 'DELETE'))
+    checkArgument('path', path, is.string)
     await this.#call({ method, path: `${version1}${path}`, body, signal })
   }
 
@@ -67,6 +76,8 @@ export class PdHttp {
    * @throws PdHttpUnreachableError, PdHttpRefusedError
    */
   async callV2<T>(method: 'GET' | 'POST' | 'PUT' | 'PATCH', path: string, body?: unknown): Promise<T> {
+    checkArgument('method', method, is.oneOf('GET', 'POST', 'PUT', 'PATCH'))
+    checkArgument('path', path, is.string)
     return JSON.parse(await this.#call({ method, path: `/pd/api/v2${path}`, body })) as T
   }
 
@@ -83,6 +94,8 @@ export class PdHttp {
 
   /** The answer of the first member that gives one. */
   async #first(call: Omit<HttpCall, 'address'>): ReturnType<CarryHttp> {
+    checkArgument('path', call.path, is.string)
+    checkArgument('signal', call.signal, is.optional(is.abortSignal))
     let cause: unknown
     for (const address of this.#addresses) {
       try {

@@ -1,5 +1,6 @@
+import { checkArgument, is } from '@stratakv/core'
 import type { PdStore } from './pd-answers.ts'
-import { type PdHttp, PdHttpRefusedError } from './pd-http.ts'
+import { type PdHttp, PdHttpRefusedError, validPdHttp } from './pd-http.ts'
 
 /** A store that gets no leaders for a while, because it is about to be restarted. */
 export interface StoreDrain {
@@ -11,11 +12,15 @@ export interface StoreDrain {
   readonly text: string
 }
 
+const validStore = is.having({ store: is.having({ id: is.integer(1) }) })
+
 const labelName = 'stratakv-drain'
 const scheduler = 'evict-leader-scheduler'
 
 /** The drain that a store is under. */
-export function drainOf({ store }: PdStore): StoreDrain | undefined {
+export function drainOf(pdStore: PdStore): StoreDrain | undefined {
+  checkArgument('pdStore', pdStore, validStore)
+  const { store } = pdStore
   const text = store.labels?.find(({ key }) => key === labelName)?.value ?? ''
   const [, startTimestamp, seconds] = /^(\d+)-(\d+)-\d+$/.exec(text) ?? []
   return startTimestamp === undefined
@@ -32,11 +37,13 @@ export class StoreDrains {
   readonly #pd: PdHttp
 
   constructor(pd: PdHttp) {
+    checkArgument('pd', pd, validPdHttp)
     this.#pd = pd
   }
 
   /** True when leaders are being kept off the store, by a drain or by an operator. */
   async isEvicted(storeId: number): Promise<boolean> {
+    checkArgument('storeId', storeId, is.integer(1))
     try {
       const settings = await this.#pd.get<{ readonly 'store-id-ranges'?: Readonly<Record<string, unknown>> } | null>(
         `/scheduler-config/${scheduler}/list`,
@@ -50,7 +57,11 @@ export class StoreDrains {
   }
 
   /** @param unixSeconds now */
-  async begin({ store }: PdStore, seconds: number, unixSeconds: number): Promise<void> {
+  async begin(pdStore: PdStore, seconds: number, unixSeconds: number): Promise<void> {
+    checkArgument('pdStore', pdStore, validStore)
+    checkArgument('seconds', seconds, is.integer(0))
+    checkArgument('unixSeconds', unixSeconds, is.integer(0))
+    const { store } = pdStore
     // The label comes first. After a crash between the two steps there is a drain without effect, and never an eviction without an end.
     await this.#label(store.id, `${store.start_timestamp ?? 0}-${seconds}-${unixSeconds}`)
     // StrataKV's placement driver ends the eviction after a restart as well, also for stores that do not know the label. PD ignores the field.
@@ -59,6 +70,7 @@ export class StoreDrains {
 
   /** Lets the store have leaders again. Does nothing for a store that is not drained. */
   async end(storeId: number, signal?: AbortSignal): Promise<void> {
+    checkArgument('storeId', storeId, is.integer(1))
     try {
       await this.#pd.change('DELETE', `/schedulers/${scheduler}-${storeId}`, undefined, signal)
     } catch (error) {

@@ -100,8 +100,7 @@ export class ClientCluster implements Cluster {
 
   /** The pairs that have not expired, with the time that each has left. */
   async #lasting(pairs: readonly Pair[]): Promise<readonly RawPair[]> {
-    if (!pairs.some(({ expiresAt = 0 }) => expiresAt > 0)) return pairs
-    const nowSeconds = unixSeconds(await this.timestamp())
+    const nowSeconds = pairs.some(({ expiresAt = 0 }) => expiresAt > 0) ? unixSeconds(await this.timestamp()) : 0
     return pairs.flatMap(({ key, value, expiresAt = 0 }) => {
       if (expiresAt === 0) return [{ key, value }]
       return expiresAt > nowSeconds ? [{ key, value, ttlSeconds: expiresAt - nowSeconds }] : []

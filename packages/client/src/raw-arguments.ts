@@ -1,0 +1,69 @@
+import { compareBytes, InvalidArgumentError, is } from '@stratakv/core'
+import { type ByteRange, type ByteSlab, type KeyRange, toByteRange, validBytes, validKeyRange } from './bytes.ts'
+import { validReadFrom } from './follower-reads.ts'
+import {
+  type CompareAndSwap,
+  type RawCallOptions,
+  type RawClientOptions,
+  type RawDeleteRangeOptions,
+  type RawPair,
+  type RawPutOptions,
+  type RawReadOptions,
+  type RawScanOptions,
+  type RawWriteOptions,
+  scanPageCountMax,
+} from './raw-options.ts'
+
+export const validCount = is.integer(0)
+const pageCount = is.integer(1, scanPageCountMax)
+const call = { signal: is.abortSignal, columnFamily: is.string }
+const read = { ...call, readFrom: validReadFrom }
+const write = { ...call, atomic: is.boolean }
+const scan = { ...read, pageCount, keyOnly: is.boolean }
+
+/** Checks for the options of raw calls. */
+export const validOptions = {
+  call: is.options<RawCallOptions>(call),
+  read: is.options<RawReadOptions>(read),
+  write: is.options<RawWriteOptions>(write),
+  put: is.options<RawPutOptions>({ ...write, ttlSeconds: validCount }),
+  scan: is.options<RawScanOptions>({ ...scan, limitCount: validCount }),
+  batchScan: is.options<Omit<RawScanOptions, 'limitCount'>>(scan),
+  deleteRange: is.options<RawDeleteRangeOptions>({ ...call, allowAll: is.boolean }),
+  checksum: is.options<Omit<RawCallOptions, 'columnFamily'>>({ signal: is.abortSignal }),
+}
+
+export const validPairs = is.arrayOf(
+  is.object<RawPair>({ key: validBytes, value: validBytes, ttlSeconds: is.optional(validCount) }),
+)
+export const validRanges = is.arrayOf(validKeyRange)
+export const validSwap = is.object<CompareAndSwap>({ previous: is.optional(validBytes), value: validBytes })
+
+export const validRawClientOptions = is.options<RawClientOptions>({
+  budgetMs: is.number(0),
+  timeoutMs: is.number(1),
+  rangeTimeoutMs: is.number(1),
+  parallelRequestsMax: is.integer(1),
+  batchKeyCountMax: is.integer(1),
+  batchBytesMax: is.integer(1),
+  scanPageCount: pageCount,
+  columnFamily: is.string,
+  atomic: is.boolean,
+})
+
+/** Stricter than {@link toByteRange}, because an unset variable must not widen a deletion. @throws InvalidArgumentError */
+export function rangeToDelete(slab: ByteSlab, range: KeyRange, { allowAll }: RawDeleteRangeOptions): ByteRange {
+  const { start, end } = toByteRange(slab, range)
+  for (const bound of ['start', 'end'] as const) {
+    if (range.prefix === undefined && bound in range && range[bound] === undefined) {
+      throw new InvalidArgumentError(`range.${bound}`, 'is undefined; omit the property to delete without this bound')
+    }
+  }
+  if (start.length === 0 && end.length === 0 && !allowAll) {
+    throw new InvalidArgumentError('range', 'covers all keys; pass the option { allowAll: true } to delete everything')
+  }
+  if (end.length > 0 && compareBytes(start, end) > 0) {
+    throw new InvalidArgumentError('range.start', 'is greater than range.end; swap the bounds')
+  }
+  return { start, end }
+}

@@ -1,0 +1,37 @@
+import { is } from '@stratakv/core'
+import { validReadFrom } from '../follower-reads.ts'
+import type { BackgroundTasksOptions } from './background-tasks.ts'
+import type { LockResolverOptions } from './lock-resolver.ts'
+import type { LockSweepOptions } from './lock-sweep.ts'
+import type { RunOptions, SnapshotAtOptions, TxnClientOptions } from './txn-client.ts'
+
+export const validRunOptions = is.options<RunOptions>({
+  mode: is.oneOf('optimistic', 'pessimistic'),
+  signal: is.abortSignal,
+  lockWaitMs: is.number(0),
+  asyncCommit: is.boolean,
+  onePhaseCommit: is.boolean,
+  entryCountMax: is.integer(0),
+  entryBytesMax: is.integer(0),
+  transactionBytesMax: is.integer(0),
+})
+
+export const validSnapshotOptions = is.options<SnapshotAtOptions>({
+  at: is.uint64,
+  ageMs: is.number(0),
+  isolation: is.oneOf('si', 'rc'),
+  readFrom: validReadFrom,
+  signal: is.abortSignal,
+})
+
+export const validLockSweepOptions = is.options<LockSweepOptions>({
+  signal: is.abortSignal,
+  // ScanLockRequest.limit has 32 bits.
+  pageCount: is.integer(1, 2 ** 32 - 1),
+})
+
+export const validTxnClientOptions = is.options<TxnClientOptions>({
+  budgetMs: is.number(0),
+  background: is.object<BackgroundTasksOptions>({ taskCountMax: is.integer(0), closeWaitMs: is.number(0) }),
+  lockResolver: is.object<LockResolverOptions>({ endingCountMax: is.integer(0) }),
+})

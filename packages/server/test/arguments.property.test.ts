@@ -1,0 +1,310 @@
+import type {
+  BaseTransaction,
+  Bytes,
+  Changes,
+  CompareAndSwap,
+  KeyRange,
+  KeyValue,
+  RawPair,
+  RawScanOptions,
+  TikvClient,
+} from '@stratakv/client'
+import { connect } from '@stratakv/client/grpc'
+import { InvalidArgumentError, StrataError } from '@stratakv/core'
+import { StorageNode } from '@stratakv/server'
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import {
+  type ArgumentType,
+  anything,
+  arrayOf,
+  oneOf,
+  optional,
+  parameters,
+  record,
+  scalar,
+} from './support/argument-types.ts'
+import { anyPorts } from './support/test-node.ts'
+
+const isBytes = (value: unknown) =>
+  value instanceof Uint8Array || (typeof value === 'string' && Buffer.from(value).toString() === value)
+const isCount = (value: unknown) => Number.isSafeInteger(value) && (value as number) >= 0
+const bytes = scalar(isBytes, 'a', 'ab', 'b', 'new', '🔑', Buffer.from('c'), Uint8Array.of(0xff))
+const flag = oneOf(true, false)
+const count = scalar(isCount, 1, 2)
+const large = scalar(isCount, 100_000)
+const name = scalar((value) => typeof value === 'string', 'DEFAULT')
+const duration = scalar((value) => typeof value === 'number' && value >= 0, 60_000)
+const timestamp = scalar((value) => typeof value === 'bigint' && BigInt.asUintN(64, value) === value, 1n)
+const unset = (type: ArgumentType) => ({ ...type, valid: fc.constant(undefined) })
+const bounds = { start: scalar(isBytes, 'a', 'ab'), end: scalar(isBytes, 'b', 'd'), prefix: unset(bytes) }
+const range = {
+  ...record(bounds),
+  valid: fc.oneof(record(bounds, 'end').valid, record({ prefix: bytes }, 'prefix').valid),
+}
+const signal = scalar((value) => value instanceof AbortSignal, new AbortController().signal)
+const options = (fields: Record<string, ArgumentType> = {}) => optional(record({ signal, ...fields }))
+const rawOptions = (fields: Record<string, ArgumentType> = {}) => options({ columnFamily: unset(name), ...fields })
+const readFrom = oneOf('leader', 'follower')
+// The model has no clock, so no value may expire during a run.
+const ttlSeconds = {
+  ...large,
+  mutated: anything.filter((value) => !isCount(value) || value === 0 || (value as number) > 1000),
+}
+const paging = { pageCount: count, keyOnly: flag }
+const runOptions = options({
+  mode: oneOf('optimistic', 'pessimistic'),
+  lockWaitMs: duration,
+  asyncCommit: flag,
+  onePhaseCommit: flag,
+  entryCountMax: large,
+  entryBytesMax: large,
+  transactionBytesMax: large,
+})
+
+/** Values by key, both in hex, which sorts like the bytes. */
+type Model = Map<string, string>
+
+interface Method {
+  readonly takes: ArgumentType
+  /** Applies a successful call to the model and checks its result. */
+  readonly effect?: (model: Model, result: never, ...args: never[]) => unknown
+}
+
+const method = (types: ArgumentType[], effect: Method['effect'] = () => {}): Method => ({
+  takes: parameters(...types),
+  effect,
+})
+const hex = (value: Bytes) => Buffer.from(value).toString('hex')
+const hexPairs = (pairs: KeyValue[]) => pairs.map(({ key, value }) => [hex(key), hex(value)])
+
+function select(model: Model, { start = '', end = '', prefix = '' }: KeyRange = {}, keyOnly = false) {
+  return [...model.keys()]
+    .sort()
+    .filter((key) => key.startsWith(hex(prefix)) && key >= hex(start) && (end.length === 0 || key < hex(end)))
+    .map((key) => [key, keyOnly ? '' : model.get(key)!] as const)
+}
+
+const got = (model: Model, value: Uint8Array | undefined, key: Bytes) =>
+  expect(value && hex(value)).toBe(model.get(hex(key)))
+const gotAll = (model: Model, values: Uint8Array[], keys: Bytes[]) =>
+  keys.map((key, index) => got(model, values[index], key))
+const put = (model: Model, _: unknown, key: Bytes, value: Bytes) => model.set(hex(key), hex(value))
+const deleted = (model: Model, _: unknown, key: Bytes) => model.delete(hex(key))
+const scanned = (reverse: boolean) => (model: Model, pairs: KeyValue[], keys: KeyRange, given?: RawScanOptions) => {
+  const all = select(model, keys, given?.keyOnly)
+  expect(hexPairs(pairs)).toEqual((reverse ? all.reverse() : all).slice(0, given?.limitCount))
+}
+
+const rawMethods = {
+  get: method([bytes, rawOptions({ readFrom })], got),
+  batchGet: method([arrayOf(bytes), rawOptions({ readFrom })], gotAll),
+  getKeyTtl: method([bytes, rawOptions()], (model, ttl, key: Bytes) =>
+    expect(ttl !== undefined).toBe(model.has(hex(key))),
+  ),
+  put: method([bytes, bytes, rawOptions({ atomic: flag, ttlSeconds })], put),
+  batchPut: method(
+    [arrayOf(record({ key: bytes, value: bytes, ttlSeconds }, 'key', 'value')), rawOptions({ atomic: flag })],
+    (model, _, pairs: RawPair[]) => pairs.map(({ key, value }) => put(model, _, key, value)),
+  ),
+  delete: method([bytes, rawOptions({ atomic: flag })], deleted),
+  batchDelete: method([arrayOf(bytes), rawOptions({ atomic: flag })], (model, _, keys: Bytes[]) =>
+    keys.map((key) => deleted(model, _, key)),
+  ),
+  deleteRange: method(
+    [range, rawOptions({ allowAll: flag })],
+    (model, _, keys: KeyRange, given?: { allowAll?: boolean }) => {
+      if (!keys.start?.length && !keys.end?.length && !keys.prefix?.length) expect(given?.allowAll).toBe(true)
+      for (const [key] of select(model, keys)) model.delete(key)
+    },
+  ),
+  compareAndSwap: method(
+    [bytes, record({ previous: bytes, value: bytes }, 'value'), rawOptions({ atomic: flag, ttlSeconds })],
+    (model, _, key: Bytes, { previous, value }: CompareAndSwap) => {
+      if (model.get(hex(key)) === (previous && hex(previous))) put(model, _, key, value)
+    },
+  ),
+  scan: method([range, rawOptions({ ...paging, readFrom, limitCount: count })], scanned(false)),
+  reverseScan: method([range, rawOptions({ ...paging, readFrom, limitCount: count })], scanned(true)),
+  batchScan: method(
+    [arrayOf(range), count, rawOptions({ ...paging, readFrom })],
+    (model, found: KeyValue[][], ranges: KeyRange[], limitCount: number, given?: RawScanOptions) =>
+      ranges.map((keys, index) => scanned(false)(model, found[index]!, keys, { ...given, limitCount })),
+  ),
+  checksum: method([range, options()], (model, sum: { pairCount: number }, keys: KeyRange) =>
+    expect(sum.pairCount).toBe(select(model, keys).length),
+  ),
+}
+
+const snapshotMethods = {
+  get: method([bytes, options()], got),
+  batchGet: method([arrayOf(bytes), options()], gotAll),
+  scan: method([optional(range), options({ ...paging, limitCount: count })], scanned(false)),
+  reverseScan: method([optional(range), options({ ...paging, limitCount: count })], scanned(true)),
+}
+
+const release: Method = { takes: { ...parameters(), allows: () => true } }
+const txnMethods = {
+  ...snapshotMethods,
+  put: method([bytes, bytes], put),
+  insert: method([scalar(isBytes, 'new'), bytes], put),
+  delete: method([bytes], deleted),
+  commit: method([options()]),
+  rollback: release,
+  [Symbol.asyncDispose]: release,
+}
+
+const work = (txn: BaseTransaction) => txn.put('work', 'done')
+const sharedMethods = {
+  txn: method(
+    [scalar((value) => typeof value === 'function', work), runOptions],
+    (model, _, given: unknown) => given === work && put(model, _, 'work', 'done'),
+  ),
+  begin: method([runOptions], (_, txn: BaseTransaction) => txn.rollback()),
+  snapshot: method([options({ at: unset(timestamp), ageMs: duration, isolation: oneOf('si', 'rc'), readFrom })]),
+  changes: method([
+    options({
+      ...bounds,
+      from: timestamp,
+      kind: oneOf('raw', 'txn'),
+      keepFor: record({ name, seconds: count }, 'name', 'seconds'),
+      bufferBytesMax: large,
+      checkpointIntervalMs: duration,
+    }),
+  ]),
+  close: release,
+  [Symbol.asyncDispose]: release,
+}
+
+interface Fixture {
+  readonly node: StorageNode
+  readonly client: TikvClient
+  readonly pd: string
+}
+
+interface Subject {
+  readonly methods: Record<string | symbol, Method>
+  /** @param closes the call will close the object, so it must not be the fixture's own */
+  open(fixture: Fixture, closes: boolean): object | Promise<object>
+}
+
+const config = { ...anyPorts, 'storage.engine': 'memory', 'storage.api-version': 2 } as const
+const subjects: Record<string, Subject> = {
+  'an embedded RawClient': { methods: rawMethods, open: ({ node }) => node.raw },
+  'a RawClient over gRPC': { methods: rawMethods, open: ({ client }) => client.raw },
+  Snapshot: { methods: snapshotMethods, open: ({ client }) => client.snapshot() },
+  Transaction: { methods: { ...txnMethods, lock: { takes: arrayOf(bytes) } }, open: ({ node }) => node.begin() },
+  PessimisticTransaction: {
+    methods: {
+      ...txnMethods,
+      lock: method([arrayOf(bytes), options({ lockWaitMs: duration })], gotAll),
+      getForUpdate: method([bytes, options({ lockWaitMs: duration })], got),
+    },
+    open: ({ client }) => client.begin({ mode: 'pessimistic' }),
+  },
+  Changes: {
+    methods: { batches: method([]), [Symbol.asyncIterator]: release },
+    open: ({ client }): Changes => client.changes(),
+  },
+  TikvClient: {
+    methods: {
+      ...sharedMethods,
+      versions: method([bytes, options()]),
+      timestamp: method([options()]),
+      resolveLocksBefore: method([timestamp, optional(range), options({ pageCount: count })]),
+    },
+    open: ({ client, pd }, closes) => (closes ? connect({ pd: [pd] }) : client),
+  },
+  StorageNode: {
+    methods: { ...sharedMethods, keyspace: method([name]), serve: method([]) },
+    open: ({ node }, closes) => (closes ? StorageNode.open({ config }) : node),
+  },
+}
+
+/** `protected` exists only at compile time. */
+const notPublic: unknown[] = ['constructor', 'commitBuffer', 'releaseLocks', 'abandon', 'checkActive']
+
+function methodsOf(target: object): (string | symbol)[] {
+  if (target === Object.prototype) return []
+  const own = Reflect.ownKeys(target).filter(
+    (key) => typeof Object.getOwnPropertyDescriptor(target, key)!.value === 'function' && !notPublic.includes(key),
+  )
+  return [...own, ...methodsOf(Object.getPrototypeOf(target))]
+}
+
+async function collect(pairs: AsyncIterable<KeyValue>): Promise<KeyValue[]> {
+  const all: KeyValue[] = []
+  for await (const pair of pairs) all.push(pair)
+  return all
+}
+
+const initial = ['a', 'ab', 'b', 'c', 'z'].map((key) => ({ key, value: key }))
+const initialModel = (): Model => new Map(initial.map(({ key, value }) => [hex(key), hex(value)]))
+
+/** Compares the stored data with the models, and restores the initial data for the next call. */
+async function verifyAndReset(node: StorageNode, models: { raw: Model; txn: Model }): Promise<void> {
+  const raw = await collect(node.raw.scan({}))
+  const txn = await collect((await node.snapshot()).scan())
+  const expected = String(select(initialModel()))
+  if (String(hexPairs(raw)) !== expected) {
+    await node.raw.batchDelete(raw.map(({ key }) => key))
+    await node.raw.batchPut(initial)
+  }
+  if (String(hexPairs(txn)) !== expected) {
+    await node.txn((reset) => {
+      for (const { key } of txn) reset.delete(key)
+      for (const { key, value } of initial) reset.put(key, value)
+    })
+  }
+  expect({ raw: hexPairs(raw), txn: hexPairs(txn) }).toEqual({ raw: select(models.raw), txn: select(models.txn) })
+}
+
+async function invoke(target: object, key: string | symbol, args: unknown[]): Promise<unknown> {
+  try {
+    const result = await Reflect.apply(Reflect.get(target, key), target, args)
+    return key === 'scan' || key === 'reverseScan' ? await collect(result as AsyncIterable<KeyValue>) : result
+  } finally {
+    // Also after an error, so that anything a failed call left in the transaction becomes visible.
+    const txn = target as BaseTransaction
+    if (txn.state === 'active') await txn.commit()
+  }
+}
+
+async function checkSubject({ methods, open }: Subject, numRuns: number): Promise<void> {
+  await using node = await StorageNode.open({ config })
+  const { pd } = await node.serve()
+  await using client = await connect({ pd: [pd], keyspace: 'DEFAULT' })
+  const fixture = { node, client, pd }
+  await verifyAndReset(node, { raw: new Map(), txn: new Map() })
+  const keys = new Set(methodsOf(await open(fixture, false)))
+  expect(keys, 'every public method needs an entry in this test').toEqual(new Set(Reflect.ownKeys(methods)))
+  for (const key of keys) {
+    const { takes, effect } = methods[key]!
+    const closes = methods[key] === release
+    const calls = fc.oneof(
+      takes.valid.map((args) => ({ key, args, isValid: true })),
+      { arbitrary: takes.mutated.filter(Array.isArray).map((args) => ({ key, args, isValid: false })), weight: 3 },
+    )
+    const property = fc.asyncProperty(calls, async ({ args, isValid }) => {
+      const models = { raw: initialModel(), txn: initialModel() }
+      const [outcome] = await Promise.allSettled([invoke(await open(fixture, closes), key, args as unknown[])])
+      try {
+        if (!takes.allows(args))
+          expect(outcome).toEqual({ status: 'rejected', reason: expect.any(InvalidArgumentError) })
+        else if (outcome.status === 'fulfilled') {
+          await effect?.(methods === rawMethods ? models.raw : models.txn, outcome.value as never, ...(args as never[]))
+        } else if (isValid || !(outcome.reason instanceof StrataError)) throw outcome.reason
+      } finally {
+        await verifyAndReset(node, models)
+      }
+    })
+    await fc.assert(property, { numRuns: closes ? numRuns / 10 : numRuns })
+  }
+}
+
+describe('with arbitrary arguments, a call works or throws a typed error, and the data matches a model', () => {
+  for (const [title, subject] of Object.entries(subjects)) {
+    it(`every method of ${title}`, () => checkSubject(subject, 20))
+    it(`every method of ${title}, with many values`, { tags: ['long'] }, () => checkSubject(subject, 400))
+  }
+})

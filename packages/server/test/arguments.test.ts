@@ -1,0 +1,227 @@
+import { runInNewContext } from 'node:vm'
+import * as clientApi from '@stratakv/client'
+import { connect } from '@stratakv/client/grpc'
+import { InvalidArgumentError, StrataError, systemClock, systemRandom } from '@stratakv/core'
+import * as grpc from '@stratakv/grpc'
+import { grpcRpc } from '@stratakv/grpc/channel'
+import { PdClient } from '@stratakv/grpc/pd-client'
+import { GrpcTransport } from '@stratakv/grpc/transport'
+import { createMemoryEngine } from '@stratakv/memory'
+import * as server from '@stratakv/server'
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import { anything } from './support/argument-types.ts'
+import { serveTestNode } from './support/test-node.ts'
+
+const { StorageNode } = server
+const config = { 'storage.engine': 'memory', 'storage.api-version': 2 } as const
+const deps = { clock: systemClock(), random: systemRandom() }
+
+async function expectInvalid(argument: string, call: () => unknown): Promise<void> {
+  const outcome = (async () => call())()
+  await expect(outcome, String(call)).rejects.toBeInstanceOf(InvalidArgumentError)
+  await expect(outcome).rejects.toMatchObject({ argument })
+}
+
+async function keysOf(pairs: AsyncIterable<{ key: Uint8Array }>): Promise<string[]> {
+  const keys: string[] = []
+  for await (const { key } of pairs) keys.push(Buffer.from(key).toString())
+  return keys
+}
+
+describe('arguments of the client', () => {
+  it('rejects invalid keys and values without affecting later calls', async () => {
+    await using node = await StorageNode.open({ config })
+    const detached = new Uint8Array(1)
+    structuredClone(detached, { transfer: [detached.buffer] })
+    for (const wrong of [42, ['a'], '\ud800', detached, new Proxy(new Uint8Array(1), {})] as never[]) {
+      await expectInvalid('key', () => node.raw.get(wrong))
+      await expectInvalid('value', () => node.txn((txn) => txn.put('a', wrong)))
+      await expectInvalid('pairs[1].value', () =>
+        node.raw.batchPut([
+          { key: 'a', value: 'a' },
+          { key: 'b', value: wrong },
+        ]),
+      )
+    }
+    await node.raw.put('c', 'c')
+    expect(await keysOf(node.raw.scan({}))).toEqual(['c'])
+  })
+
+  it('deletes everything only with allowAll', async () => {
+    await using node = await StorageNode.open({ config })
+    await node.raw.put('z', 'kept')
+    await expectInvalid('range', () => node.raw.deleteRange('a' as never, 'b' as never))
+    for (const [argument, range] of [
+      ['range', {}],
+      ['range', { prefix: undefined }],
+      ['range', { prefix: '' }],
+      ['range', { start: '', end: new Uint8Array(0) }],
+      ['range.gte', { gte: 'a', lt: 'b' }],
+      ['range.end', { start: 'a', end: undefined }],
+      ['range.start', { start: 'b', end: 'a' }],
+      ['range.prefix', { prefix: 'z', start: 'zz' }],
+    ] as const) {
+      await expectInvalid(argument, () => node.raw.deleteRange(range as never))
+    }
+    expect(await keysOf(node.raw.scan({}))).toEqual(['z'])
+    await node.raw.deleteRange({}, { allowAll: true })
+    expect(await keysOf(node.raw.scan({}))).toEqual([])
+  })
+
+  it('rejects options that it would ignore', async () => {
+    await using node = await StorageNode.open({ config })
+    await expectInvalid('range.limitCount', () => node.raw.scan({ start: 'a', limitCount: 1 } as never))
+    await expectInvalid('options.ttlSeconds', () => node.raw.batchPut([], { ttlSeconds: 1 } as never))
+    // @ts-expect-error Transactional keys have no TTL.
+    await expectInvalid('arguments[2]', () => node.txn((txn) => txn.put('a', 'a', { ttlSeconds: 1 })))
+    await expectInvalid('options.ageMs', () => node.snapshot({ at: 1n, ageMs: 1 }))
+    await expectInvalid('options.start', () => node.changes({ start: 'b', end: 'a' }))
+  })
+
+  it('accepts bytes and options from another realm', async () => {
+    await using node = await StorageNode.open({ config })
+    await node.raw.put(runInNewContext('Uint8Array.of(97)'), 'a', runInNewContext('({ atomic: true })'))
+    expect(await keysOf(node.raw.scan({}))).toEqual(['a'])
+  })
+
+  it('copies the range and options of a scan before it returns', async () => {
+    await using node = await StorageNode.open({ config })
+    for (const key of ['a1', 'a2', 'b1']) {
+      await node.raw.put(key, key)
+      await node.txn((txn) => txn.put(key, key))
+    }
+    for (const reader of [node.raw, await node.begin(), await node.snapshot()]) {
+      const [prefix, options] = [Buffer.from('a'), { limitCount: 1 }]
+      const scan = reader.scan({ prefix }, options)
+      prefix.write('b')
+      options.limitCount = 2
+      expect(await keysOf(scan)).toEqual(['a1'])
+    }
+  })
+
+  it('locks all keys of a call or none', async () => {
+    await using node = await StorageNode.open({ config })
+    const txn = await node.begin({ entryCountMax: 1 })
+    await expectInvalid('keys[1]', () => txn.lock('a', 1 as never))
+    expect(() => txn.lock('a', 'b')).toThrow(clientApi.TransactionTooLargeError)
+    expect(await txn.commit()).toBeUndefined()
+  })
+
+  it('does not drop a batch when an option of the client is undefined or 0', async () => {
+    await using served = await serveTestNode()
+    const pd = [served.endpoints.pd]
+    await expectInvalid('options.raw.parallelRequestsMax', () => connect({ pd, raw: { parallelRequestsMax: 0 } }))
+    await using client = await connect({
+      pd,
+      raw: { parallelRequestsMax: undefined },
+      grpc: { connectionsPerAddress: undefined },
+    } as never)
+    await client.raw.batchPut([{ key: 'a', value: 'a' }])
+    expect(await keysOf(client.raw.scan({}))).toEqual(['a'])
+  })
+
+  it('validates the options of connect before it connects', async () => {
+    const pd = ['127.0.0.1:1']
+    for (const [argument, options] of [
+      ['options', pd],
+      ['options.pd', undefined],
+      ['options.pd', { pd: pd[0] }],
+      ['options.pd', { pd: [] }],
+      ['options.security', { pd, security: {} }],
+      ['options.grpc.security.ca', { pd, grpc: { security: { ca: 'ca.pem' } } }],
+      ['options.grpc.security', { pd, grpc: { security: { certPath: 'cert.pem' } } }],
+    ] as const) {
+      await expectInvalid(argument, () => connect(options as never))
+    }
+  })
+})
+
+describe('arguments of the server and of gRPC', () => {
+  it('does not open the default directory for malformed options', async () => {
+    await expectInvalid('options', () => StorageNode.open('./mydata' as never))
+    await expectInvalid('options.datadir', () => StorageNode.open({ config, datadir: './mydata' } as never))
+    await expectInvalid('options.config', () => StorageNode.open({ config: new Map() as never }))
+    await expectInvalid('options.faults', () => StorageNode.open({ config, faults: false as never }))
+  })
+
+  it('opens a node or throws a typed error for any value of an option', async () => {
+    const option = fc.constantFrom('dataDir', 'configFile', 'logger', 'signal', 'faults', 'unknown')
+    await fc.assert(
+      fc.asyncProperty(option, anything, (name, value) =>
+        StorageNode.open({ config, [name]: value }).then(
+          (node) => node.close(),
+          (error) => void expect(error).toBeInstanceOf(InvalidArgumentError),
+        ),
+      ),
+    )
+  })
+
+  it('accepts any value of a configuration key or throws a typed error', () => {
+    fc.assert(
+      fc.property(fc.constantFrom(...Object.keys(server.configKeys)), anything, (key, value) => {
+        try {
+          server.completeConfig({ [key]: value })
+        } catch (error) {
+          if (!(error instanceof StrataError)) throw error
+        }
+      }),
+      { numRuns: 1000 },
+    )
+  })
+
+  it('validates the parts and the configuration of a composed node', async () => {
+    await using node = await StorageNode.open({ config })
+    const parts = { engine: createMemoryEngine(), placementDriver: node.placementDriver }
+    await expectInvalid('parts.raftLog', () => server.composeNode({ ...parts, raftLog: {} } as never, node.config))
+    await expectInvalid('config', () => server.composeNode(parts, config as never))
+    await expect(server.composeNode(parts, { ...node.config, 'storage.api-version': '2' as never })).rejects.toThrow(
+      server.ConfigValueError,
+    )
+    await parts.engine.write([], { sync: false })
+    await parts.engine.close()
+  })
+
+  it('rejects TLS settings that would have no effect', async () => {
+    const options = { host: '127.0.0.1', port: 0, receiveBytesMax: 1024, concurrentStreamsMax: 1 }
+    const serverDeps = { clock: deps.clock, methods: [], onUnexpectedError() {} }
+    await expectInvalid('deps.tls', () => grpc.startRpcServer({ ...serverDeps, tls: {} } as never, options))
+    await expectInvalid('options.security', () =>
+      grpc.startRpcServer(serverDeps, { ...options, security: {} } as never),
+    )
+    await expectInvalid('options.allowedCommonNames', () =>
+      grpc.ServerSecurity.open(
+        { onRefused() {}, onUnusableFiles() {} },
+        { certPath: 'a', keyPath: 'b', allowedCommonNames: ['tidb'] },
+      ),
+    )
+  })
+
+  it('validates the arguments of every exported function and class', async () => {
+    const exported = { ...server, ...grpc, ...clientApi, connect, grpcRpc, PdClient, GrpcTransport }
+    // expiredLocks belongs to the dashboard package. The others have no parameters.
+    const skipped = ['expiredLocks', 'defaultConfig', 'describeKeys', 'silentLogger', 'healthService']
+    for (const [name, entry] of Object.entries<unknown>(exported)) {
+      if (typeof entry !== 'function' || entry.prototype instanceof Error || skipped.includes(name)) continue
+      const call = async () => {
+        if (/^[a-z]/.test(name)) return entry(null, null)
+        return 'open' in entry
+          ? Reflect.apply(entry.open as () => unknown, entry, [null])
+          : Reflect.construct(entry, [null])
+      }
+      await expect(call(), name).rejects.toBeInstanceOf(InvalidArgumentError)
+    }
+  })
+
+  it('validates the arguments of every method of PdClient before it sends a request', async () => {
+    const rpc = grpcRpc(deps)
+    const pd = new PdClient({ ...deps, rpc }, { endpoints: ['127.0.0.1:1'], budgetMs: 0 })
+    for (const name of Object.getOwnPropertyNames(PdClient.prototype)) {
+      if (name === 'constructor' || name === 'close') continue
+      const call = async () => Reflect.get(pd, name).call(pd, Symbol('wrong'))
+      await expect(call(), name).rejects.toBeInstanceOf(InvalidArgumentError)
+    }
+    pd.close()
+    await rpc.close()
+  })
+})
