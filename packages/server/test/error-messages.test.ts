@@ -142,6 +142,10 @@ const lock: mvcc.LockInfo = {
 } as mvcc.LockInfo
 
 const mvccErrors: Record<string, [error: Error, fields: Record<string, unknown>]> = {
+  PrimaryMismatchError: [
+    new mvcc.PrimaryMismatchError(lock),
+    { primaryMismatch: { lockInfo: expect.objectContaining({ key, primaryLock: primary, lockVersion: 10n }) } },
+  ],
   KeyIsLockedError: [
     new mvcc.KeyIsLockedError(lock),
     {
