@@ -119,7 +119,7 @@ async function check(): Promise<void> {
     countsText(nemesis.counts),
     nemesis.missingKinds.map((kind) => `no ${kind} took effect`),
   )
-  report('errors', `${unexpectedErrors.length} unexpected`, unexpectedErrors)
+  report('errors', countsText(workloads.errorCounts), unexpectedErrors)
   report('registers', outcomesText(registers), await registerAnomalies(porcupine, cluster.folder, registers))
   const inconclusive = ['inconclusive: the final state was not read']
   report('transactions', outcomesText(txns), final ? txnAnomalies(txns, final.lists) : inconclusive)

@@ -10,7 +10,17 @@ import {
   UndeterminedError,
   WriteConflictError,
 } from '@stratakv/client'
-import { below, type Clock, KiB, MiB, type Random, type SeededRandom, sleep, type Timestamp } from '@stratakv/core'
+import {
+  below,
+  type Clock,
+  fraction,
+  KiB,
+  MiB,
+  type Random,
+  type SeededRandom,
+  sleep,
+  type Timestamp,
+} from '@stratakv/core'
 import {
   type ChaosHistory,
   type FinalState,
@@ -24,7 +34,9 @@ const operationsPerGeneration = 1200
 const txnsPerGeneration = 120
 /** Callers wait up to this long between operations, which keeps a run at about one core. */
 const thinkMsMax = { register: 50, txn: 150 }
-const timeoutMs = 8000
+const timeoutMs = 20_000
+const shortTimeoutMs = 1000
+const backoffMsMax = 3000
 
 /** Errors that faults and contention explain. Any other is an anomaly. */
 const expectedErrors = [
@@ -44,6 +56,8 @@ const listOf = (bytes: Uint8Array | undefined) => (bytes === undefined ? [] : te
 /** Runs registers, list-append transactions and a change stream on the real client, and records what they observe. */
 export class Workloads {
   readonly history: ChaosHistory = { registers: [], txns: [], batches: [] }
+  /** Failed calls by the name of their error. */
+  readonly errorCounts: Record<string, number> = {}
   readonly unexpectedErrors: string[] = []
   readonly #clock: Clock
   readonly #random: SeededRandom
@@ -135,19 +149,25 @@ export class Workloads {
     const random = this.#random.fork(`${name} ${index}`)
     while (!this.#isStopped) {
       const abort = new AbortController()
-      // Some calls are abandoned halfway, and some give up early so that callers go on to other regions during an outage.
-      const limitMs =
-        below(random, 50) === 0 ? below(random, 20) : 300 + below(random, index % 2 === 0 ? timeoutMs : 700)
+      // Some calls are abandoned halfway. Half of the register callers give up early, so that they reach other regions during an outage.
+      const usualMs = name === 'register' && index % 2 === 1 ? shortTimeoutMs : timeoutMs
+      const limitMs = below(random, 50) === 0 ? below(random, 20) : usualMs
+      const startedAt = this.#clock.now()
+      let backoffMs = 0
       const timer = this.#clock.after(limitMs, () => abort.abort())
       try {
         await operation(random, abort.signal)
       } catch (error) {
+        // Without a backoff, transactions on a busy machine do little but abort each other.
+        if (name === 'txn') backoffMs = Math.min(3 * (this.#clock.now() - startedAt), backoffMsMax)
+        const type = (error as Error).name
+        this.errorCounts[type] = (this.errorCounts[type] ?? 0) + 1
         if (!expectedErrors.some((kind) => error instanceof kind)) {
           this.unexpectedErrors.push(`${name} at ${(this.#clock.now() / 1000).toFixed(3)} s: ${error}`)
         }
       }
       timer.cancel()
-      await sleep(this.#clock, below(random, thinkMsMax[name]))
+      await sleep(this.#clock, fraction(random) * (thinkMsMax[name] + backoffMs))
     }
   }
 
@@ -197,7 +217,7 @@ export class Workloads {
 
   async #txn(client: TikvClient, random: Random, signal: AbortSignal): Promise<void> {
     const { id, keys } = this.#nextTxn()
-    const slots = new Set(Array.from({ length: 1 + below(random, 3) }, () => below(random, slotCount)))
+    const slots = new Set([id % slotCount, ...Array.from({ length: below(random, 3) }, () => below(random, slotCount))])
     const [startedAt, startTsMin] = [this.#clock.now(), this.#lastCommitTs]
     const mode = below(random, 3) === 0 ? 'pessimistic' : 'optimistic'
     const txn = await client.begin({
@@ -212,7 +232,8 @@ export class Workloads {
     try {
       // Locking reads see newer data than the snapshot, so pessimistic transactions are judged by their writes alone.
       if (mode === 'optimistic') {
-        for (const [at, value] of (await txn.batchGet(keys, { signal })).entries()) reads.set(keys[at]!, listOf(value))
+        const read = keys.filter((_, slot) => slots.has(slot) || below(random, 4) === 0)
+        for (const [at, value] of (await txn.batchGet(read, { signal })).entries()) reads.set(read[at]!, listOf(value))
       }
       for (const slot of slots) {
         const key = keys[slot]!
