@@ -27,6 +27,11 @@ export interface KvContext {
    * commit above the timestamp, or not at all, so the reader must ignore them. Writes ignore this.
    */
   readonly staleReadTs?: Timestamp
+  /**
+   * True for a write that adds data although its changes look like those of a commit: a one-phase commit of short values. A store that
+   * is low on disk space rejects it. Reads ignore this.
+   */
+  readonly addsData?: boolean
 }
 
 /** One change of a region's data. Keys are encoded or raw keys, without the `z` that data keys begin with. */

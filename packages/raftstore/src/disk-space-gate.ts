@@ -20,8 +20,8 @@ const roomBytesMin = GiB(1)
  * Decides which writes a nearly full disk still takes. It does no I/O: its owner reports the free space from time to time. The gate counts
  * what is written between two reports, because a fast disk fills the reserve within a second.
  *
- * Writes that bring new data (a put to CF default or lock: raw values, prewrites) are refused. Writes that end transactions or free
- * space (commit and rollback records, deletes, range deletes) pass.
+ * Writes that bring new data (a put to CF default or lock: raw values, prewrites) are refused, and so are one-phase commits of values.
+ * Writes that end transactions or free space (commit and rollback records, deletes, range deletes) pass.
  */
 export class DiskSpaceGate {
   readonly #reserve: () => number
@@ -58,13 +58,13 @@ export class DiskSpaceGate {
     return this.#availableBytes >= roomBytesMin
   }
 
-  /** Why these changes are refused; `undefined` when they pass. */
-  refusal(changes: readonly Modify[]): string | undefined {
+  /** Why these changes are refused; `undefined` when they pass. @param addsData see `KvContext.addsData` */
+  refusal(changes: readonly Modify[], addsData = false): string | undefined {
     if (!this.isLow) return undefined
     const bringsData = changes.some(
       (change) => change.type === 'put' && (change.cf === 'default' || change.cf === 'lock'),
     )
-    if (!bringsData) return undefined
+    if (!bringsData && !addsData) return undefined
     return `${this.#availableBytes} bytes are free, fewer than storage.reserve-space (${this.#reserve()}): free space on the disk, or delete data`
   }
 }

@@ -151,7 +151,7 @@ export class RaftKv implements Kv {
     }
     const { failure } = this.#store
     if (failure !== undefined) throw writeRefusal(this.#store.storeId, failure)
-    const refusal = this.#diskSpace.refusal(changes)
+    const refusal = this.#diskSpace.refusal(changes, context.addsData)
     if (refusal !== undefined) throw new StoreDiskFullError([this.#store.storeId], refusal)
     this.#diskSpace.wrote(writeBytes)
     // A request without an epoch is for the region as it is now.

@@ -181,13 +181,14 @@ describe('a nearly full disk', () => {
       peer: peerToMessage(peer!),
     })
     const value = bytes('v')
-    const prewrite = (key: string, startVersion: bigint) =>
+    const prewrite = (key: string, startVersion: bigint, tryOnePc = false, op: kvrpcpb.Op = kvrpcpb.Op.Put) =>
       txn.kvPrewrite(
         kvrpcpb.PrewriteRequest.create({
           context,
-          mutations: [kvrpcpb.Mutation.create({ op: kvrpcpb.Op.Put, key: bytes(key), value })],
+          mutations: [kvrpcpb.Mutation.create({ op, key: bytes(key), value })],
           primaryLock: bytes(key),
           startVersion,
+          tryOnePc,
           lockTtl: 3000,
         }),
       )
@@ -199,7 +200,8 @@ describe('a nearly full disk', () => {
     space = { ...space, availableBytes: MiB(63) }
     await clock.advance(1000)
     expect(said).toEqual(['disk space is below storage.reserve-space: new data is refused'])
-    for (const refused of [await rawPutNow('s'), await prewrite('b', 20n)]) {
+    // A one-phase commit of a short value writes only a commit record.
+    for (const refused of [await rawPutNow('s'), await prewrite('b', 20n), await prewrite('c', 21n, true)]) {
       expect(refused.regionError?.diskFull).toEqual({
         storeId: [node.storeId],
         reason: `${MiB(63)} bytes are free, fewer than storage.reserve-space (${MiB(64)}): free space on the disk, or delete data`,
@@ -210,6 +212,7 @@ describe('a nearly full disk', () => {
     expect(await txn.kvCommit(commit)).toMatchObject({ error: undefined, regionError: undefined })
     const get = kvrpcpb.GetRequest.create({ context, key: bytes('a'), version: 12n })
     expect(await txn.kvGet(get)).toMatchObject({ value })
+    expect((await prewrite('a', 30n, true, kvrpcpb.Op.Del)).onePcCommitTs).toBeGreaterThan(30n)
     const remove = kvrpcpb.RawDeleteRequest.create({ context, key: bytes('r') })
     expect(await raw.rawDelete(remove)).toMatchObject({ error: '', regionError: undefined })
 

@@ -349,6 +349,7 @@ export class CommandScheduler {
       (result) => {
         // Store the guards first, so that any failure from here on releases them.
         task.guards = result.keyGuards ?? []
+        if (result.addsData) task.target = { ...task.target, addsData: true }
         snapshot.release()
         this.#decided(task, result)
       },

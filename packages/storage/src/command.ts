@@ -50,6 +50,8 @@ export interface WriteResult<R> {
    * caller never learns whether they were applied. Latches are kept until they are, in both cases.
    */
   readonly respondAt?: 'proposed'
+  /** Passed to the `Kv` as `KvContext.addsData`. */
+  readonly addsData?: boolean
   /** Writes the changes in place of the `Kv`, under the same rules: it gives raw versions their timestamps. */
   readonly writer?: Pick<Kv, 'write'>
   /**

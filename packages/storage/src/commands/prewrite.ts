@@ -293,6 +293,7 @@ class Prewriter implements CommitTimestamps {
       // A one-phase commit removes its pessimistic locks.
       ...(this.triesOnePhase && {
         released: [{ startTs: this.txn.startTs, commitTs: this.minCommitTs, changes: this.txn.changes }],
+        addsData: this.mutations.some(({ kind }) => kind === 'put' || kind === 'insert'),
       }),
     }
   }
