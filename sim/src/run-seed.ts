@@ -84,9 +84,7 @@ export async function runSeed(seed: number, options: SeedOptions, onProgress = (
   } catch (error) {
     violations.push(`the run did not finish: ${describe(error)}`)
   }
-  const timestamp = cluster.timestamps.violation()
-  if (timestamp !== undefined) violations.push(timestamp)
-  violations.unshift(...cluster.wire.violations, ...unexplained(cluster))
+  violations.unshift(...observedViolations(cluster))
   const report = {
     seed,
     features: [...names],
@@ -173,7 +171,8 @@ async function live(
     }),
   )
   await nemesis.passTime(calmMs)
-  for (let round = 0; round < roundCount && violations.length === 0; round++) await nemesis.round()
+  for (let round = 0; round < roundCount && violations.length + observedViolations(cluster).length === 0; round++)
+    await nemesis.round()
   nemesis.heal()
   for (const feature of features) await feature.finish?.(context)
   await until(cluster, startMsMax, async () => {
@@ -184,11 +183,13 @@ async function live(
   isOver = true
   await clock.settle(Promise.all(running), callMsMax)
   await until(cluster, commandMsMax, () => unendedCommands(cluster))
-  await until(cluster, equalMsMax, () => unequalReplicas(cluster))
-  await until(cluster, throttledMsMax, () => unsettledFlowControl(cluster))
   for (const workload of workloads) {
     violations.push(...(await clock.settle(workload.check(first.client), callMsMax)))
   }
+  // Replicas that have diverged would be waited for until the deadline.
+  if (violations.length > 0) return
+  await until(cluster, equalMsMax, () => unequalReplicas(cluster))
+  await until(cluster, throttledMsMax, () => unsettledFlowControl(cluster))
   for (const feature of features) violations.push(...((await feature.check?.(context)) ?? []))
 }
 
@@ -196,8 +197,10 @@ async function live(
 async function until(cluster: SimulatedCluster, msMax: number, look: () => Promise<string | undefined>): Promise<void> {
   const deadline = cluster.clock.now() + msMax
   for (;;) {
+    if (observedViolations(cluster).length > 0) throw new Error('stopped at the first violation')
     const missing = await look()
     if (missing === undefined) return
+    cluster.logger.debug(`waiting: ${missing}`)
     if (cluster.clock.now() >= deadline) throw new Error(`after ${msMax} ms still: ${missing}`)
     // A machine whose disk has failed is started again, as its supervisor would.
     for (const machine of [...cluster.machines, ...cluster.pdMachines]) {
@@ -205,6 +208,12 @@ async function until(cluster: SimulatedCluster, msMax: number, look: () => Promi
     }
     await cluster.clock.advance(500)
   }
+}
+
+/** What the continuous checks have found so far. */
+function observedViolations(cluster: SimulatedCluster): string[] {
+  const timestamp = cluster.timestamps.violation()
+  return [...cluster.wire.violations, ...unexplained(cluster), ...(timestamp === undefined ? [] : [timestamp])]
 }
 
 /** Processes may stop for what was done to them, and for nothing else. */

@@ -83,11 +83,11 @@ export const plantedBugs: readonly PlantedBug[] = [
     hunt: { features: ['abandoned-transactions'], only: true },
   },
   {
-    name: 'disk-space-ignored',
-    summary: 'a store accepts new data below storage.reserve-space',
-    file: 'raftstore/src/disk-space-gate.ts',
-    find: 'if (!this.isLow) return undefined',
-    replacement: 'return undefined',
+    name: 'one-phase-commit-fills-disk',
+    summary: 'a one-phase commit of short values passes the disk-space gate',
+    file: 'raftstore/src/raft-kv.ts',
+    find: 'refusal(changes, context.addsData)',
+    replacement: 'refusal(changes)',
     hunt: { features: ['disk-space'], only: true, fault: 'all disks full' },
   },
   {

@@ -68,7 +68,7 @@ export const gcFeature: Feature = {
   kind: 'workload',
   chance: 0.12,
   // Their checks read the whole history.
-  excludes: ['changes', 'raw-changes'],
+  excludes: ['changes', 'raw-changes', 'abandoned-transactions'],
   create() {
     const workload = new OldReadsWorkload()
     let takenOverAt: Timestamp | undefined

@@ -37,7 +37,7 @@ type Step = () => Promise<boolean>
  */
 export class AbandonedTransactionsWorkload implements Workload {
   readonly name = 'abandoned transactions'
-  readonly clientCount = 2
+  readonly clientCount = 3
   readonly counts = { done: 0, failed: 0, unknown: 0 }
   readonly #attempts: Attempt[] = []
   #requests!: DirectRequests
@@ -63,7 +63,7 @@ export class AbandonedTransactionsWorkload implements Workload {
     const [primary, secondary, stray] = [draw('primary'), draw('secondary'), draw('stray')]
     const write = (key: string) => client.txn((txn) => txn.put(key, 'rival'))
     // The store calculates the timestamp of this commit, which can therefore equal the next start timestamp.
-    if (below(random, 2) === 0) await write(primary)
+    if (below(random, 4) > 0) await write(primary)
     const mode = pick(random, ['optimistic', 'pessimistic', 'async-commit'] as const)
     const attempt: Attempt = {
       startTs: await client.timestamp(),
@@ -73,10 +73,12 @@ export class AbandonedTransactionsWorkload implements Workload {
     }
     this.#attempts.push(attempt)
     const steps = this.#stepsOf(attempt, stray, client)
+    // Just before or just after the commit of the primary, where the outcome is decided.
+    const stallAt = steps.length - pick(random, [2, 3])
     for (const [at, step] of steps.entries()) {
       if (!(await step()) || below(random, 12) === 0) break
-      if (below(random, 3) > 0) continue
-      await sleep(clock, below(random, 4 * lockTtl))
+      if (at !== stallAt && below(random, 8) > 0) continue
+      await sleep(clock, lockTtl / 2 + below(random, 3 * lockTtl))
       if (below(random, 2) === 0) await write(pick(random, [primary, secondary, stray, stray]))
       else await (await client.snapshot()).batchGet([primary, secondary])
       for (const earlier of steps.slice(0, at + 1)) if (below(random, 2) === 0) await earlier()
