@@ -37,6 +37,11 @@ import type { WriteWaits } from './slow-writes.ts'
 
 /** A command is rejected before it runs if its estimated size exceeds a Raft entry by more than this. */
 const estimateMarginBytes = MiB(64)
+/** Heap that a running command needs for each key, however short. Measured with rollbacks. */
+const heapBytesPerKey = 1024
+/** Heap for all running commands, whatever their priority: about 500,000 keys. Small commands are limited by their number instead. */
+const heapBytesMax = MiB(512)
+const smallHeapBytesMax = 64 * heapBytesPerKey
 
 const defaultDeadlineMs = 24 * 60 * 60 * 1000
 
@@ -59,6 +64,7 @@ interface Task<R> {
   readonly sequence: number
   readonly work: Work<R>
   readonly options: ExecuteOptions
+  readonly heapBytes: number
   readonly startedAt: Instant
   /** Where the command has waited so far. */
   readonly waits: { -readonly [Part in keyof WriteWaits]: number }
@@ -117,6 +123,8 @@ export class CommandScheduler {
   /** Callers of `awaitInFlight`. Each is called with the sequence number of every task that ends. */
   readonly #barriers = new Set<(sequence: number) => void>()
   #closed = false
+  /** Estimated heap of the commands in flight. */
+  #heapBytes = 0
   readonly #onIdle: (() => void)[] = []
 
   constructor(deps: CommandSchedulerDeps, options: CommandSchedulerOptions) {
@@ -213,8 +221,17 @@ export class CommandScheduler {
     if (work.writeBytes > raftEntryMaxBytes + estimateMarginBytes) {
       return Promise.reject(new RaftEntryTooLargeError(work.kv.regionId, work.writeBytes, raftEntryMaxBytes))
     }
+    const heapBytes = work.writeBytes + work.latchKeys.length * heapBytesPerKey
+    if (heapBytes > smallHeapBytesMax && this.#heapBytes + heapBytes > heapBytesMax) {
+      return Promise.reject(
+        heapBytes > heapBytesMax
+          ? new RaftEntryTooLargeError(work.kv.regionId, heapBytes, heapBytesMax)
+          : new ServerIsBusyError('scheduler is busy'),
+      )
+    }
     const refusal = this.#admission.enter(work, priority)
     if (refusal !== undefined) return Promise.reject(refusal)
+    this.#heapBytes += heapBytes
     return new Promise<R>((resolve, reject) => {
       const startedAt = this.#deps.clock.now()
       const task: Task<R> = {
@@ -229,6 +246,7 @@ export class CommandScheduler {
         latchKeys: work.latchKeys,
         ticket: undefined,
         wait: undefined,
+        heapBytes,
         refundableBytes: 0,
         guards: [],
         locks: undefined,
@@ -495,6 +513,7 @@ export class CommandScheduler {
     task.done = true
     if (this.#barriers.size > 0) for (const barrier of this.#barriers) barrier(task.sequence)
     this.#admission.leave(task.work)
+    this.#heapBytes -= task.heapBytes
     if (task.isAnswered) this.#answeredCount--
     try {
       this.#endWait(task)

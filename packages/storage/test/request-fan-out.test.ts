@@ -1,4 +1,4 @@
-import { type Instant, KiB, MiB, RaftEntryTooLargeError, type Timestamp } from '@stratakv/core'
+import { type Instant, KiB, MiB, RaftEntryTooLargeError, ServerIsBusyError, type Timestamp } from '@stratakv/core'
 import { settled, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it, vi } from 'vitest'
 import { commitCommand } from '../src/commands/commit.ts'
@@ -36,6 +36,17 @@ describe('a small request', () => {
       ReplyTooLargeError,
     )
     expect((await storage.execute(prewrite(9n, 100))).locked.length).toBeLessThanOrEqual(64)
+  })
+
+  it('with very many short keys is limited by their number, even at high priority', async () => {
+    const { storage } = storageOn()
+    const run = (keyCount: number) =>
+      storage.execute({ ...prewrite(5n, 1), latchKeys: times(keyCount, key), isHighPriority: true })
+    await expect(run(600_000)).rejects.toThrow(RaftEntryTooLargeError)
+    const first = run(300_000)
+    await expect(run(300_000)).rejects.toThrow(ServerIsBusyError)
+    await first
+    await run(300_000)
   })
 
   it('that locks a key with a large value many times is rejected', async () => {
