@@ -1,6 +1,6 @@
-import type { Checksum } from '@stratakv/core'
-import type { Kernels } from './kernels.ts'
-import type { NativeChecksum } from './native-checksum.ts'
+import { type Checksum, checkArgument, checkBytes, is } from '@stratakv/core'
+import { type Kernels, kernelsCheck } from './kernels.ts'
+import { type NativeChecksum, nativeChecksumCheck } from './native-checksum.ts'
 
 /**
  * Length from which on a native library is faster for CRC-32. A native call costs about 100 ns, however short
@@ -17,14 +17,24 @@ export interface ChecksumDeps {
   readonly native?: NativeChecksum | undefined
 }
 
+const checksumDepsCheck = is.object<ChecksumDeps>({ kernels: kernelsCheck, native: is.optional(nativeChecksumCheck) })
+
 /** Makes checksums of JavaScript byte arrays: with the kernels for short ones, and with the native library for long ones. */
-export function createChecksum({ kernels, native }: ChecksumDeps): Checksum {
+export function createChecksum(deps: ChecksumDeps): Checksum {
+  checkArgument('deps', deps, checksumDepsCheck)
+  const { kernels, native } = deps
   if (native === undefined) return { crc32: kernels.crc32, crc32c: kernels.crc32c, crc64: kernels.crc64 }
   return {
-    crc32: (data, seed = 0) =>
-      data.length < nativeCrc32BytesMin ? kernels.crc32(data, seed) : native.crc32(data, seed),
-    crc32c: (data, seed = 0) =>
-      data.length < nativeCrc32cBytesMin ? kernels.crc32c(data, seed) : native.crc32c(data, seed),
+    crc32: (data, seed = 0) => {
+      checkBytes('data', data)
+      checkArgument('seed', seed, is.anyNumber)
+      return data.length < nativeCrc32BytesMin ? kernels.crc32(data, seed) : native.crc32(data, seed)
+    },
+    crc32c: (data, seed = 0) => {
+      checkBytes('data', data)
+      checkArgument('seed', seed, is.anyNumber)
+      return data.length < nativeCrc32cBytesMin ? kernels.crc32c(data, seed) : native.crc32c(data, seed)
+    },
     crc64: kernels.crc64,
   }
 }

@@ -1,4 +1,4 @@
-import { assert, type Compressor } from '@stratakv/core'
+import { assert, type Compressor, checkArgument, checkBytes, is } from '@stratakv/core'
 import { lz4Bytes } from './gen/lz4.ts'
 import { assertAcceleration, lz4CompressBound, refuseImplausible } from './lz4-block.ts'
 import { decompressOrThrow, instantiateLz4 } from './lz4-kernels.ts'
@@ -23,12 +23,15 @@ export interface CompressorOptions {
   readonly memoryBytesMax?: number
 }
 
+const compressorOptionsCheck = is.options<CompressorOptions>({ memoryBytesMax: is.nonNegative })
+
 /**
  * Makes an LZ4 compressor for JavaScript byte arrays. It copies them through a WebAssembly memory of its own,
  * which grows to what the largest call needs. Blocks are the same as those of `Kernels` and of the TypeScript
  * twin. Results of up to 1 KiB share a buffer of 16 KiB with others.
  */
 export function createCompressor(options: CompressorOptions = {}): Compressor {
+  checkArgument('options', options, compressorOptionsCheck)
   const memoryBytesMax = options.memoryBytesMax ?? 8 * 1024 * 1024
   assert(memoryBytesMax >= 2 * pageBytes && memoryBytesMax <= 2 ** 32 - pageBytes, 'memoryBytesMax is 128 KiB and more')
   const api = webAssembly()
@@ -54,6 +57,8 @@ export function createCompressor(options: CompressorOptions = {}): Compressor {
   return {
     compressBound: lz4CompressBound,
     compress(data, acceleration = 1) {
+      checkBytes('data', data)
+      checkArgument('acceleration', acceleration, is.numeric)
       assertAcceleration(acceleration)
       if (!reserve(data.length, lz4CompressBound(data.length))) return twin.compress(data, acceleration)
       view.set(data, source)
@@ -61,6 +66,10 @@ export function createCompressor(options: CompressorOptions = {}): Compressor {
       return resultOf(view, target, target + lz4.lz4Compress(source, data.length, target, acceleration))
     },
     compressInto(data, target, offset, acceleration = 1) {
+      checkBytes('data', data)
+      checkBytes('target', target)
+      checkArgument('offset', offset, is.unsigned)
+      checkArgument('acceleration', acceleration, is.numeric)
       assertAcceleration(acceleration)
       const bound = lz4CompressBound(data.length)
       assert(offset >= 0 && offset + bound <= target.length, 'there is room for the longest block')
@@ -79,6 +88,8 @@ export function createCompressor(options: CompressorOptions = {}): Compressor {
       return headEnd + tailBytes
     },
     decompress(block, rawLength) {
+      checkBytes('block', block)
+      checkArgument('rawLength', rawLength, is.anyNumber)
       refuseImplausible(block.length, rawLength)
       if (!reserve(block.length, rawLength)) return twin.decompress(block, rawLength)
       view.set(block, source)

@@ -1,4 +1,4 @@
-import { assert } from '@stratakv/core'
+import { assert, checkArgument, checkBytes, is } from '@stratakv/core'
 import { KernelMemoryError, MemcomparableError, type MemcomparableFault } from './errors.ts'
 import { kernelBytes } from './gen/kernels.ts'
 import { lz4Bytes } from './gen/lz4.ts'
@@ -97,17 +97,22 @@ export interface Kernels {
   lz4DecompressAt(source: number, length: number, target: number, rawLength: number): void
 }
 
+export const kernelsCheck = is.implementing('Kernels', 'view', 'reserveArena')
+const kernelsOptionsCheck = is.options<KernelsOptions>({ memoryBytesMax: is.nonNegative })
+
 /**
  * Compiles the kernels synchronously, in well under a millisecond. The main thread of a browser allows this
  * only for modules of a few KiB, and the kernels are small enough. {@link loadKernels} has no such limit.
  */
 export function createKernels(options: KernelsOptions = {}): Kernels {
+  checkArgument('options', options, kernelsOptionsCheck)
   const { Module } = webAssembly()
   return instantiate(new Module(kernelBytes()), () => new Module(lz4Bytes()), options)
 }
 
 /** Same as {@link createKernels}, but compiles off the main thread. */
 export async function loadKernels(options: KernelsOptions = {}): Promise<Kernels> {
+  checkArgument('options', options, kernelsOptionsCheck)
   const [module, lz4Module] = await Promise.all([
     webAssembly().compile(kernelBytes()),
     webAssembly().compile(lz4Bytes()),
@@ -170,16 +175,22 @@ function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: K
     // `crc32` and `crc32c` each have their own code for short inputs: in a common function, the engine would
     // not inline the call of the kernel.
     crc32(data, seed = 0) {
+      checkBytes('data', data)
+      checkArgument('seed', seed, is.anyNumber)
       if (data.length > scratchBytes) return inChunks(crc32, data, seed)
       view().set(data, scratchStart)
       return crc32(scratchStart, data.length, seed) >>> 0
     },
     crc32c(data, seed = 0) {
+      checkBytes('data', data)
+      checkArgument('seed', seed, is.anyNumber)
       if (data.length > scratchBytes) return inChunks(crc32c, data, seed)
       view().set(data, scratchStart)
       return crc32c(scratchStart, data.length, seed) >>> 0
     },
     crc64(data, seed = 0n) {
+      checkBytes('data', data)
+      checkArgument('seed', seed, is.bigint)
       let result = seed
       for (let at = 0; at < data.length; at += scratchBytes) {
         const chunk = data.length <= scratchBytes ? data : data.subarray(at, at + scratchBytes)

@@ -1,4 +1,4 @@
-import { assert, CompressedBlockError, compressorRawBytesMax } from '@stratakv/core'
+import { assert, CompressedBlockError, checkArgument, compressorRawBytesMax, is } from '@stratakv/core'
 
 /** The shortest match, in bytes. A token's match length counts from here. */
 export const lz4MatchBytesMin = 4
@@ -14,6 +14,7 @@ const accelerationMax = 65537
 
 /** Greatest length of a block with `rawLength` bytes. If no match is found, there is a length byte for every 255 literals. */
 export function lz4CompressBound(rawLength: number): number {
+  checkArgument('rawLength', rawLength, is.anyNumber)
   assert(
     Number.isInteger(rawLength) && rawLength >= 0 && rawLength <= compressorRawBytesMax,
     'a block holds at most compressorRawBytesMax bytes',

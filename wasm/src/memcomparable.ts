@@ -1,4 +1,4 @@
-import { assert } from '@stratakv/core'
+import { assert, checkArgument, checkBytes, is } from '@stratakv/core'
 import { MemcomparableError, type MemcomparableFault } from './errors.ts'
 
 /** Key bytes in a group. */
@@ -13,6 +13,7 @@ const fullMarker = 0xff
  * always a last one that is not full.
  */
 export function encodedLength(keyLength: number): number {
+  checkArgument('keyLength', keyLength, is.anyNumber)
   return (Math.floor(keyLength / groupBytes) + 1) * encodedGroupBytes
 }
 
@@ -23,6 +24,7 @@ export function encodedLength(keyLength: number): number {
  * times the price. Where that matters, use {@link encodeBytesInto} with a buffer that you reuse.
  */
 export function encodeBytes(key: Uint8Array): Uint8Array {
+  checkBytes('key', key)
   const target = new Uint8Array(encodedLength(key.length))
   write(key, target, 0)
   return target
@@ -33,6 +35,9 @@ export function encodeBytes(key: Uint8Array): Uint8Array {
  * must not overlap. The encoding must fit: this is asserted before anything is written.
  */
 export function encodeBytesInto(key: Uint8Array, target: Uint8Array, offset: number): number {
+  checkBytes('key', key)
+  checkBytes('target', target)
+  checkArgument('offset', offset, is.unsigned)
   assert(offset >= 0 && offset + encodedLength(key.length) <= target.length, 'the encoding fits its target')
   const next = write(key, target, offset)
   const marker = next - 1
@@ -79,6 +84,8 @@ export interface DecodedBytes {
  * when the encoding is cut short, has an impossible marker, or has padding other than zeros.
  */
 export function decodeBytes(encoded: Uint8Array, offset = 0): DecodedBytes {
+  checkBytes('encoded', encoded)
+  checkArgument('offset', offset, is.unsigned)
   assert(offset >= 0, 'an offset is not negative')
   // First pass: find the final group, so that the key is allocated once and only for sound input.
   let group = offset

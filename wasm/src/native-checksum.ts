@@ -1,3 +1,5 @@
+import { is } from '@stratakv/core'
+
 /** Checksums of a native library. `seed` as in core's `Checksum`; results are unsigned. */
 export interface NativeChecksum {
   crc32(data: Uint8Array, seed?: number): number
@@ -24,3 +26,5 @@ export function findNativeChecksum(): NativeChecksum | undefined {
     return undefined
   }
 }
+
+export const nativeChecksumCheck = is.implementing('NativeChecksum', 'crc32', 'crc32c')

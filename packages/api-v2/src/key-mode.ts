@@ -1,4 +1,4 @@
-import { compareBytes, type RequestRange } from '@stratakv/core'
+import { checkArgument, checkBytes, compareBytes, type RequestRange, requestRangeCheck } from '@stratakv/core'
 
 /**
  * Who may use a key of API V2. Its first byte says so: `r` raw clients, `x` transactional clients, `m` and `t` TiDB. All other keys belong
@@ -10,6 +10,7 @@ const modeOfByte: Readonly<Record<number, KeyMode>> = { 109: 'tidb', 114: 'raw',
 
 /** `key` may be memcomparable-encoded or not: the encoding keeps the first byte. `undefined`: the key belongs to nobody. */
 export function keyModeOf(key: Uint8Array): KeyMode | undefined {
+  checkBytes('key', key)
   return modeOfByte[key[0] ?? -1]
 }
 
@@ -20,7 +21,9 @@ export function keyModeOf(key: Uint8Array): KeyMode | undefined {
  * TiKV 6.1 also refuses `[t, u)` of a transaction, and the whole range of the last keyspace, `[78 FF FF FF, 79 00 00 00)`. Here the upper
  * bound may be any of the ways to write the end of the mode.
  */
-export function rangeModeOf({ start, end }: RequestRange): KeyMode | undefined {
+export function rangeModeOf(range: RequestRange): KeyMode | undefined {
+  checkArgument('range', range, requestRangeCheck)
+  const { start, end } = range
   if (start.length === 0 || end.length === 0) return undefined
   const [lower, upper] = compareBytes(start, end) <= 0 ? [start, end] : [end, start]
   const mode = keyModeOf(lower)

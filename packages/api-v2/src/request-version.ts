@@ -1,5 +1,8 @@
+import { checkArgument, is } from '@stratakv/core'
+
 /** Name of a kvrpcpb.APIVersion as TiKV prints it. A version that this node does not know is named by its number. */
 export function requestVersionName(requestVersion: number): string {
+  checkArgument('requestVersion', requestVersion, is.anyNumber)
   switch (requestVersion) {
     case 0:
       return 'V1'

@@ -1,4 +1,11 @@
-import { type ApiVersion, ApiVersionNotMatchedError, TtlNotEnabledError } from '@stratakv/core'
+import {
+  type ApiVersion,
+  ApiVersionNotMatchedError,
+  checkArgument,
+  checkBytes,
+  is,
+  TtlNotEnabledError,
+} from '@stratakv/core'
 import { requestVersionName } from './request-version.ts'
 import { v1ColumnFamily } from './v1-column-family.ts'
 
@@ -14,15 +21,26 @@ export function v1(): ApiVersion {
     checkKeys: (requestVersion, _kind, command) => checkVersion(requestVersion, command),
     checkRanges: (requestVersion, _kind, command) => checkVersion(requestVersion, command),
     rawColumnFamily: v1ColumnFamily,
-    encodeRawKey: (key) => key,
-    decodeRawKey: (stored) => stored,
+    encodeRawKey: (key) => {
+      checkBytes('key', key)
+      return key
+    },
+    decodeRawKey: (stored) => {
+      checkBytes('stored', stored)
+      return stored
+    },
 
     encodeRawValue(value, expiresAtUnixSeconds) {
+      checkBytes('value', value)
+      checkArgument('expiresAtUnixSeconds', expiresAtUnixSeconds, is.anyNumber)
       if (expiresAtUnixSeconds !== 0) throw new TtlNotEnabledError()
       return value
     },
 
-    decodeRawValue: (stored) => ({ value: stored, expiresAtUnixSeconds: 0 }),
+    decodeRawValue: (stored) => {
+      checkBytes('stored', stored)
+      return { value: stored, expiresAtUnixSeconds: 0 }
+    },
   }
 }
 

@@ -1,6 +1,8 @@
 import {
   type AppliedWrite,
+  checkArgument,
   EpochNotMatchError,
+  is,
   NotLeaderError,
   type Peer,
   type RegionChange,
@@ -12,11 +14,16 @@ import {
 } from '@stratakv/core'
 import { encodeKey, withReader } from '@stratakv/mvcc'
 import { CaptureMetrics } from './capture-metrics.ts'
-import type { ChangeQueue } from './change-queue.ts'
+import { type ChangeQueue, changeQueueCheck } from './change-queue.ts'
 import type { ChangeRow } from './change-row.ts'
-import { type CapturedStoreFacts, IncrementalScans, type IncrementalScansOptions } from './incremental-scans.ts'
+import {
+  type CapturedStoreFacts,
+  IncrementalScans,
+  type IncrementalScansOptions,
+  incrementalScansOptionsCheck,
+} from './incremental-scans.ts'
 import { rawRows } from './raw-rows.ts'
-import { Subscription, type SubscriptionRequest } from './subscription.ts'
+import { Subscription, type SubscriptionRequest, subscriptionRequestCheck } from './subscription.ts'
 import { transactionRows } from './transaction-rows.ts'
 import { oldValueSteps } from './transaction-scan.ts'
 
@@ -34,6 +41,18 @@ export interface ChangeCaptureDeps extends CapturedStoreFacts {
   onWaiting(): void
 }
 
+const changeCaptureDepsCheck = is.object<ChangeCaptureDeps>({
+  telemetry: is.telemetry,
+  observe: is.function,
+  leaderOf: is.function,
+  resolvedTs: is.function,
+  onWaiting: is.function,
+  clock: is.clock,
+  apiVersion: is.function,
+  snapshot: is.function,
+  safePoint: is.function,
+})
+
 /**
  * Captures the changes of the regions that this store leads, for subscribers. Without subscribers it hears of no writes, and costs nothing.
  *
@@ -47,6 +66,8 @@ export class ChangeCapture {
   #stopObserving: (() => void) | undefined
 
   constructor(deps: ChangeCaptureDeps, options: IncrementalScansOptions) {
+    checkArgument('deps', deps, changeCaptureDepsCheck)
+    checkArgument('options', options, incrementalScansOptionsCheck)
     this.#deps = deps
     this.#metrics = new CaptureMetrics(deps.telemetry)
     this.#scans = new IncrementalScans({ ...deps, metrics: this.#metrics }, options)
@@ -63,6 +84,8 @@ export class ChangeCapture {
 
   /** Begins a subscription. Its events go to `queue`, and the first ones perhaps within this call. The caller may `end` it at any time. */
   subscribe(request: SubscriptionRequest, queue: ChangeQueue): Subscription {
+    checkArgument('request', request, subscriptionRequestCheck)
+    checkArgument('queue', queue, changeQueueCheck)
     const subscription: Subscription = new Subscription(request, {
       queue,
       readOldValues: (rows) => this.#readOldValues(request.regionId, rows),
@@ -77,6 +100,8 @@ export class ChangeCapture {
    * observers before this call.
    */
   resolve(regionId: RegionId, timestamp: Timestamp): void {
+    checkArgument('regionId', regionId, is.unsigned)
+    checkArgument('timestamp', timestamp, is.bigint)
     for (const subscription of this.#byRegion.get(regionId) ?? []) subscription.resolve(timestamp)
   }
 

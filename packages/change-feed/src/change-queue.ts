@@ -1,4 +1,4 @@
-import type { ByteQuota, Timestamp } from '@stratakv/core'
+import { type ByteQuota, checkArgument, is, type Timestamp } from '@stratakv/core'
 import type { ChangeEvent, SubscriptionName } from './change-event.ts'
 
 export interface ChangeQueueOptions {
@@ -20,6 +20,13 @@ const scanMarkBytes = 4 * 1024 * 1024
 /** Rows of this size are worth a message of their own. */
 const gatheredBytesMax = 64 * 1024
 
+export const changeQueueCheck = is.implementing('ChangeQueue', 'tryTake', 'take')
+const changeQueueOptionsCheck = is.object<ChangeQueueOptions>({
+  total: is.implementing('ByteQuota', 'tryTake', 'take'),
+  ownBytesMax: is.nonNegative,
+  onEvent: is.function,
+})
+
 /**
  * Events that wait to be sent on one stream. Rows take memory from two quotas before they are added. Rows of a scan wait for the reader.
  * Rows of a write are refused when there is no room, because writers must not wait for a subscriber.
@@ -36,6 +43,7 @@ export class ChangeQueue {
   #isClosed = false
 
   constructor(options: ChangeQueueOptions) {
+    checkArgument('options', options, changeQueueOptionsCheck)
     this.#options = options
   }
 

@@ -2,6 +2,7 @@ import {
   type ApiVersion,
   type Clock,
   EngineCorruptionError,
+  is,
   type KvContext,
   type KvSnapshot,
   type LogIndex,
@@ -166,3 +167,9 @@ export class IncrementalScans {
 function encodedBound(key: Uint8Array): Uint8Array {
   return key.length === 0 ? key : encodeKey(key)
 }
+
+export const incrementalScansOptionsCheck = is.object<IncrementalScansOptions>({
+  scanConcurrency: is.number(1),
+  scanCountMax: is.nonNegative,
+  scanBytesPerSecond: is.nonNegative,
+})

@@ -1,4 +1,4 @@
-import type { KvSnapshot, LogIndex, Region, RegionId, Term } from '@stratakv/core'
+import { is, type KvSnapshot, type LogIndex, type Region, type RegionId, type Term } from '@stratakv/core'
 
 /** A region that is led on this store, as it is at one moment. */
 export interface LeaderView {
@@ -30,3 +30,5 @@ export interface RegionLeaders {
    */
   confirm(views: readonly LeaderView[]): Promise<ReadonlySet<RegionId>>
 }
+
+export const regionLeadersCheck = is.implementing('RegionLeaders', 'view', 'snapshot')

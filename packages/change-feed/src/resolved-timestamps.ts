@@ -2,7 +2,10 @@ import {
   type AppliedWrite,
   ByteQuota,
   type Clock,
+  checkArgument,
+  checkBytes,
   compareBytes,
+  is,
   isPromise,
   type KvSnapshot,
   type LogIndex,
@@ -15,10 +18,10 @@ import {
   type Term,
   type Timestamp,
 } from '@stratakv/core'
-import type { LeaderView, RegionLeaders } from './region-leaders.ts'
+import { type LeaderView, type RegionLeaders, regionLeadersCheck } from './region-leaders.ts'
 import { changeStartTs, RegionLocks } from './region-locks.ts'
 import { SafeTimestamps } from './safe-timestamps.ts'
-import type { WritesInFlight } from './writes-in-flight.ts'
+import { type WritesInFlight, writesInFlightCheck } from './writes-in-flight.ts'
 
 export interface ResolvedTimestampsDeps {
   readonly clock: Clock
@@ -62,6 +65,15 @@ interface Candidate {
 /** Number of locks that a scan reads before it lets others run. */
 const scanPauseCount = 1024
 
+const resolvedTimestampsDepsCheck = is.object<ResolvedTimestampsDeps>({
+  clock: is.clock,
+  placementDriver: is.implementing('PlacementDriver', 'timestamps'),
+  leaders: regionLeadersCheck,
+  writes: writesInFlightCheck,
+  onError: is.function,
+})
+const resolvedTimestampsOptionsCheck = is.object<ResolvedTimestampsOptions>({ lockBytesMax: is.nonNegative })
+
 /**
  * For each region that is led on this store, the timestamp up to which no change can come any more: its resolved timestamp (TiKV
  * components/resolved_ts). The data at or below it will look the same for ever.
@@ -83,7 +95,10 @@ export class ResolvedTimestamps implements RegionObserver {
   #scanning: Promise<void> | undefined
   #isClosed = false
 
-  constructor(deps: ResolvedTimestampsDeps, { lockBytesMax }: ResolvedTimestampsOptions) {
+  constructor(deps: ResolvedTimestampsDeps, options: ResolvedTimestampsOptions) {
+    checkArgument('deps', deps, resolvedTimestampsDepsCheck)
+    checkArgument('options', options, resolvedTimestampsOptionsCheck)
+    const { lockBytesMax } = options
     this.#deps = deps
     this.#quota = new ByteQuota(lockBytesMax)
   }
@@ -128,6 +143,7 @@ export class ResolvedTimestamps implements RegionObserver {
 
   /** The last resolved timestamp of a region that is led here; `undefined` when its current term and key range have none yet. */
   of(regionId: RegionId): Timestamp | undefined {
+    checkArgument('regionId', regionId, is.unsigned)
     return this.#led.get(regionId)?.latest?.resolvedTs
   }
 
@@ -136,6 +152,7 @@ export class ResolvedTimestamps implements RegionObserver {
    * tried. Rejects with the error of the placement driver when that gives no timestamp.
    */
   async advance(regionIds: Iterable<RegionId> = this.#led.keys()): Promise<void> {
+    checkArgument('regionIds', regionIds, is.iterable)
     const { placementDriver, leaders, writes } = this.#deps
     const timestamp = await placementDriver.timestamps(1)
     if (this.#isClosed) return
@@ -206,6 +223,8 @@ export class ResolvedTimestamps implements RegionObserver {
 
   /** To be called when locks in `[start, end)` were deleted from the engine directly, so that the observers have not heard of it. */
   locksDestroyed(start: Uint8Array, end: Uint8Array): void {
+    checkBytes('start', start)
+    checkBytes('end', end)
     for (const led of this.#led.values()) {
       const { startKey, endKey } = led.region
       const isBehind = end.length > 0 && compareBytes(end, startKey) <= 0

@@ -1,4 +1,14 @@
-import type { LogIndex, Region, RegionChange, RegionId, RegionObserver, Timestamp } from '@stratakv/core'
+import {
+  checkArgument,
+  is,
+  type LogIndex,
+  type Region,
+  type RegionChange,
+  type RegionId,
+  type RegionObserver,
+  regionCheck,
+  type Timestamp,
+} from '@stratakv/core'
 
 /** What the leader of a region has said: every commit at or below `safeTs` stands in the log at or before `appliedIndex`. */
 export interface ReadState {
@@ -18,6 +28,8 @@ interface Progress {
 /** States that wait for entries, for each region. A further one takes the place of the newest, so the oldest can still come true. */
 const waitingCountMax = 8
 
+const readStateCheck = is.having<ReadState>({ appliedIndex: is.anyNumber, safeTs: is.bigint })
+
 /**
  * For each region that has a replica on this store, the timestamp up to which the replica can be read without asking the leader. (TiKV
  * components/raftstore/src/store/util.rs, RegionReadProgress.)
@@ -32,6 +44,8 @@ export class SafeTimestamps implements RegionObserver {
    * A leader calls this for its own regions, too.
    */
   heard(region: Region, state: ReadState): void {
+    checkArgument('region', region, regionCheck)
+    checkArgument('state', state, readStateCheck)
     const progress = this.#of(region)
     const { waiting } = progress
     const newest = waiting.at(-1)
@@ -44,6 +58,8 @@ export class SafeTimestamps implements RegionObserver {
    * `appliedIndex`: the last entry of the region that the engine here has.
    */
   at(regionId: RegionId, appliedIndex: LogIndex): Timestamp {
+    checkArgument('regionId', regionId, is.unsigned)
+    checkArgument('appliedIndex', appliedIndex, is.anyNumber)
     const progress = this.#regions.get(regionId)
     if (progress === undefined) return 0n
     const { waiting } = progress
@@ -78,6 +94,7 @@ export class SafeTimestamps implements RegionObserver {
 
   /** Forgets the regions that have left this store. */
   keepOnly(isHere: (id: RegionId) => boolean): void {
+    checkArgument('isHere', isHere, is.function)
     for (const id of this.#regions.keys()) if (!isHere(id)) this.#regions.delete(id)
   }
 

@@ -1,15 +1,19 @@
 import { type KeyMode, keyModeOf } from '@stratakv/api-v2'
 import {
   assert,
+  checkArgument,
+  is,
   keyInRange,
   type LogIndex,
   type RegionEpoch,
   type RequestRange,
+  regionEpochCheck,
+  requestRangeCheck,
   type StrataError,
   type Timestamp,
 } from '@stratakv/core'
 import type { SubscriptionName } from './change-event.ts'
-import type { ChangeQueue } from './change-queue.ts'
+import { type ChangeQueue, changeQueueCheck } from './change-queue.ts'
 import { type ChangeRow, rowBytes } from './change-row.ts'
 import { CongestedError } from './errors.ts'
 
@@ -43,6 +47,21 @@ export interface SubscriptionDeps {
   readonly onEnd: () => void
 }
 
+export const subscriptionRequestCheck = is.object<SubscriptionRequest>({
+  epoch: regionEpochCheck,
+  checkpoint: is.bigint,
+  mode: is.oneOf('raw', 'txn', 'tidb', 'transactional'),
+  range: requestRangeCheck,
+  wantsOldValues: is.boolean,
+  regionId: is.unsigned,
+  requestId: is.anyNumber,
+})
+const subscriptionDepsCheck = is.object<SubscriptionDeps>({
+  queue: changeQueueCheck,
+  readOldValues: is.function,
+  onEnd: is.function,
+})
+
 /**
  * One subscription to the changes of one region, from its scan until its end. It puts events into the queue of its stream.
  *
@@ -64,6 +83,8 @@ export class Subscription {
   #resolved: Timestamp
 
   constructor(request: SubscriptionRequest, deps: SubscriptionDeps) {
+    checkArgument('request', request, subscriptionRequestCheck)
+    checkArgument('deps', deps, subscriptionDepsCheck)
     this.request = request
     this.#deps = deps
     this.#queue = deps.queue

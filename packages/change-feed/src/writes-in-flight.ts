@@ -1,4 +1,4 @@
-import type { Region, Timestamp } from '@stratakv/core'
+import { is, type Region, type Timestamp } from '@stratakv/core'
 
 /**
  * The writes of this store that choose their commit timestamps themselves: async commits, one-phase commits and raw writes with versions.
@@ -10,3 +10,5 @@ export interface WritesInFlight {
   /** All writes to the region that are under way will commit above this timestamp. `undefined`: none is under way. */
   lowest(region: Region): Timestamp | undefined
 }
+
+export const writesInFlightCheck = is.implementing('WritesInFlight', 'raise', 'lowest')

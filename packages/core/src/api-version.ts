@@ -1,3 +1,4 @@
+import { is } from './arguments.ts'
 import type { ColumnFamily } from './column-family.ts'
 import { StrataError } from './errors.ts'
 import { toHex } from './hex.ts'
@@ -148,3 +149,8 @@ export class TtlNotEnabledError extends StrataError {
     super('ttl is not enabled, but get put request with ttl')
   }
 }
+
+/** Run-time check for arguments of type {@link RequestRange}. */
+export const requestRangeCheck = is.having<RequestRange>({ start: is.bytes, end: is.bytes })
+/** Run-time check for arguments of type {@link ApiVersionName}. */
+export const apiVersionNameCheck = is.keyOf<ApiVersionName>({ V1: true, V1ttl: true, V2: true })

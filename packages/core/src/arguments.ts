@@ -1,6 +1,5 @@
 import { columnFamilies } from './column-family.ts'
 import { StrataError } from './errors.ts'
-import { maxTimestamp } from './timestamp.ts'
 
 /** An argument or option has the wrong type, is out of range or is unknown. The call had no effect. */
 export class InvalidArgumentError extends StrataError {
@@ -53,6 +52,11 @@ export function checkNoSurplus(count: number, surplus: readonly unknown[]): void
 /** Like `{ ...defaults, ...given }`, except that an option set to `undefined` keeps its default. */
 export function withDefaults<T extends object>(defaults: T, given: NoInfer<Partial<T>> = {}): T {
   return { ...defaults, ...Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)) }
+}
+
+/** `checkArgument(name, value, is.bytes)` for functions that run per key: it is small enough for V8 to inline. */
+export function checkBytes(name: string, value: unknown): void {
+  if (!(value instanceof Uint8Array)) checkArgument(name, value, bytes)
 }
 
 /** Unlike `instanceof`, this works for objects from another realm, such as a Jest sandbox. */
@@ -110,10 +114,10 @@ function arrayOf(check: Check): Check {
 }
 
 function having<T = Record<string, unknown>>(shape: NoInfer<Shape<T>>): Check {
-  const checks = Object.entries<Check>(shape)
+  const checks = Object.entries<Check>(shape).map(([name, check]) => ({ name, check }))
   return (value) => {
     if (typeof value !== 'object' || value === null) return mismatch('an object', value)
-    for (const [name, check] of checks) {
+    for (const { name, check } of checks) {
       const violation = check((value as Record<string, unknown>)[name])
       if (violation !== undefined) return within(`.${name}`, violation)
     }
@@ -139,10 +143,33 @@ function options<T>(shape: NoInfer<Shape<T>>): Check {
   return optional(object<T>(Object.fromEntries(checks)))
 }
 
+const anyObject: Check = (value) =>
+  typeof value === 'object' && value !== null ? undefined : mismatch('an object', value)
+
+function variant<Tag extends string>(tag: string, shapes: Record<Tag, Record<string, Check>>): Check {
+  const entries = Object.entries<Record<string, Check>>(shapes)
+  const checks = new Map<unknown, Check>(entries.map(([name, shape]) => [name, having(shape)]))
+  const unknownTag = having({ [tag]: oneOf(...checks.keys()) })
+  return (value) => (checks.get((value as Record<string, unknown> | undefined)?.[tag]) ?? unknownTag)(value)
+}
+
+function keyOf<T extends string>(members: Record<T, true>): Check {
+  return oneOf(...Object.keys(members))
+}
+
+function anyOf(first: Check, ...others: readonly Check[]): Check {
+  return (value) => (others.some((check) => check(value) === undefined) ? undefined : first(value))
+}
+
 function implementing(name: string, ...methods: readonly string[]): Check {
-  return satisfying(`an implementation of ${name} (with ${methods.join(', ')})`, (value) =>
-    methods.every((method) => typeof (value as Record<string, unknown> | undefined)?.[method] === 'function'),
-  )
+  const expected = `an implementation of ${name} (with ${methods.join(', ')})`
+  return (value) => {
+    for (const method of methods) {
+      if (typeof (value as Record<string, unknown> | undefined)?.[method] !== 'function')
+        return mismatch(expected, value)
+    }
+    return undefined
+  }
 }
 
 const bytes: Check = (value) =>
@@ -170,10 +197,29 @@ export const is = {
   object,
   /** Like `object`, but the object and each of its properties may be `undefined`. */
   options,
+  /** A discriminated union: the property `tag` selects one of the shapes. */
+  variant,
+  /** Like `oneOf`, for a union of strings. The compiler reports a member that is not listed. */
+  keyOf,
+  /** A value that passes at least one check. Reports the violation of the first. */
+  anyOf,
   /** An object with the given methods of the interface `name`. */
   implementing,
   /** A `Uint8Array` or `Buffer`. */
   bytes,
+  byteArrays: arrayOf(bytes),
+  /** Any value of type `number`, for functions that check the range themselves. */
+  numeric: satisfying('a number', (value) => typeof value === 'number'),
+  /** Any number but `NaN`. */
+  anyNumber: satisfying('a number', (value) => typeof value === 'number' && !Number.isNaN(value)),
+  /** A number from 0 to `Infinity`. */
+  nonNegative: number(0),
+  /** A safe integer from 0, such as an ID or an offset. */
+  unsigned: integer(0),
+  bigint: satisfying('a bigint', (value) => typeof value === 'bigint'),
+  array: satisfying('an array', Array.isArray),
+  iterable: satisfying('an iterable', (value) => typeof value === 'object' && Symbol.iterator in Object(value)),
+  anyObject,
   boolean: satisfying('a boolean', (value) => typeof value === 'boolean'),
   string: satisfying('a string', (value) => typeof value === 'string'),
   nonEmptyString: satisfying('a non-empty string', (value) => typeof value === 'string' && value !== ''),
@@ -181,7 +227,7 @@ export const is = {
   /** A `bigint` that fits in 64 unsigned bits, such as a timestamp. */
   uint64: satisfying(
     'a bigint from 0 to 2^64 - 1',
-    (value) => typeof value === 'bigint' && value >= 0n && value <= maxTimestamp,
+    (value) => typeof value === 'bigint' && value >= 0n && value <= 0xffff_ffff_ffff_ffffn,
   ),
   abortSignal: satisfying('an AbortSignal', (value) => value instanceof AbortSignal),
   /** An object with any properties, but not an array, a Map or a Promise. */
@@ -192,4 +238,9 @@ export const is = {
   columnFamily: oneOf(...columnFamilies),
   clock: implementing('Clock', 'now', 'unixMs', 'after'),
   random: implementing('Random', 'uint32'),
+  checksum: implementing('Checksum', 'crc32'),
+  fileSystem: implementing('FileSystem', 'open', 'list'),
+  engineReader: implementing('EngineReader', 'get', 'iterate'),
+  kvEngine: implementing('KvEngine', 'write', 'snapshot'),
+  raftLogEngine: implementing('RaftLogEngine', 'write', 'entries'),
 } as const

@@ -1,8 +1,12 @@
+import { checkArgument, checkBytes, is } from './arguments.ts'
+
 /** The empty byte string. As the end of a range it means "unbounded". */
 export const emptyBytes: Uint8Array = new Uint8Array(0)
 
 /** Unsigned lexicographic order, the order of every key in StrataKV: negative, zero or positive. */
 export function compareBytes(left: Uint8Array, right: Uint8Array): number {
+  checkBytes('left', left)
+  checkBytes('right', right)
   const shared = Math.min(left.length, right.length)
   for (let index = 0; index < shared; index++) {
     const difference = left[index]! - right[index]!
@@ -13,11 +17,14 @@ export function compareBytes(left: Uint8Array, right: Uint8Array): number {
 
 /** True when both hold the same bytes. */
 export function equalBytes(left: Uint8Array, right: Uint8Array): boolean {
+  checkBytes('left', left)
+  checkBytes('right', right)
   return left.length === right.length && compareBytes(left, right) === 0
 }
 
 /** A fresh array with the chunks one after another. */
 export function concatBytes(...chunks: readonly Uint8Array[]): Uint8Array {
+  checkArgument('chunks', chunks, is.byteArrays)
   let length = 0
   for (const chunk of chunks) length += chunk.length
   const joined = new Uint8Array(length)
@@ -31,5 +38,8 @@ export function concatBytes(...chunks: readonly Uint8Array[]): Uint8Array {
 
 /** True when `start <= key < end`; an empty `end` is unbounded. */
 export function keyInRange(key: Uint8Array, start: Uint8Array, end: Uint8Array): boolean {
+  checkBytes('key', key)
+  checkBytes('start', start)
+  checkBytes('end', end)
   return compareBytes(key, start) >= 0 && (end.length === 0 || compareBytes(key, end) < 0)
 }

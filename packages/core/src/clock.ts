@@ -1,3 +1,5 @@
+import { checkArgument, is } from './arguments.ts'
+
 /** A point on the monotonic time line of one {@link Clock}, in milliseconds (fractions allowed). Not comparable between clocks. */
 export type Instant = number & { readonly brand?: 'Instant' }
 
@@ -18,6 +20,8 @@ export interface Clock {
 
 /** Resolves when `delayMs` have passed on `clock`. */
 export function sleep(clock: Clock, delayMs: number): Promise<void> {
+  checkArgument('clock', clock, is.clock)
+  checkArgument('delayMs', delayMs, is.anyNumber)
   return new Promise((resolve) => {
     clock.after(delayMs, resolve)
   })

@@ -1,3 +1,4 @@
+import { checkArgument, checkBytes, is } from './arguments.ts'
 import { StrataError } from './errors.ts'
 
 /** A backslash in a text begins none of the known escapes. */
@@ -23,6 +24,7 @@ const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
  * backslash as `\\`. {@link fromEscapedText} reads it back without a loss.
  */
 export function toEscapedText(bytes: Uint8Array): string {
+  checkBytes('bytes', bytes)
   let text = ''
   for (let at = 0; at < bytes.length; ) {
     const byte = bytes[at]!
@@ -44,6 +46,7 @@ export function toEscapedText(bytes: Uint8Array): string {
 
 /** Reads what {@link toEscapedText} has written, or what a person has typed. @throws InvalidEscapeError */
 export function fromEscapedText(text: string): Uint8Array {
+  checkArgument('text', text, is.string)
   const parts = text.split(/(\\(?:x[0-9a-fA-F]{2}|.?))/su)
   const bytes: number[] = []
   for (const part of parts) {

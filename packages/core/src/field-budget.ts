@@ -1,3 +1,4 @@
+import { checkArgument, is } from './arguments.ts'
 import { StrataError } from './errors.ts'
 
 /**
@@ -24,6 +25,7 @@ export class FieldBudget {
   #usedCount = 0
 
   constructor(countMax: number = messageFieldsMax) {
+    checkArgument('countMax', countMax, is.anyNumber)
     this.#countMax = countMax
   }
 

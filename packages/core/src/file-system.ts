@@ -1,3 +1,4 @@
+import { checkArgument, is } from './arguments.ts'
 import { StrataError } from './errors.ts'
 
 /** Optional abilities of an implementation. The compliance suite tests it with and without each of them. */
@@ -186,6 +187,9 @@ export class FileIoError extends StrataError {
   }
 }
 
+/** Run-time check for arguments of type {@link OpenMode}. */
+export const openModeCheck = is.keyOf<OpenMode>({ write: true, read: true, create: true, 'create-new': true })
+
 /**
  * The error class that fits the system's `errno`, for an `operation` on `path` that failed.
  *
@@ -193,6 +197,10 @@ export class FileIoError extends StrataError {
  * throw fileError('ENOSPC', '/data/log', 'write') // a NoSpaceError
  */
 export function fileError(errno: string, path: string, operation: string, options?: ErrorOptions): StrataError {
+  checkArgument('errno', errno, is.string)
+  checkArgument('path', path, is.string)
+  checkArgument('operation', operation, is.string)
+  if (options !== undefined) checkArgument('options', options, is.anyObject)
   switch (errno) {
     case 'ENOENT':
       return new FileNotFoundError(path, options)
@@ -208,6 +216,7 @@ export function fileError(errno: string, path: string, operation: string, option
 
 /** The folder that contains `path`, to be passed to `syncDirectory`. It is `.` for a name without a folder. */
 export function parentDirectory(path: string): string {
+  checkArgument('path', path, is.string)
   const slash = path.lastIndexOf('/')
   return slash < 0 ? '.' : slash === 0 ? '/' : path.slice(0, slash)
 }

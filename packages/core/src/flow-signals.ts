@@ -1,3 +1,4 @@
+import { is } from './arguments.ts'
 import type { ColumnFamily } from './column-family.ts'
 
 /**
@@ -45,3 +46,18 @@ export interface FlowSignals {
    */
   readonly rangeDeletionCount: number
 }
+
+/** Run-time check for arguments of type {@link TreeDebt}. */
+export const treeDebtCheck = is.having<TreeDebt>({
+  columnFamilies: is.arrayOf(is.columnFamily),
+  waitingMemtables: is.anyNumber,
+  level0Files: is.anyNumber,
+  pendingCompactionBytes: is.anyNumber,
+})
+const brakeLineCheck = is.having<BrakeLine>({ slow: is.anyNumber, stop: is.anyNumber })
+/** Run-time check for arguments of type {@link EngineBrakes}. */
+export const engineBrakesCheck = is.having<EngineBrakes>({
+  waitingMemtables: is.optional(brakeLineCheck),
+  level0Files: is.optional(brakeLineCheck),
+  pendingCompactionBytes: is.optional(brakeLineCheck),
+})

@@ -1,3 +1,4 @@
+import { checkBytes } from './arguments.ts'
 import { StrataError } from './errors.ts'
 
 /** A text that should be hexadecimal is not. */
@@ -14,6 +15,7 @@ export class InvalidHexError extends StrataError {
 
 /** Upper-case hex, the form in which TiKV's error texts show keys. */
 export function toHex(bytes: Uint8Array): string {
+  checkBytes('bytes', bytes)
   let text = ''
   for (const byte of bytes) text += byte.toString(16).padStart(2, '0')
   return text.toUpperCase()

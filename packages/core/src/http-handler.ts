@@ -1,3 +1,4 @@
+import { checkArgument, is } from './arguments.ts'
 import type { MaybePromise } from './maybe-promise.ts'
 
 /** An HTTP request with its whole body. */
@@ -28,10 +29,13 @@ export type HttpHandler = (request: HttpRequest) => MaybePromise<HttpAnswer | un
 
 /** An answer in plain text. */
 export function textAnswer(status: number, text: string): HttpAnswer {
+  checkArgument('status', status, is.anyNumber)
+  checkArgument('text', text, is.string)
   return { status, contentType: 'text/plain; charset=utf-8', body: text }
 }
 
 /** An answer in JSON, with a newline at its end for people who read it in a terminal. */
 export function jsonAnswer(status: number, value: unknown): HttpAnswer {
+  checkArgument('status', status, is.anyNumber)
   return { status, contentType: 'application/json', body: `${JSON.stringify(value)}\n` }
 }

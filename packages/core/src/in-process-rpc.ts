@@ -1,3 +1,4 @@
+import { checkArgument, is } from './arguments.ts'
 import { assert } from './assert.ts'
 import type { Clock, Timer } from './clock.ts'
 import { ClosedError, StrataError } from './errors.ts'
@@ -72,12 +73,18 @@ class Server implements InProcessServer {
   }
 }
 
+const methodsCheck = is.arrayOf(is.anyObject)
+const inProcessRpcDepsCheck = is.object<InProcessRpcDeps>({ clock: is.clock })
+const inProcessServersCheck = is.implementing('InProcessServers', 'serve', 'at')
+
 /** The servers of this process by their addresses. An address looks like `host:port` but is only a name: nothing listens on it. */
 export class InProcessServers {
   readonly #servers = new Map<string, Server>()
 
   /** Serves `methods` under `address` until the returned server is closed. @throws InProcessAddressInUseError */
   serve(address: string, methods: readonly MethodBinding[]): InProcessServer {
+    checkArgument('address', address, is.string)
+    checkArgument('methods', methods, methodsCheck)
     if (this.#servers.has(address)) throw new InProcessAddressInUseError(address)
     const server = new Server(address, methods, (leaving) => {
       if (this.#servers.get(address) === leaving) this.#servers.delete(address)
@@ -107,6 +114,8 @@ export interface InProcessRpcDeps {
  * caller gets the answer at once, whatever its deadline. Signals, timers and promises are made only for calls that need them.
  */
 export function inProcessRpc(deps: InProcessRpcDeps, servers: InProcessServers): Rpc {
+  checkArgument('deps', deps, inProcessRpcDepsCheck)
+  checkArgument('servers', servers, inProcessServersCheck)
   return new InProcessRpc(deps.clock, servers)
 }
 

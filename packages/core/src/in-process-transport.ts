@@ -1,3 +1,4 @@
+import { checkArgument, is } from './arguments.ts'
 import { assert } from './assert.ts'
 import type { Clock, Instant } from './clock.ts'
 import { ClosedError } from './errors.ts'
@@ -25,6 +26,15 @@ export interface InProcessTransportOptions {
   readonly snapshotCountMax?: number
 }
 
+const inProcessTransportDepsCheck = is.object<InProcessTransportDeps>({
+  clock: is.clock,
+  schedule: is.optional(is.function),
+})
+const inProcessTransportOptionsCheck = is.options<InProcessTransportOptions>({
+  queueCountMax: is.nonNegative,
+  snapshotCountMax: is.nonNegative,
+})
+
 /** Connects stores of this process. Messages are passed on as they are, without a copy. */
 export class InProcessNetwork {
   readonly #deps: InProcessTransportDeps
@@ -32,12 +42,15 @@ export class InProcessNetwork {
   readonly #sides = new Map<StoreId, Side>()
 
   constructor(deps: InProcessTransportDeps, options: InProcessTransportOptions = {}) {
+    checkArgument('deps', deps, inProcessTransportDepsCheck)
+    checkArgument('options', options, inProcessTransportOptionsCheck)
     this.#deps = deps
     this.#options = { queueCountMax: options.queueCountMax ?? 8192, snapshotCountMax: options.snapshotCountMax ?? 32 }
   }
 
   /** Makes the transport of a store. Others reach the store from the transport's `start` to its `close`; then it may be connected anew. */
   connect(storeId: StoreId): Transport {
+    checkArgument('storeId', storeId, is.unsigned)
     const schedule = this.#deps.schedule ?? ((deliver) => void Promise.resolve().then(deliver))
     return new Side(storeId, this.#sides, this.#deps.clock, schedule, this.#options)
   }

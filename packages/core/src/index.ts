@@ -9,6 +9,7 @@ export {
   type ApiVersion,
   type ApiVersionName,
   ApiVersionNotMatchedError,
+  apiVersionNameCheck,
   ColumnFamilyDeprecatedError,
   type CommandKind,
   InvalidColumnFamilyError,
@@ -17,12 +18,14 @@ export {
   type RawValue,
   type RawVersionFormat,
   type RequestRange,
+  requestRangeCheck,
   type StoredVersion,
   TtlNotEnabledError,
 } from './api-version.ts'
 export {
   type Check,
   checkArgument,
+  checkBytes,
   checkNoSurplus,
   InvalidArgumentError,
   is,
@@ -62,9 +65,11 @@ export {
   fileError,
   NoSpaceError,
   type OpenMode,
+  openModeCheck,
   parentDirectory,
 } from './file-system.ts'
 export type { BrakeLine, EngineBrakes, FlowSignals, TreeDebt } from './flow-signals.ts'
+export { engineBrakesCheck, treeDebtCheck } from './flow-signals.ts'
 export { fromHex, InvalidHexError, toHex } from './hex.ts'
 export { type HttpAnswer, type HttpHandler, type HttpRequest, jsonAnswer, textAnswer } from './http-handler.ts'
 export {
@@ -80,6 +85,7 @@ export {
   type InProcessTransportOptions,
 } from './in-process-transport.ts'
 export type { Kv, KvContext, KvSnapshot, Modify, WriteStage } from './kv.ts'
+export { kvContextCheck, modifyCheck } from './kv.ts'
 export {
   EngineCorruptionError,
   type EngineIterator,
@@ -87,10 +93,13 @@ export {
   type EngineReader,
   type EngineSnapshot,
   type EngineWriteOptions,
+  engineWriteOptionsCheck,
   type IterateOptions,
+  iterateOptionsCheck,
   type KeyChange,
   type KvEngine,
   type KvEngineSupports,
+  keyChangeCheck,
 } from './kv-engine.ts'
 export {
   type LockRelease,
@@ -100,12 +109,14 @@ export {
   type LockWaitsSupports,
   noLockWaits,
   type WaitForEdge,
+  waitForEdgeCheck,
 } from './lock-waits.ts'
 export { chain, isPromise, type MaybePromise } from './maybe-promise.ts'
 export type { MemoryLockTable } from './memory-lock-table.ts'
 export {
   type LockedInMemory,
   type LockRemoval,
+  lockedInMemoryCheck,
   type MemoryLock,
   type MemoryLocks,
   type MemoryLocksSupports,
@@ -126,7 +137,7 @@ export type {
   StoreMeta,
   StoreStats,
 } from './placement-driver.ts'
-export { builtInGcCaller, externalGcRecord } from './placement-driver.ts'
+export { builtInGcCaller, externalGcRecord, storeLabelCheck, storeMetaCheck } from './placement-driver.ts'
 export {
   RaftLogBatchTooLargeError,
   type RaftLogChange,
@@ -141,6 +152,10 @@ export {
   type RaftLogValue,
   type RaftLogValueRange,
   type RaftLogWriteOptions,
+  raftLogChangeCheck,
+  raftLogReadOptionsCheck,
+  raftLogValueRangeCheck,
+  raftLogWriteOptionsCheck,
 } from './raft-log-engine.ts'
 export { below, fraction, type Random } from './random.ts'
 export type { RawWritesInFlight } from './raw-writes-in-flight.ts'
@@ -151,9 +166,12 @@ export {
   type Peer,
   type PeerId,
   type PeerRole,
+  peerCheck,
   type Region,
   type RegionEpoch,
   type RegionId,
+  regionCheck,
+  regionEpochCheck,
   type StoreId,
   type Term,
 } from './region.ts'
@@ -176,8 +194,11 @@ export {
   StoreStoppedError,
 } from './region-errors.ts'
 export type { AppliedWrite, RegionChange, RegionObserver, WriteBeforeHandOver } from './region-observer.ts'
+export { regionObserverCheck } from './region-observer.ts'
 export type { PeerChange, RegionOperator, RegionOrder } from './region-operator.ts'
+export { regionOperatorCheck } from './region-operator.ts'
 export type { ReplicaRead, ReplicaReadGuard } from './replica-read.ts'
+export { replicaReadCheck } from './replica-read.ts'
 export type { Rpc, RpcCallOptions, RpcCallStream, RpcSupports } from './rpc.ts'
 export {
   type MessageCodec,
@@ -230,5 +251,6 @@ export {
   unlimitedAdmission,
   type WriteAdmission,
   type WritePurpose,
+  writePurposeCheck,
 } from './write-admission.ts'
 export { type UnknownOutcomeReason, WriteOutcomeUnknownError } from './write-outcome.ts'

@@ -1,3 +1,4 @@
+import { is } from './arguments.ts'
 import type { ColumnFamily } from './column-family.ts'
 import { StrataError } from './errors.ts'
 import type { FlowSignals } from './flow-signals.ts'
@@ -133,3 +134,20 @@ export class EngineCorruptionError extends StrataError {
 export class EnginePoisonedError extends StrataError {
   readonly code = 'ENGINE_POISONED'
 }
+
+/** Run-time check for arguments of type {@link IterateOptions}. */
+export const iterateOptionsCheck = is.options<IterateOptions>({
+  lowerBound: is.bytes,
+  upperBound: is.bytes,
+  keysOnly: is.boolean,
+  expectedCount: is.nonNegative,
+  versionBytes: is.nonNegative,
+  newestVersionBytes: is.nonNegative,
+})
+/** Run-time check for arguments of type {@link KeyChange}. */
+export const keyChangeCheck = is.variant<KeyChange['type']>('type', {
+  put: { cf: is.columnFamily, key: is.bytes, value: is.bytes },
+  delete: { cf: is.columnFamily, key: is.bytes },
+})
+/** Run-time check for arguments of type {@link EngineWriteOptions}. */
+export const engineWriteOptionsCheck = is.object<EngineWriteOptions>({ sync: is.boolean })

@@ -1,3 +1,4 @@
+import { is } from './arguments.ts'
 import type { Instant } from './clock.ts'
 import type { Timestamp } from './timestamp.ts'
 
@@ -70,3 +71,12 @@ export interface LockWaits {
 export function noLockWaits(): LockWaits {
   return { supports: { waits: false }, wait: async () => ({ type: 'timeout' }), release() {} }
 }
+
+/** Run-time check for arguments of type {@link WaitForEdge}. */
+export const waitForEdgeCheck = is.having<WaitForEdge>({
+  startTs: is.bigint,
+  waitsForTs: is.bigint,
+  key: is.bytes,
+  keyHash: is.bigint,
+  tag: is.bytes,
+})

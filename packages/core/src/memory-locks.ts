@@ -1,3 +1,4 @@
+import { is } from './arguments.ts'
 import type { Timestamp } from './timestamp.ts'
 
 /** A pessimistic lock that is kept in memory and was not written to disk. */
@@ -72,3 +73,13 @@ const nothing: MemoryLocks = {
 export function noMemoryLocks(): MemoryLocks {
   return nothing
 }
+
+const memoryLockCheck = is.having<MemoryLock>({
+  primary: is.bytes,
+  startTs: is.bigint,
+  ttlMs: is.anyNumber,
+  forUpdateTs: is.bigint,
+  minCommitTs: is.bigint,
+})
+/** Run-time check for arguments of type {@link LockedInMemory}. */
+export const lockedInMemoryCheck = is.having<LockedInMemory>({ key: is.bytes, lock: memoryLockCheck })

@@ -1,3 +1,4 @@
+import { is } from './arguments.ts'
 import { StrataError } from './errors.ts'
 import type { MaybePromise } from './maybe-promise.ts'
 import type { LogIndex, RegionId } from './region.ts'
@@ -195,3 +196,22 @@ export class RaftLogPoisonedError extends StrataError {
     super('an earlier write of the Raft log failed half-way: open it again to go on', options)
   }
 }
+
+/** Run-time check for arguments of type {@link RaftLogChange}. */
+export const raftLogChangeCheck = is.variant<RaftLogChange['type']>('type', {
+  append: { regionId: is.unsigned, firstIndex: is.unsigned, entries: is.byteArrays },
+  put: { regionId: is.unsigned, key: is.bytes, value: is.bytes },
+  delete: { regionId: is.unsigned, key: is.bytes },
+  compact: { regionId: is.unsigned, index: is.unsigned },
+  clean: { regionId: is.unsigned },
+})
+/** Run-time check for arguments of type {@link RaftLogValueRange}. */
+export const raftLogValueRangeCheck = is.options<RaftLogValueRange>({
+  start: is.bytes,
+  end: is.bytes,
+  reverse: is.boolean,
+})
+/** Run-time check for arguments of type {@link RaftLogReadOptions}. */
+export const raftLogReadOptionsCheck = is.options<RaftLogReadOptions>({ bytesMax: is.nonNegative })
+/** Run-time check for arguments of type {@link RaftLogWriteOptions}. */
+export const raftLogWriteOptionsCheck = is.object<RaftLogWriteOptions>({ sync: is.boolean })

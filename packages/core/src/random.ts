@@ -1,4 +1,6 @@
-import { assert } from './assert.ts'
+import { checkArgument, is } from './arguments.ts'
+
+const boundCheck = is.integer(1, 2 ** 32)
 
 /** The only source of random numbers in StrataKV, so that tests can replace it. */
 export interface Random {
@@ -8,6 +10,7 @@ export interface Random {
 
 /** A random number, uniform over [0, 1) with 32 bits of resolution. */
 export function fraction(random: Random): number {
+  checkArgument('random', random, is.random)
   return random.uint32() / 2 ** 32
 }
 
@@ -16,7 +19,8 @@ export function fraction(random: Random): number {
  * them would make small results more frequent.
  */
 export function below(random: Random, bound: number): number {
-  assert(Number.isInteger(bound) && bound >= 1 && bound <= 2 ** 32, 'bound must be a whole number in [1, 2^32]')
+  checkArgument('random', random, is.random)
+  checkArgument('bound', bound, boundCheck)
   const fair = 2 ** 32 - (2 ** 32 % bound)
   for (;;) {
     const drawn = random.uint32()

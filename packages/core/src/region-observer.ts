@@ -1,3 +1,4 @@
+import { is } from './arguments.ts'
 import type { Modify } from './kv.ts'
 import type { MaybePromise } from './maybe-promise.ts'
 import type { LogIndex, Region, Term } from './region.ts'
@@ -85,3 +86,13 @@ export interface RegionObserver {
    */
   onWrite?(region: Region, write: AppliedWrite): void
 }
+
+/** Run-time check for arguments of type {@link RegionObserver}. */
+export const regionObserverCheck = is.having<RegionObserver>({
+  onBeginLeading: is.optional(is.function),
+  onEndLeading: is.optional(is.function),
+  beforeHandOver: is.optional(is.function),
+  onHandOverEnd: is.optional(is.function),
+  onRegionChange: is.optional(is.function),
+  onWrite: is.optional(is.function),
+})

@@ -1,4 +1,13 @@
-import type { Peer, Region, RegionEpoch, RegionId } from './region.ts'
+import { is } from './arguments.ts'
+import {
+  type Peer,
+  peerCheck,
+  type Region,
+  type RegionEpoch,
+  type RegionId,
+  regionCheck,
+  regionEpochCheck,
+} from './region.ts'
 
 /** One change of a region's members. For `remove`, `peer` is the member as it is now. */
 export interface PeerChange {
@@ -38,3 +47,19 @@ export interface RegionOperator {
   readonly targetPeer: Peer
   readonly order: RegionOrder
 }
+
+const peerChangeCheck = is.having<PeerChange>({ type: is.oneOf('add-voter', 'add-learner', 'remove'), peer: peerCheck })
+const regionOrderCheck = is.variant<RegionOrder['type']>('type', {
+  'change-peer': { change: peerChangeCheck },
+  'change-peers': { changes: is.arrayOf(peerChangeCheck) },
+  'transfer-leader': { peer: peerCheck, peers: is.arrayOf(peerCheck) },
+  split: { policy: is.oneOf('scan', 'approximate', 'use-keys'), keys: is.byteArrays },
+  merge: { target: regionCheck },
+})
+/** Run-time check for arguments of type {@link RegionOperator}. */
+export const regionOperatorCheck = is.having<RegionOperator>({
+  regionId: is.unsigned,
+  epoch: regionEpochCheck,
+  targetPeer: peerCheck,
+  order: regionOrderCheck,
+})

@@ -1,3 +1,5 @@
+import { checkArgument, is } from './arguments.ts'
+
 /**
  * The placement driver gives out the ids of regions, peers and stores, each number only once; 0 is not a valid id. Ids, terms and indexes
  * are safe integers, which is checked when they are decoded.
@@ -39,6 +41,21 @@ export interface Region {
   readonly peers: readonly Peer[]
 }
 
+/** Run-time check for arguments of type {@link RegionEpoch}. */
+export const regionEpochCheck = is.having<RegionEpoch>({ confVer: is.anyNumber, version: is.anyNumber })
+const peerRoleCheck = is.keyOf<PeerRole>({ voter: true, learner: true, 'incoming-voter': true, 'demoting-voter': true })
+/** Run-time check for arguments of type {@link Peer}. */
+export const peerCheck = is.having<Peer>({ id: is.unsigned, storeId: is.unsigned, role: peerRoleCheck })
+/** Run-time check for arguments of type {@link Region}. */
+export const regionCheck = is.having<Region>({
+  id: is.unsigned,
+  startKey: is.bytes,
+  endKey: is.bytes,
+  epoch: regionEpochCheck,
+  peers: is.arrayOf(peerCheck),
+})
+
 export function formatEpoch(epoch: RegionEpoch): string {
+  checkArgument('epoch', epoch, regionEpochCheck)
   return `conf_ver ${epoch.confVer} version ${epoch.version}`
 }

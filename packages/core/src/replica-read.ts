@@ -1,4 +1,5 @@
-import type { RequestRange } from './api-version.ts'
+import { type RequestRange, requestRangeCheck } from './api-version.ts'
+import { is } from './arguments.ts'
 import type { Timestamp } from './timestamp.ts'
 
 /** What a transaction reads from a replica that may not lead the region. */
@@ -25,3 +26,6 @@ export interface ReplicaReadGuard {
   /** Called on the store of the follower. Returns the error that the reader gets. */
   errorOf(refusal: Uint8Array): Error
 }
+
+/** Run-time check for arguments of type {@link ReplicaRead}. */
+export const replicaReadCheck = is.having<ReplicaRead>({ readTs: is.bigint, ranges: is.arrayOf(requestRangeCheck) })

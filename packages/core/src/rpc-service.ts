@@ -1,3 +1,4 @@
+import { checkArgument, is } from './arguments.ts'
 import { StrataError } from './errors.ts'
 import type { FieldBudget } from './field-budget.ts'
 import type { MaybePromise } from './maybe-promise.ts'
@@ -81,6 +82,8 @@ export type MethodBinding =
 
 /** Binds a method without streams. If the handler throws an {@link RpcStatusError}, the call ends with that status; else with INTERNAL. */
 export function unary<Req, Res>(method: MethodDefinition<Req, Res>, handle: UnaryHandler<Req, Res>): MethodBinding {
+  checkArgument('method', method, is.anyObject)
+  checkArgument('handle', handle, is.function)
   return {
     style: 'unary',
     method: method as MethodDefinition<unknown, unknown>,
@@ -93,6 +96,8 @@ export function streaming<Req, Res>(
   method: MethodDefinition<Req, Res>,
   handle: StreamHandler<Req, Res>,
 ): MethodBinding {
+  checkArgument('method', method, is.anyObject)
+  checkArgument('handle', handle, is.function)
   return {
     style: 'stream',
     method: method as MethodDefinition<unknown, unknown>,

@@ -1,4 +1,4 @@
-import { assert } from './assert.ts'
+import { checkArgument, is } from './arguments.ts'
 import type { Random } from './random.ts'
 
 /** Random numbers that depend on the seed alone and are the same on every machine. Not for secrets. */
@@ -16,7 +16,7 @@ export interface SeededRandom extends Random {
  * a 32-bit SplitMix. `seed` is a whole number in [0, 2^53). Period 2^128 - 1.
  */
 export function seededRandom(seed: number): SeededRandom {
-  assert(Number.isSafeInteger(seed) && seed >= 0, 'a seed is a whole number in [0, 2^53)')
+  checkArgument('seed', seed, is.unsigned)
   // Every word of the state depends on every bit of the seed. Otherwise small seeds would begin alike, because the first number comes
   // from one word alone; and tests use many small seeds and draw few numbers from each.
   const low = splitMix32(seed % 2 ** 32)

@@ -1,3 +1,4 @@
+import { is } from './arguments.ts'
 import type { Instant } from './clock.ts'
 import type { MaybePromise } from './maybe-promise.ts'
 
@@ -35,3 +36,6 @@ export interface WriteAdmission {
 export function unlimitedAdmission(): WriteAdmission {
   return { admit: () => 'go', charge: () => 'charged', refund() {} }
 }
+
+/** Run-time check for arguments of type {@link WritePurpose}. */
+export const writePurposeCheck = is.keyOf<WritePurpose>({ release: true, normal: true })

@@ -1,4 +1,4 @@
-import { AssertionError, below, fraction, type Random } from '@stratakv/core'
+import { below, fraction, InvalidArgumentError, type Random } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 
 /** Gives these numbers, and fails when asked for more. */
@@ -45,7 +45,7 @@ describe('below', () => {
 
   it('refuses bounds that mean nothing', () => {
     for (const bound of [0, -1, 1.5, Number.NaN, 2 ** 32 + 1]) {
-      expect(() => below(scripted(1), bound)).toThrow(AssertionError)
+      expect(() => below(scripted(1), bound)).toThrow(InvalidArgumentError)
     }
   })
 })

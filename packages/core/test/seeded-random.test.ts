@@ -1,4 +1,4 @@
-import { AssertionError, seededRandom } from '@stratakv/core'
+import { InvalidArgumentError, seededRandom } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 
 const draws = (random: { uint32(): number }, count = 8) => Array.from({ length: count }, () => random.uint32())
@@ -54,7 +54,7 @@ describe('seeded dice', () => {
   })
 
   it('refuse seeds that a message could not carry', () => {
-    for (const seed of [-1, 0.5, 2 ** 53, Number.NaN]) expect(() => seededRandom(seed)).toThrow(AssertionError)
+    for (const seed of [-1, 0.5, 2 ** 53, Number.NaN]) expect(() => seededRandom(seed)).toThrow(InvalidArgumentError)
   })
 })
 

@@ -1,5 +1,5 @@
-import { type HttpAnswer, type HttpHandler, type HttpRequest, textAnswer } from '@stratakv/core'
-import { openSite, type Site } from './site.ts'
+import { checkArgument, type HttpAnswer, type HttpHandler, type HttpRequest, is, textAnswer } from '@stratakv/core'
+import { openSite, type Site, siteCheck } from './site.ts'
 
 /** How the pages reach the cluster. Both calls reject when nobody answers. */
 export interface ClusterAccess {
@@ -25,6 +25,8 @@ const storePaths = new Set([
 /** What a store tells of its keys below `/dashboard/api/data/`. */
 const dataNames = new Set(['keys', 'key', 'value'])
 
+const clusterAccessCheck = is.implementing('ClusterAccess', 'askPlacementDriver', 'askStore')
+
 /**
  * Serves the pages below `/dashboard/`. A browser talks only to the node that it got them from, which asks the others:
  *
@@ -36,6 +38,8 @@ const dataNames = new Set(['keys', 'key', 'value'])
  * @param site default: the built pages, read at the first request
  */
 export function dashboardHttp(cluster: ClusterAccess, site?: Site): HttpHandler {
+  checkArgument('cluster', cluster, clusterAccessCheck)
+  if (site !== undefined) checkArgument('site', site, siteCheck)
   let opening: Promise<Site> | undefined
   return async (request) => {
     const { method, path } = request

@@ -1,3 +1,5 @@
+import { checkArgument, is } from '@stratakv/core'
+
 /** A locked key. Timestamps are texts, because JSON's numbers are too small for them. */
 export interface LockReport {
   readonly region_id: number
@@ -39,6 +41,18 @@ export interface LocksReport {
   readonly deadlocks: readonly { readonly time: string; readonly chain: readonly WaitReport[] }[]
 }
 
+const lockReportCheck = is.having<LockReport>({
+  region_id: is.anyNumber,
+  key: is.string,
+  start_ts: is.string,
+  primary: is.string,
+  kind: is.oneOf('lock', 'put', 'delete', 'pessimistic'),
+  place: is.oneOf('memory', 'disk'),
+  age_ms: is.anyNumber,
+  ttl_ms: is.anyNumber,
+})
+const locksCheck = is.arrayOf(lockReportCheck)
+
 /**
  * The locks of transactions whose clients have not been heard of for too long. Others may remove them. A living client extends only the time of the
  * lock on its first key, so that lock decides about all. If it is not listed, a lock's own time counts.
@@ -46,6 +60,7 @@ export interface LocksReport {
  * @param locks of all stores, because the first key can be on another one
  */
 export function expiredLocks<Lock extends LockReport>(locks: readonly Lock[]): ReadonlySet<Lock> {
+  checkArgument('locks', locks, locksCheck)
   const nameOf = (startTs: string, key: string) => `${startTs} ${key}`
   const byName = new Map(locks.map((lock) => [nameOf(lock.start_ts, lock.key), lock]))
   return new Set(

@@ -1,4 +1,4 @@
-import type { HttpAnswer } from '@stratakv/core'
+import { checkArgument, type HttpAnswer, is } from '@stratakv/core'
 import { securityHeaders } from './site.ts'
 
 /** Why the form is shown again. */
@@ -9,11 +9,14 @@ const failures: Record<SignInFailure, string> = {
   unknown: 'No placement driver answers, so the token cannot be checked now. Try again in a moment.',
 }
 
+const signInFailureCheck = is.keyOf<SignInFailure>({ unknown: true, wrong: true })
+
 /**
  * A page that asks for the token of the cluster. It needs no script. The form goes to the address that the page was opened at, as
  * `token=TOKEN`.
  */
 export function signInPage(failure?: SignInFailure): HttpAnswer {
+  if (failure !== undefined) checkArgument('failure', failure, signInFailureCheck)
   const alert = failure === undefined ? '' : `<p class="failure" role="alert" id="failure">${failures[failure]}</p>`
   const body = `<!doctype html>
 <html lang="en">

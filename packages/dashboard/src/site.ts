@@ -4,7 +4,7 @@ import { extname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
-import type { HttpAnswer, HttpRequest } from '@stratakv/core'
+import { checkArgument, type HttpAnswer, type HttpRequest, is } from '@stratakv/core'
 
 /** Static files in memory. */
 export interface Site {
@@ -33,8 +33,11 @@ export const securityHeaders = {
 /** The build puts the pages beside the module that this file becomes a part of. */
 const builtPages = fileURLToPath(new URL('site', import.meta.url))
 
+export const siteCheck = is.implementing('Site', 'answer')
+
 /** Reads the pages, less than 1 MiB. Browsers keep them and ask whether they have changed. A folder that does not exist has no files. */
 export async function openSite(folder = builtPages): Promise<Site> {
+  checkArgument('folder', folder, is.string)
   const names = await readdir(folder).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return []
     throw error

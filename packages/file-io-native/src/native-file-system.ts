@@ -1,5 +1,6 @@
 import {
   assert,
+  checkArgument,
   type DirectoryEntry,
   type DiskSpace,
   type File,
@@ -7,7 +8,9 @@ import {
   type FileStatus,
   type FileSystem,
   type FileSystemSupports,
+  is,
   type OpenMode,
+  openModeCheck,
 } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { NativeUnavailableError } from './errors.ts'
@@ -51,8 +54,17 @@ export interface NativeFileSystem extends FileSystem, AsyncDisposable {
   close(): Promise<void>
 }
 
+const nativeBackendCheck = is.keyOf<NativeBackend>({ native: true, 'native-direct': true, 'native-uring': true })
+const nativeFileSystemOptionsCheck = is.options<NativeFileSystemOptions>({
+  backend: nativeBackendCheck,
+  threadCount: is.nonNegative,
+  ringEntryCount: is.nonNegative,
+})
+const fileCheck = is.implementing('File', 'sizeBytes', 'readAt')
+
 /** Opens the disk. @throws NativeUnavailableError when there is no binary, or when it cannot do what is asked for */
 export function openNativeFileSystem(options: NativeFileSystemOptions = {}): NativeFileSystem {
+  checkArgument('options', options, nativeFileSystemOptionsCheck)
   const found = findBinding()
   if ('absence' in found) throw new NativeUnavailableError(options.backend ?? 'native', found.absence)
   return new RustFileSystem(found.binding, options)
@@ -60,6 +72,7 @@ export function openNativeFileSystem(options: NativeFileSystemOptions = {}): Nat
 
 /** Opens the disk, or returns undefined when there is no binary, or when it cannot do what is asked for. */
 export function findNativeFileSystem(options: NativeFileSystemOptions = {}): NativeFileSystem | undefined {
+  checkArgument('options', options, nativeFileSystemOptionsCheck)
   try {
     return openNativeFileSystem(options)
   } catch (error) {
@@ -102,6 +115,8 @@ class RustFileSystem implements NativeFileSystem {
   }
 
   async open(path: string, mode: OpenMode): Promise<File> {
+    checkArgument('path', path, is.string)
+    checkArgument('mode', mode, openModeCheck)
     const number = await this.#calls.run(path, 'open', (slot) => this.#calls.disk.open(slot, path, modes[mode]))
     const file = new NativeFile(path, this.#calls, number, mode !== 'read')
     this.#numbers.set(file, number)
@@ -109,12 +124,14 @@ class RustFileSystem implements NativeFileSystem {
   }
 
   isDirect(file: File): boolean {
+    checkArgument('file', file, fileCheck)
     const number = this.#numbers.get(file)
     assert(number !== undefined, 'the file was opened by this file system')
     return this.#calls.disk.isDirect(number)
   }
 
   async syncDirectory(path: string): Promise<void> {
+    checkArgument('path', path, is.string)
     await this.#calls.run(path, 'syncDirectory', (slot) => this.#calls.disk.syncDirectory(slot, path))
   }
 

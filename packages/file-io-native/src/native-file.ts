@@ -1,8 +1,10 @@
-import { assert, ClosedError, type File, FileIoError } from '@stratakv/core'
+import { ClosedError, checkArgument, checkBytes, type File, FileIoError, is } from '@stratakv/core'
 import type { NativeCalls } from './native-calls.ts'
 
 /** Numbers that binding.rs expects. 0 means no sync. */
 const syncKinds = { data: 1, all: 2 } as const
+
+const syncCheck = is.oneOf('data', 'all')
 
 /** An open file of a native file system. */
 export class NativeFile implements File {
@@ -27,33 +29,39 @@ export class NativeFile implements File {
   }
 
   async readAt(target: Uint8Array, offset: number): Promise<number> {
-    assertOffset(offset)
+    checkBytes('target', target)
+    checkArgument('offset', offset, is.unsigned)
     return this.#run('read', (disk, slot) => disk.read(slot, this.#number, target, offset))
   }
 
   async writeAt(chunks: readonly Uint8Array[], offset: number, sync?: 'data' | 'all'): Promise<void> {
-    assertOffset(offset)
+    checkArgument('chunks', chunks, is.byteArrays)
+    checkArgument('offset', offset, is.unsigned)
+    if (sync !== undefined) checkArgument('sync', sync, syncCheck)
     const kind = sync === undefined ? 0 : syncKinds[sync]
     // A copy of the array, because Rust may use it until the call is over, and the caller may change its own.
     await this.#change('write', (disk, slot) => disk.write(slot, this.#number, [...chunks], offset, kind))
   }
 
   async append(chunks: readonly Uint8Array[]): Promise<number> {
+    checkArgument('chunks', chunks, is.byteArrays)
     return this.#change('append', (disk, slot) => disk.append(slot, this.#number, [...chunks]))
   }
 
   async allocate(offset: number, lengthBytes: number): Promise<void> {
-    assertOffset(offset)
-    assertOffset(offset + lengthBytes)
+    checkArgument('offset', offset, is.unsigned)
+    checkArgument('lengthBytes', lengthBytes, is.unsigned)
+    checkArgument('offset + lengthBytes', offset + lengthBytes, is.unsigned)
     await this.#change('allocate', (disk, slot) => disk.allocate(slot, this.#number, offset, lengthBytes))
   }
 
   async truncate(sizeBytes: number): Promise<void> {
-    assertOffset(sizeBytes)
+    checkArgument('sizeBytes', sizeBytes, is.unsigned)
     await this.#change('truncate', (disk, slot) => disk.truncate(slot, this.#number, sizeBytes))
   }
 
   async sync(what: 'data' | 'all'): Promise<void> {
+    checkArgument('what', what, syncCheck)
     await this.#run('sync', (disk, slot) => disk.sync(slot, this.#number, syncKinds[what]))
   }
 
@@ -90,8 +98,4 @@ export class NativeFile implements File {
       if (this.#runningCount === 0) this.#whenIdle?.()
     }
   }
-}
-
-function assertOffset(offset: number): void {
-  assert(Number.isSafeInteger(offset) && offset >= 0, 'an offset or size is a whole number of bytes, not negative')
 }

@@ -3,6 +3,7 @@ import { constants, type Dirent } from 'node:fs'
 import { link, mkdir, open, readdir, rename, rm, stat, statfs, unlink } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import {
+  checkArgument,
   type DirectoryEntry,
   type DiskSpace,
   type File,
@@ -11,7 +12,9 @@ import {
   type FileStatus,
   type FileSystem,
   type FileSystemSupports,
+  is,
   type OpenMode,
+  openModeCheck,
 } from '@stratakv/core'
 import { errnoOf, typedError } from './errno.ts'
 import { lockFile } from './file-lock.ts'
@@ -37,6 +40,8 @@ class NodeFileSystem implements FileSystem {
   readonly supports: FileSystemSupports = { link: true, allocate: false }
 
   async open(path: string, mode: OpenMode): Promise<File> {
+    checkArgument('path', path, is.string)
+    checkArgument('mode', mode, openModeCheck)
     return typed(path, 'open', async () => {
       const handle = await open(path, openFlags[mode])
       // Linux can open a folder for reading; only a read would fail.
@@ -49,10 +54,12 @@ class NodeFileSystem implements FileSystem {
   }
 
   async createDirectory(path: string): Promise<void> {
+    checkArgument('path', path, is.string)
     await typed(path, 'createDirectory', () => makeFolders(path))
   }
 
-  list(path: string): Promise<DirectoryEntry[]> {
+  async list(path: string): Promise<DirectoryEntry[]> {
+    checkArgument('path', path, is.string)
     return typed(path, 'list', async () => {
       const found = await readdir(path, { withFileTypes: true })
       const entries = await Promise.all(found.map((entry) => describe(path, entry)))
@@ -61,7 +68,8 @@ class NodeFileSystem implements FileSystem {
     })
   }
 
-  stat(path: string): Promise<FileStatus | undefined> {
+  async stat(path: string): Promise<FileStatus | undefined> {
+    checkArgument('path', path, is.string)
     return typed(path, 'stat', async () => {
       try {
         const found = await stat(path)
@@ -74,11 +82,15 @@ class NodeFileSystem implements FileSystem {
     })
   }
 
-  rename(from: string, to: string): Promise<void> {
+  async rename(from: string, to: string): Promise<void> {
+    checkArgument('from', from, is.string)
+    checkArgument('to', to, is.string)
     return typed(from, 'rename', () => this.#blaming('rename', from, to, () => rename(from, to)))
   }
 
-  link(existing: string, path: string): Promise<void> {
+  async link(existing: string, path: string): Promise<void> {
+    checkArgument('existing', existing, is.string)
+    checkArgument('path', path, is.string)
     return typed(existing, 'link', () => this.#blaming('link', existing, path, () => link(existing, path)))
   }
 
@@ -94,11 +106,13 @@ class NodeFileSystem implements FileSystem {
     }
   }
 
-  remove(path: string): Promise<void> {
+  async remove(path: string): Promise<void> {
+    checkArgument('path', path, is.string)
     return typed(path, 'remove', () => unlink(path))
   }
 
-  removeDirectory(path: string): Promise<void> {
+  async removeDirectory(path: string): Promise<void> {
+    checkArgument('path', path, is.string)
     return typed(path, 'removeDirectory', async () => {
       const found = await this.stat(path)
       if (found === undefined) return
@@ -107,7 +121,8 @@ class NodeFileSystem implements FileSystem {
     })
   }
 
-  syncDirectory(path: string): Promise<void> {
+  async syncDirectory(path: string): Promise<void> {
+    checkArgument('path', path, is.string)
     return typed(path, 'syncDirectory', async () => {
       // Windows has no such call. NTFS stores changes of names in its own journal.
       if (process.platform === 'win32') return
@@ -120,11 +135,13 @@ class NodeFileSystem implements FileSystem {
     })
   }
 
-  lock(path: string): Promise<FileLock> {
+  async lock(path: string): Promise<FileLock> {
+    checkArgument('path', path, is.string)
     return typed(path, 'lock', () => lockFile(path))
   }
 
-  diskSpace(path: string): Promise<DiskSpace> {
+  async diskSpace(path: string): Promise<DiskSpace> {
+    checkArgument('path', path, is.string)
     return typed(path, 'diskSpace', async () => {
       const found = await statfs(path)
       // `bavail` and not `bfree`, which includes blocks that only root may use.

@@ -1,11 +1,13 @@
 import type { FileHandle } from 'node:fs/promises'
-import { assert, ClosedError, type File, FileIoError } from '@stratakv/core'
+import { ClosedError, checkArgument, checkBytes, type File, FileIoError, is } from '@stratakv/core'
 import { typedError } from './errno.ts'
 import { SizeGate } from './size-gate.ts'
 import { type FileWrites, systemWrites, writeFully } from './write-fully.ts'
 
 /** Most bytes in one read. Node allows less than 2^31, and Linux transfers at most 2^31 - 4096. */
 const readBytesMax = 2 ** 30
+
+const syncCheck = is.oneOf('data', 'all')
 
 /** An open file of the machine's disk. */
 export class NodeFile implements File {
@@ -34,9 +36,10 @@ export class NodeFile implements File {
     return this.#run('stat', () => this.#size())
   }
 
-  readAt(target: Uint8Array, offset: number): Promise<number> {
+  async readAt(target: Uint8Array, offset: number): Promise<number> {
+    checkBytes('target', target)
+    checkArgument('offset', offset, is.unsigned)
     return this.#run('read', async () => {
-      assertOffset(offset)
       let filled = 0
       // A read may also end early because of a signal or a size limit. Only 0 bytes mean the end of the file.
       while (filled < target.length) {
@@ -49,9 +52,11 @@ export class NodeFile implements File {
     })
   }
 
-  writeAt(chunks: readonly Uint8Array[], offset: number, sync?: 'data' | 'all'): Promise<void> {
+  async writeAt(chunks: readonly Uint8Array[], offset: number, sync?: 'data' | 'all'): Promise<void> {
+    checkArgument('chunks', chunks, is.byteArrays)
+    checkArgument('offset', offset, is.unsigned)
+    if (sync !== undefined) checkArgument('sync', sync, syncCheck)
     return this.#run('write', async () => {
-      assertOffset(offset)
       this.#assertWritable('write')
       // One call that writes and syncs is faster than two. It syncs only its own bytes, so nothing else may be unsynced.
       const durable = sync === 'data' && this.#syncedCount === this.#changeCount ? await this.#openDurable() : undefined
@@ -68,7 +73,8 @@ export class NodeFile implements File {
     })
   }
 
-  append(chunks: readonly Uint8Array[]): Promise<number> {
+  async append(chunks: readonly Uint8Array[]): Promise<number> {
+    checkArgument('chunks', chunks, is.byteArrays)
     return this.#run('append', () => {
       this.#assertWritable('append')
       // The size is read each time, because another handle may have changed it. A caller that knows it can save this fstat with `writeAt`.
@@ -81,10 +87,11 @@ export class NodeFile implements File {
     })
   }
 
-  allocate(offset: number, lengthBytes: number): Promise<void> {
+  async allocate(offset: number, lengthBytes: number): Promise<void> {
+    checkArgument('offset', offset, is.unsigned)
+    checkArgument('lengthBytes', lengthBytes, is.unsigned)
     return this.#run('allocate', () => {
-      assertOffset(offset)
-      assertOffset(offset + lengthBytes)
+      checkArgument('offset + lengthBytes', offset + lengthBytes, is.unsigned)
       this.#assertWritable('allocate')
       return this.#gate.resize(async () => {
         if ((await this.#size()) < offset + lengthBytes) await this.#resize(offset + lengthBytes)
@@ -92,15 +99,16 @@ export class NodeFile implements File {
     })
   }
 
-  truncate(sizeBytes: number): Promise<void> {
+  async truncate(sizeBytes: number): Promise<void> {
+    checkArgument('sizeBytes', sizeBytes, is.unsigned)
     return this.#run('truncate', () => {
-      assertOffset(sizeBytes)
       this.#assertWritable('truncate')
       return this.#gate.resize(() => this.#resize(sizeBytes))
     })
   }
 
-  sync(what: 'data' | 'all'): Promise<void> {
+  async sync(what: 'data' | 'all'): Promise<void> {
+    checkArgument('what', what, syncCheck)
     return this.#run('sync', () => this.#sync(what))
   }
 
@@ -164,8 +172,4 @@ export class NodeFile implements File {
   #assertWritable(operation: string): void {
     if (!this.#writable) throw new FileIoError(this.path, operation, 'EBADF')
   }
-}
-
-function assertOffset(offset: number): void {
-  assert(Number.isSafeInteger(offset) && offset >= 0, 'an offset or size is a whole number of bytes, not negative')
 }

@@ -2,7 +2,7 @@ import { mkdtemp, rm, symlink } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { AssertionError, FileIoError, FileNotFoundError } from '@stratakv/core'
+import { FileIoError, FileNotFoundError, InvalidArgumentError } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { countingFileSystem } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -33,7 +33,7 @@ describe('errors', () => {
     expect(['EISDIR', 'EPERM']).toContain((error as FileIoError).errno)
   })
 
-  it('are assertions where the caller passes what no file has', async () => {
+  it('name the argument where the caller passes what no file has', async () => {
     const file = await createNodeFileSystem().open(join(folder, 'a'), 'create')
     const calls = [
       () => file.readAt(new Uint8Array(1), -1),
@@ -41,7 +41,7 @@ describe('errors', () => {
       () => file.truncate(Number.NaN),
       () => file.allocate(2 ** 53, 1),
     ]
-    for (const call of calls) await expect(call()).rejects.toBeInstanceOf(AssertionError)
+    for (const call of calls) await expect(call()).rejects.toBeInstanceOf(InvalidArgumentError)
     await file.close()
   })
 })

@@ -1,4 +1,4 @@
-import type { Instant, TreeDebt } from '@stratakv/core'
+import { type Instant, is, type TreeDebt, treeDebtCheck } from '@stratakv/core'
 
 /** What has happened since the observation before. */
 export interface FlowObservation {
@@ -48,3 +48,12 @@ export interface FlowPolicy {
 }
 
 export const observationIntervalMs = 100
+
+export const flowObservationCheck = is.having<FlowObservation>({
+  now: is.anyNumber,
+  debts: is.arrayOf(treeDebtCheck),
+  isDeletingRange: is.boolean,
+  chargedBytes: is.anyNumber,
+  wasLimitReached: is.boolean,
+})
+export const flowPolicyCheck = is.implementing('FlowPolicy', 'observe')

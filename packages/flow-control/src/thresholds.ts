@@ -1,4 +1,4 @@
-import { type EngineBrakes, GiB, StrataError } from '@stratakv/core'
+import { checkArgument, type EngineBrakes, engineBrakesCheck, GiB, is, StrataError, withDefaults } from '@stratakv/core'
 import { byteText } from './byte-text.ts'
 
 /** How much debt one tree may have before clients are slowed down. TiKV's section `storage.flow-control`, in camel case. */
@@ -50,9 +50,17 @@ export class FlowThresholdError extends StrataError {
   }
 }
 
+const givenCheck = is.options<Partial<FlowThresholds>>({
+  memtablesThreshold: is.numeric,
+  l0FilesThreshold: is.numeric,
+  softPendingCompactionBytesLimit: is.numeric,
+  hardPendingCompactionBytesLimit: is.numeric,
+})
+
 /** Fills in the defaults. @throws FlowThresholdError */
 export function flowThresholds(given: Partial<FlowThresholds> = {}): FlowThresholds {
-  const thresholds = { ...defaultFlowThresholds, ...given }
+  checkArgument('given', given, givenCheck)
+  const thresholds = withDefaults(defaultFlowThresholds, given)
   for (const name of Object.keys(defaultFlowThresholds) as (keyof FlowThresholds)[]) {
     const value = thresholds[name]
     if (Number.isSafeInteger(value) && value >= 1) continue
@@ -82,6 +90,8 @@ const shareOfBrake = 3 / 4
  * @throws FlowThresholdError
  */
 export function thresholdsBelowBrakes(wanted: Partial<FlowThresholds>, brakes: EngineBrakes): LoweredThresholds {
+  checkArgument('wanted', wanted, givenCheck)
+  checkArgument('brakes', brakes, engineBrakesCheck)
   const thresholds = flowThresholds(wanted)
   const notes: string[] = []
   const lower = (name: keyof FlowThresholds, brake: number | undefined, effect: string): number => {

@@ -1,6 +1,6 @@
 import { copyFile, cp, link, mkdir, readdir, readFile, rename, stat, symlink, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import type { Checksum, KvEngine } from '@stratakv/core'
+import { type Checksum, checkArgument, is, type KvEngine } from '@stratakv/core'
 import { ClassicLevel } from 'classic-level'
 import { checkLog, checkTable, type FileFault, markDamagedBlocks } from './file-check.ts'
 import { openLevelEngine } from './level-engine.ts'
@@ -15,6 +15,8 @@ export interface DamagedFile extends FileFault {
 const tablePattern = /^\d+\.(?:ldb|sst)$/
 const logPattern = /^(?:\d+\.log|MANIFEST-\d+)$/
 
+const optionsCheck = is.object({ checksum: is.checksum })
+
 /**
  * Checks the checksums in all files of a closed database. Changes nothing. It does not check whether files are missing; opening the
  * database does.
@@ -23,10 +25,14 @@ const logPattern = /^(?:\d+\.log|MANIFEST-\d+)$/
  * @throws FileIoError when the system does not let a file be read
  */
 export async function inspectLevelFiles(
-  { checksum }: { readonly checksum: Checksum },
+  options: { readonly checksum: Checksum },
   path: string,
   onProgress: (bytesDone: number, bytesTotal: number) => void = () => {},
 ): Promise<DamagedFile[]> {
+  checkArgument('options', options, optionsCheck)
+  checkArgument('path', path, is.string)
+  checkArgument('onProgress', onProgress, is.function)
+  const { checksum } = options
   try {
     return await inspect(checksum, path, onProgress)
   } catch (thrown) {
@@ -62,6 +68,8 @@ async function inspect(
  * @throws EngineCorruptionError with the path of the copy, and everything else that opening throws
  */
 export async function openLevelCopy(path: string, scratch: string): Promise<KvEngine> {
+  checkArgument('path', path, is.string)
+  checkArgument('scratch', scratch, is.string)
   try {
     await mkdir(scratch, { recursive: true })
     for (const name of await readdir(path)) {
@@ -83,6 +91,8 @@ export async function openLevelCopy(path: string, scratch: string): Promise<KvEn
  * @throws FileIoError, NoSpaceError
  */
 export async function keepLevelDatabase(path: string, keep: string): Promise<void> {
+  checkArgument('path', path, is.string)
+  checkArgument('keep', keep, is.string)
   try {
     await mkdir(keep)
     for (const name of await readdir(path)) {
@@ -103,10 +113,14 @@ export async function keepLevelDatabase(path: string, keep: string): Promise<voi
  * @throws FileIoError, NoSpaceError, EngineCorruptionError. If the copy to `keep` fails, the database has not changed
  */
 export async function repairLevelDatabase(
-  { checksum }: { readonly checksum: Checksum },
+  options: { readonly checksum: Checksum },
   path: string,
   keep: string,
 ): Promise<void> {
+  checkArgument('options', options, optionsCheck)
+  checkArgument('path', path, is.string)
+  checkArgument('keep', keep, is.string)
+  const { checksum } = options
   await keepLevelDatabase(path, keep)
   try {
     for (const name of (await readdir(path)).filter((file) => tablePattern.test(file))) {

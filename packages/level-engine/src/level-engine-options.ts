@@ -1,4 +1,4 @@
-import type { ByteCount } from '@stratakv/core'
+import { type ByteCount, is } from '@stratakv/core'
 
 /** On which thread data is read; see {@link LevelEngineOptions.reads}. */
 export type ReadMode = 'inline' | 'threaded'
@@ -27,3 +27,13 @@ export interface LevelEngineOptions {
   /** Most table files that are kept open, each with its index in memory. Default 1000, enough for 8 GiB of data. */
   readonly maxOpenFiles?: number
 }
+
+const readModeCheck = is.keyOf<ReadMode>({ inline: true, threaded: true })
+export const levelEngineOptionsCheck = is.object<LevelEngineOptions>({
+  path: is.nonEmptyString,
+  reads: is.optional(readModeCheck),
+  blockCacheBytes: is.optional(is.nonNegative),
+  memtableBytes: is.optional(is.nonNegative),
+  compression: is.optional(is.boolean),
+  maxOpenFiles: is.optional(is.nonNegative),
+})

@@ -1,17 +1,23 @@
 import {
   ClosedError,
   type ColumnFamily,
+  checkArgument,
+  checkBytes,
   compareBytes,
   type EngineIterator,
   type EngineSnapshot,
   type EngineWriteOptions,
+  engineWriteOptionsCheck,
   type IterateOptions,
+  is,
+  iterateOptionsCheck,
   type KeyChange,
   type KvEngine,
+  keyChangeCheck,
   type MaybePromise,
 } from '@stratakv/core'
 import { diskEnd, diskKey, diskStart } from './key-space.ts'
-import type { LevelEngineOptions, ReadMode } from './level-engine-options.ts'
+import { type LevelEngineOptions, levelEngineOptionsCheck, type ReadMode } from './level-engine-options.ts'
 import { fromLevelError } from './level-errors.ts'
 import type { LevelFlowSignals } from './level-flow-signals.ts'
 import { LevelIterator } from './level-iterator.ts'
@@ -20,12 +26,15 @@ import { type OpenedDatabase, openDatabase } from './open-database.ts'
 import type { WriteAheadLog } from './write-ahead-log.ts'
 import { type LevelDatabase, WriteQueue } from './write-queue.ts'
 
+const batchCheck = is.arrayOf(keyChangeCheck)
+
 /**
  * Opens the engine in `options.path`, and creates it if there is none.
  *
  * @throws FileLockedError when another process has it open; EngineCorruptionError; NoSpaceError; FileIoError
  */
 export async function openLevelEngine(options: LevelEngineOptions): Promise<KvEngine> {
+  checkArgument('options', options, levelEngineOptionsCheck)
   const { db, log, flowSignals } = await openDatabase(options)
   return new LevelEngine({ db, log, flowSignals }, options.path, options.reads ?? 'inline')
 }
@@ -67,6 +76,8 @@ class LevelEngine implements KvEngine, IteratorOwner {
   }
 
   get(cf: ColumnFamily, key: Uint8Array): MaybePromise<Uint8Array | undefined> {
+    checkArgument('cf', cf, is.columnFamily)
+    checkBytes('key', key)
     this.#checkOpen()
     const encoded = diskKey(cf, key)
     if (!this.#changing) return read(this, encoded)
@@ -81,6 +92,8 @@ class LevelEngine implements KvEngine, IteratorOwner {
   }
 
   getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): MaybePromise<(Uint8Array | undefined)[]> {
+    checkArgument('cf', cf, is.columnFamily)
+    checkArgument('keys', keys, is.byteArrays)
     this.#checkOpen()
     // Read from a version, so that all values are of the same moment, even if a batch is written meanwhile.
     const version = this.acquireVersion()
@@ -88,12 +101,18 @@ class LevelEngine implements KvEngine, IteratorOwner {
   }
 
   iterate(cf: ColumnFamily, options: IterateOptions = {}): EngineIterator {
+    checkArgument('cf', cf, is.columnFamily)
+    checkArgument('options', options, iterateOptionsCheck)
     this.#checkOpen()
     return makeIterator(this, this, this.acquireVersion(), cf, options)
   }
 
   write(batch: readonly KeyChange[], options: EngineWriteOptions): Promise<void> {
-    return this.#whileOpen(() => this.#queue.write(batch, options))
+    return this.#whileOpen(() => {
+      checkArgument('batch', batch, batchCheck)
+      checkArgument('options', options, engineWriteOptionsCheck)
+      return this.#queue.write(batch, options)
+    })
   }
 
   syncWal(): Promise<void> {
@@ -108,10 +127,19 @@ class LevelEngine implements KvEngine, IteratorOwner {
   }
 
   deleteRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array, options: EngineWriteOptions): Promise<void> {
-    return this.#whileOpen(() => this.flowSignals.countRangeDeletion(this.#queue.removeRange(cf, start, end, options)))
+    return this.#whileOpen(() => {
+      checkArgument('cf', cf, is.columnFamily)
+      checkBytes('start', start)
+      checkBytes('end', end)
+      checkArgument('options', options, engineWriteOptionsCheck)
+      return this.flowSignals.countRangeDeletion(this.#queue.removeRange(cf, start, end, options))
+    })
   }
 
   async compactRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<void> {
+    checkArgument('cf', cf, is.columnFamily)
+    checkBytes('start', start)
+    checkBytes('end', end)
     this.#checkOpen()
     try {
       await this.db.compactRange(diskStart(cf, start), diskEnd(cf, end))
@@ -122,6 +150,9 @@ class LevelEngine implements KvEngine, IteratorOwner {
   }
 
   async approximateSizeBytes(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<number> {
+    checkArgument('cf', cf, is.columnFamily)
+    checkBytes('start', start)
+    checkBytes('end', end)
     this.#checkOpen()
     const [first, last] = [diskStart(cf, start), diskEnd(cf, end)]
     if (compareBytes(first, last) >= 0) return 0
@@ -195,14 +226,20 @@ class LevelEngineSnapshot implements EngineSnapshot, IteratorOwner {
   }
 
   get(cf: ColumnFamily, key: Uint8Array): MaybePromise<Uint8Array | undefined> {
+    checkArgument('cf', cf, is.columnFamily)
+    checkBytes('key', key)
     return read(this.#engine, diskKey(cf, key), this.#open())
   }
 
   getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): MaybePromise<(Uint8Array | undefined)[]> {
+    checkArgument('cf', cf, is.columnFamily)
+    checkArgument('keys', keys, is.byteArrays)
     return readMany(this.#engine, this.#open(), cf, keys, () => {})
   }
 
   iterate(cf: ColumnFamily, options: IterateOptions = {}): EngineIterator {
+    checkArgument('cf', cf, is.columnFamily)
+    checkArgument('options', options, iterateOptionsCheck)
     const version = this.#open()
     version.acquire()
     return makeIterator(this.#engine, this, version, cf, options)

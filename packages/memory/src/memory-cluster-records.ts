@@ -1,4 +1,4 @@
-import type { ClusterRecord, ClusterRecords } from '@stratakv/core'
+import { type ClusterRecord, type ClusterRecords, checkArgument, is } from '@stratakv/core'
 
 /** Makes {@link ClusterRecords} that this process keeps in memory. */
 export function createMemoryClusterRecords(): ClusterRecords {
@@ -6,10 +6,14 @@ export function createMemoryClusterRecords(): ClusterRecords {
   let revision = 0
   return {
     async read(prefix) {
+      checkArgument('prefix', prefix, is.string)
       const found = [...records.values()].filter(({ name }) => name.startsWith(prefix))
       return found.sort((left, right) => (left.name < right.name ? -1 : 1))
     },
     async replace(name, known, text) {
+      checkArgument('name', name, is.string)
+      checkArgument('known', known, is.anyNumber)
+      if (text !== undefined) checkArgument('text', text, is.string)
       if ((records.get(name)?.revision ?? 0) !== known) return false
       revision++
       if (text === undefined) records.delete(name)

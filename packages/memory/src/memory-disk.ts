@@ -1,4 +1,5 @@
 import {
+  checkArgument,
   compareBytes,
   type DirectoryEntry,
   type DiskSpace,
@@ -12,7 +13,9 @@ import {
   type FileSystem,
   type FileSystemSupports,
   GiB,
+  is,
   type OpenMode,
+  openModeCheck,
   type Random,
 } from '@stratakv/core'
 import { DiskFile } from './disk-file.ts'
@@ -59,7 +62,12 @@ export interface MemoryDisk extends FileSystem {
   onSync(listener: (point: SyncPoint) => void): () => void
 }
 
+const memoryDiskDepsCheck = is.object<MemoryDiskDeps>({ random: is.random })
+const memoryDiskOptionsCheck = is.options<MemoryDiskOptions>({ capacityBytes: is.nonNegative })
+
 export function createMemoryDisk(deps: MemoryDiskDeps, options: MemoryDiskOptions = {}): MemoryDisk {
+  checkArgument('deps', deps, memoryDiskDepsCheck)
+  checkArgument('options', options, memoryDiskOptionsCheck)
   return new SimulatedDisk(deps, options)
 }
 
@@ -93,6 +101,8 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   }
 
   async open(path: string, mode: OpenMode): Promise<File> {
+    checkArgument('path', path, is.string)
+    checkArgument('mode', mode, openModeCheck)
     await undefined
     const { folder, name, node } = this.#place(path, 'open')
     if (node !== undefined && mode === 'create-new') throw new FileExistsError(path)
@@ -105,6 +115,7 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   }
 
   async createDirectory(path: string): Promise<void> {
+    checkArgument('path', path, is.string)
     await undefined
     const parts = partsOf(path)
     let folder = this.#names.root
@@ -122,6 +133,7 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   }
 
   async list(path: string): Promise<DirectoryEntry[]> {
+    checkArgument('path', path, is.string)
     await undefined
     const encoder = new TextEncoder()
     return [...this.#folder(path, 'list').entries]
@@ -131,6 +143,7 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   }
 
   async stat(path: string): Promise<FileStatus | undefined> {
+    checkArgument('path', path, is.string)
     await undefined
     const node = this.#find(path)
     if (node === undefined) return undefined
@@ -138,6 +151,8 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   }
 
   async rename(from: string, to: string): Promise<void> {
+    checkArgument('from', from, is.string)
+    checkArgument('to', to, is.string)
     await undefined
     const source = this.#place(from, 'rename')
     if (source.node === undefined) throw new FileNotFoundError(from)
@@ -153,6 +168,8 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   }
 
   async link(existing: string, path: string): Promise<void> {
+    checkArgument('existing', existing, is.string)
+    checkArgument('path', path, is.string)
     await undefined
     const { node } = this.#place(existing, 'link')
     if (node === undefined) throw new FileNotFoundError(existing)
@@ -163,6 +180,7 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   }
 
   async remove(path: string): Promise<void> {
+    checkArgument('path', path, is.string)
     await undefined
     const { folder, name, node } = this.#place(path, 'remove')
     if (node === undefined) throw new FileNotFoundError(path)
@@ -171,6 +189,7 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   }
 
   async removeDirectory(path: string): Promise<void> {
+    checkArgument('path', path, is.string)
     await undefined
     if (this.#find(path) === undefined) return
     const { folder, name, node } = this.#place(path, 'removeDirectory')
@@ -180,6 +199,7 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   }
 
   async syncDirectory(path: string): Promise<void> {
+    checkArgument('path', path, is.string)
     const mark = this.#names.mark
     await undefined
     const folder = this.#folder(path, 'syncDirectory')
@@ -187,6 +207,7 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   }
 
   async lock(path: string): Promise<FileLock> {
+    checkArgument('path', path, is.string)
     await undefined
     const { node } = this.#place(path, 'lock')
     if (node?.kind === 'directory') throw new FileIoError(path, 'lock', 'EISDIR')
@@ -204,12 +225,14 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   }
 
   async diskSpace(path: string): Promise<DiskSpace> {
+    checkArgument('path', path, is.string)
     await undefined
     if (this.#find(path) === undefined) throw new FileNotFoundError(path)
     return this.meter.space
   }
 
   clonePowerCut(random: Random = this.#deps.random): MemoryDisk {
+    checkArgument('random', random, is.random)
     const clone = new SimulatedDisk(this.#deps, this.#options)
     const survivors = this.#names.afterPowerCut(random)
     const files = new Map<DiskFile, DiskFile>()

@@ -2,15 +2,21 @@ import {
   assert,
   ClosedError,
   type ColumnFamily,
+  checkArgument,
+  checkBytes,
   columnFamilies,
   compareBytes,
   type EngineIterator,
   type EngineSnapshot,
   type EngineWriteOptions,
   emptyBytes,
+  engineWriteOptionsCheck,
   type IterateOptions,
+  is,
+  iterateOptionsCheck,
   type KeyChange,
   type KvEngine,
+  keyChangeCheck,
   unreachable,
 } from '@stratakv/core'
 import { bytesBefore, CopyOnWriteTree, findValue, type TreeNode } from './copy-on-write-tree.ts'
@@ -47,6 +53,8 @@ function isAlive(lifetime: Lifetime): boolean {
   return true
 }
 
+const batchCheck = is.arrayOf(keyChangeCheck)
+
 class MemoryEngine implements KvEngine {
   readonly supports = { durable: false }
   readonly #trees: Record<ColumnFamily, CopyOnWriteTree> = {
@@ -58,22 +66,30 @@ class MemoryEngine implements KvEngine {
   readonly #lifetime: Lifetime = { ended: false, parent: undefined, what: 'engine' }
 
   get(cf: ColumnFamily, key: Uint8Array): Uint8Array | undefined {
+    checkArgument('cf', cf, is.columnFamily)
+    checkBytes('key', key)
     checkAlive(this.#lifetime)
     return findValue(this.#trees[cf].root, key)
   }
 
   getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): (Uint8Array | undefined)[] {
+    checkArgument('cf', cf, is.columnFamily)
+    checkArgument('keys', keys, is.byteArrays)
     checkAlive(this.#lifetime)
     const root = this.#trees[cf].root
     return keys.map((key) => findValue(root, key))
   }
 
   iterate(cf: ColumnFamily, options: IterateOptions = {}): EngineIterator {
+    checkArgument('cf', cf, is.columnFamily)
+    checkArgument('options', options, iterateOptionsCheck)
     checkAlive(this.#lifetime)
     return new MemoryIterator(this.#trees[cf].freeze(), options, this.#lifetime)
   }
 
-  async write(batch: readonly KeyChange[], _options: EngineWriteOptions): Promise<void> {
+  async write(batch: readonly KeyChange[], options: EngineWriteOptions): Promise<void> {
+    checkArgument('batch', batch, batchCheck)
+    checkArgument('options', options, engineWriteOptionsCheck)
     checkAlive(this.#lifetime)
     // All keys are checked first, so that a bad key does not leave half of the batch written.
     for (const change of batch) assert(change.key.length > 0, 'a key is not empty')
@@ -103,12 +119,19 @@ class MemoryEngine implements KvEngine {
     return new MemorySnapshot(roots, this.#lifetime)
   }
 
-  async deleteRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array, _options: EngineWriteOptions): Promise<void> {
+  async deleteRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array, options: EngineWriteOptions): Promise<void> {
+    checkArgument('cf', cf, is.columnFamily)
+    checkBytes('start', start)
+    checkBytes('end', end)
+    checkArgument('options', options, engineWriteOptionsCheck)
     checkAlive(this.#lifetime)
     this.#trees[cf].removeRange(start, end)
   }
 
   async approximateSizeBytes(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<number> {
+    checkArgument('cf', cf, is.columnFamily)
+    checkBytes('start', start)
+    checkBytes('end', end)
     checkAlive(this.#lifetime)
     const root = this.#trees[cf].root
     const before = bytesBefore(root, start)
@@ -137,15 +160,21 @@ class MemorySnapshot implements EngineSnapshot {
   }
 
   get(cf: ColumnFamily, key: Uint8Array): Uint8Array | undefined {
+    checkArgument('cf', cf, is.columnFamily)
+    checkBytes('key', key)
     return findValue(this.#root(cf), key)
   }
 
   getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): (Uint8Array | undefined)[] {
+    checkArgument('cf', cf, is.columnFamily)
+    checkArgument('keys', keys, is.byteArrays)
     const root = this.#root(cf)
     return keys.map((key) => findValue(root, key))
   }
 
   iterate(cf: ColumnFamily, options: IterateOptions = {}): EngineIterator {
+    checkArgument('cf', cf, is.columnFamily)
+    checkArgument('options', options, iterateOptionsCheck)
     return new MemoryIterator(this.#root(cf), options, this.#lifetime)
   }
 
@@ -191,11 +220,13 @@ class MemoryIterator implements EngineIterator {
   }
 
   seek(key: Uint8Array): boolean {
+    checkBytes('key', key)
     const cursor = this.#open()
     return this.#settle(cursor.seek(compareBytes(key, this.#lower) < 0 ? this.#lower : key))
   }
 
   seekForPrev(key: Uint8Array): boolean {
+    checkBytes('key', key)
     const cursor = this.#open()
     const bounded = this.#upper.length > 0 && compareBytes(key, this.#upper) >= 0
     return this.#settle(bounded ? cursor.seekBack(this.#upper, false) : cursor.seekBack(key, true))

@@ -1,4 +1,4 @@
-import { assert, ClosedError, concatBytes, type File, FileIoError } from '@stratakv/core'
+import { assert, ClosedError, checkArgument, checkBytes, concatBytes, type File, FileIoError, is } from '@stratakv/core'
 import type { DiskFile } from './disk-file.ts'
 import type { DiskMeter } from './disk-meter.ts'
 
@@ -8,6 +8,8 @@ export interface FileHost {
   /** Counts a sync and tells the listeners before and after `settle`, which makes the changes durable. */
   syncing(path: string, settle: () => void): void
 }
+
+const syncCheck = is.oneOf('data', 'all')
 
 /**
  * An open file. Calls take effect one microtask after they were made, in their order. So a caller that reuses a buffer too early, or syncs
@@ -34,12 +36,17 @@ export class MemoryFile implements File {
   }
 
   async readAt(target: Uint8Array, offset: number): Promise<number> {
+    checkBytes('target', target)
+    checkArgument('offset', offset, is.unsigned)
     assertOffset(offset)
     await this.#begin()
     return this.#file.read(target, offset)
   }
 
   async writeAt(chunks: readonly Uint8Array[], offset: number, sync?: 'data' | 'all'): Promise<void> {
+    checkArgument('chunks', chunks, is.byteArrays)
+    checkArgument('offset', offset, is.unsigned)
+    if (sync !== undefined) checkArgument('sync', sync, syncCheck)
     assertOffset(offset)
     await this.#begin('write')
     this.#write(chunks, offset)
@@ -50,6 +57,7 @@ export class MemoryFile implements File {
   }
 
   async append(chunks: readonly Uint8Array[]): Promise<number> {
+    checkArgument('chunks', chunks, is.byteArrays)
     await this.#begin('append')
     const offset = this.#file.sizeBytes
     this.#write(chunks, offset)
@@ -57,6 +65,8 @@ export class MemoryFile implements File {
   }
 
   async allocate(offset: number, lengthBytes: number): Promise<void> {
+    checkArgument('offset', offset, is.unsigned)
+    checkArgument('lengthBytes', lengthBytes, is.unsigned)
     assertOffset(offset)
     assertOffset(offset + lengthBytes)
     await this.#begin('allocate')
@@ -65,12 +75,14 @@ export class MemoryFile implements File {
   }
 
   async truncate(sizeBytes: number): Promise<void> {
+    checkArgument('sizeBytes', sizeBytes, is.unsigned)
     assertOffset(sizeBytes)
     await this.#begin('truncate')
     this.#file.resize(sizeBytes)
   }
 
   async sync(what: 'data' | 'all'): Promise<void> {
+    checkArgument('what', what, syncCheck)
     // Read before the `await`, so that the sync does not cover writes that have not resolved yet.
     const mark = this.#file.mark
     await this.#begin()

@@ -1,7 +1,10 @@
 import {
   assert,
   ClosedError,
+  checkArgument,
+  checkBytes,
   compareBytes,
+  is,
   type LogIndex,
   type RaftLogChange,
   RaftLogCompactedError,
@@ -11,7 +14,12 @@ import {
   RaftLogUnavailableError,
   type RaftLogValue,
   type RaftLogValueRange,
+  type RaftLogWriteOptions,
   type RegionId,
+  raftLogChangeCheck,
+  raftLogReadOptionsCheck,
+  raftLogValueRangeCheck,
+  raftLogWriteOptionsCheck,
   toHex,
 } from '@stratakv/core'
 
@@ -35,12 +43,16 @@ export function createMemoryRaftLog(): RaftLogEngine {
   return new MemoryRaftLog()
 }
 
+const changesCheck = is.arrayOf(raftLogChangeCheck)
+
 class MemoryRaftLog implements RaftLogEngine {
   readonly supports = { durable: false }
   #regions = new Map<RegionId, RegionLog>()
   #closed = false
 
-  async write(changes: readonly RaftLogChange[]): Promise<number> {
+  async write(changes: readonly RaftLogChange[], options: RaftLogWriteOptions): Promise<number> {
+    checkArgument('options', options, raftLogWriteOptionsCheck)
+    checkArgument('changes', changes, changesCheck)
     this.#checkOpen()
     const changed = new Map<RegionId, RegionLog | undefined>()
     const look = (regionId: RegionId): RegionLog | undefined =>
@@ -64,11 +76,16 @@ class MemoryRaftLog implements RaftLogEngine {
   }
 
   get(regionId: RegionId, key: Uint8Array): Uint8Array | undefined {
+    checkArgument('regionId', regionId, is.unsigned)
+    checkBytes('key', key)
     this.#checkOpen()
     return this.#regions.get(regionId)?.values.get(toHex(key))?.[1]
   }
 
-  values(regionId: RegionId, { start, end, reverse }: RaftLogValueRange = {}): readonly RaftLogValue[] {
+  values(regionId: RegionId, range: RaftLogValueRange = {}): readonly RaftLogValue[] {
+    checkArgument('regionId', regionId, is.unsigned)
+    checkArgument('range', range, raftLogValueRangeCheck)
+    const { start, end, reverse } = range
     this.#checkOpen()
     const found = [...(this.#regions.get(regionId)?.values.values() ?? [])]
       .filter(
@@ -80,17 +97,19 @@ class MemoryRaftLog implements RaftLogEngine {
   }
 
   entry(regionId: RegionId, index: LogIndex): Uint8Array | undefined {
+    checkArgument('regionId', regionId, is.unsigned)
+    checkArgument('index', index, is.anyNumber)
     this.#checkOpen()
     const log = this.#regions.get(regionId)
     return log?.entries[index - log.firstIndex]
   }
 
-  entries(
-    regionId: RegionId,
-    from: LogIndex,
-    to: LogIndex,
-    { bytesMax = Number.POSITIVE_INFINITY }: RaftLogReadOptions = {},
-  ): readonly Uint8Array[] {
+  entries(regionId: RegionId, from: LogIndex, to: LogIndex, options: RaftLogReadOptions = {}): readonly Uint8Array[] {
+    checkArgument('regionId', regionId, is.unsigned)
+    checkArgument('from', from, is.anyNumber)
+    checkArgument('to', to, is.anyNumber)
+    checkArgument('options', options, raftLogReadOptionsCheck)
+    const { bytesMax = Number.POSITIVE_INFINITY } = options
     this.#checkOpen()
     if (from >= to) return []
     const { firstIndex, entries } = this.#regions.get(regionId) ?? emptyLog
@@ -108,12 +127,14 @@ class MemoryRaftLog implements RaftLogEngine {
   }
 
   firstIndex(regionId: RegionId): LogIndex | undefined {
+    checkArgument('regionId', regionId, is.unsigned)
     this.#checkOpen()
     const log = this.#regions.get(regionId)
     return log === undefined || log.entries.length === 0 ? undefined : log.firstIndex
   }
 
   lastIndex(regionId: RegionId): LogIndex | undefined {
+    checkArgument('regionId', regionId, is.unsigned)
     this.#checkOpen()
     const log = this.#regions.get(regionId)
     return log === undefined || log.entries.length === 0 ? undefined : log.firstIndex + log.entries.length - 1

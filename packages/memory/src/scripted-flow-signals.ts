@@ -1,9 +1,12 @@
 import {
   assert,
   type ColumnFamily,
+  checkArgument,
   columnFamilies,
   type EngineBrakes,
+  engineBrakesCheck,
   type FlowSignals,
+  is,
   type TreeDebt,
 } from '@stratakv/core'
 
@@ -24,8 +27,14 @@ export interface ScriptedFlowSignals extends FlowSignals {
   close(): void
 }
 
+const scriptedFlowSignalsOptionsCheck = is.options<ScriptedFlowSignalsOptions>({
+  trees: is.arrayOf(is.arrayOf(is.columnFamily)),
+  brakes: engineBrakesCheck,
+})
+
 /** Makes {@link FlowSignals} for tests of what slows clients down. At first no tree has a debt. */
 export function scriptedFlowSignals(options: ScriptedFlowSignalsOptions = {}): ScriptedFlowSignals {
+  checkArgument('options', options, scriptedFlowSignalsOptionsCheck)
   const trees = options.trees ?? columnFamilies.map((cf) => [cf])
   const isComplete = columnFamilies.every((cf) => trees.flat().filter((name) => name === cf).length === 1)
   assert(isComplete, 'each column family is in exactly one tree')

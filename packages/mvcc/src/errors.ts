@@ -1,4 +1,4 @@
-import { StrataError, type Timestamp, type WaitForEdge } from '@stratakv/core'
+import { is, StrataError, type Timestamp, type WaitForEdge } from '@stratakv/core'
 import type { LockInfo } from './lock-info.ts'
 
 /** Formats bytes as TiKV's error texts do. TiDB finds the key in the text of `TxnLockNotFound` by these brackets. */
@@ -341,3 +341,6 @@ export class InvalidTxnRequestError extends MvccError {
     super(`Other(${detail})`)
   }
 }
+
+/** Run-time check for arguments of type {@link MutationAssertion}. */
+export const mutationAssertionCheck = is.keyOf<MutationAssertion>({ none: true, exist: true, 'not-exist': true })

@@ -1,7 +1,9 @@
 import {
   type ColumnFamily,
+  checkArgument,
   compareBytes,
   type EngineReader,
+  is,
   isPromise,
   type MaybePromise,
   type Timestamp,
@@ -39,12 +41,23 @@ export interface GarbagePage {
   readonly next: Uint8Array | undefined
 }
 
+const versionsToScanCheck = is.implementing('VersionsToScan', 'isLive')
+const garbageScanCheck = is.having<GarbageScan>({
+  start: is.bytes,
+  end: is.bytes,
+  safePoint: is.bigint,
+  keyCountMax: is.anyNumber,
+  versions: is.optional(versionsToScanCheck),
+})
+
 /**
  * Finds keys with versions that no reader at or above the safe point can see. Only records at or below the
  * safe point matter: a key has garbage if the newest of them is not a put, or if there is more than one.
  * @throws MvccCorruptionError
  */
 export function scanGarbage(source: EngineReader, scan: GarbageScan): MaybePromise<GarbagePage> {
+  checkArgument('source', source, is.engineReader)
+  checkArgument('scan', scan, garbageScanCheck)
   return runSteps(garbageScanSteps(source, scan))
 }
 

@@ -15,16 +15,19 @@ export { type GcOutcome, gcKey } from './actions/gc.ts'
 export {
   acquirePessimisticLock,
   type LockQuestion,
+  lockQuestionCheck,
   type PessimisticLockOutcome,
   type PessimisticLockProperties,
 } from './actions/pessimistic-lock.ts'
 export {
   type AssertionLevel,
+  assertionLevelCheck,
   type CommitKind,
   type CommitTimestamps,
   type KeyMutation,
   later,
   type MutationKind,
+  mutationKindCheck,
   type PrewriteMode,
   type PrewriteProperties,
   prewriteKey,
@@ -62,6 +65,7 @@ export {
   LockTypeNotMatchError,
   type MutationAssertion,
   MvccError,
+  mutationAssertionCheck,
   PessimisticLockNotFoundError,
   PessimisticLockRolledBackError,
   PrimaryMismatchError,
@@ -70,7 +74,14 @@ export {
   WriteConflictError,
 } from './errors.ts'
 export { type GarbagePage, type GarbageScan, scanGarbage, type VersionsToScan } from './garbage-scan.ts'
-export { type IsolationLevel, judgeLock, judgeMemoryLock, type LockVerdict, type ReadView } from './isolation.ts'
+export {
+  type IsolationLevel,
+  isolationLevelCheck,
+  judgeLock,
+  judgeMemoryLock,
+  type LockVerdict,
+  type ReadView,
+} from './isolation.ts'
 export {
   appendTs,
   decodeKey,

@@ -1,8 +1,8 @@
-import { maxTimestamp, type Timestamp } from '@stratakv/core'
+import { checkArgument, checkBytes, is, maxTimestamp, type Timestamp } from '@stratakv/core'
 import { KeyIsLockedError, WriteConflictError } from './errors.ts'
 import { decodeKey, isEncodedFrom } from './key.ts'
 import { lockInfo } from './lock-info.ts'
-import type { Lock } from './lock-record.ts'
+import { type Lock, lockCheck } from './lock-record.ts'
 
 /**
  * How a read treats locks and newer versions.
@@ -28,8 +28,20 @@ export interface ReadView {
 /** What a read does about a lock: ignore it, return the lock's own value (`read-through`), or fail with the error. */
 export type LockVerdict = 'ignore' | 'read-through' | KeyIsLockedError | WriteConflictError
 
+/** Run-time check for arguments of type {@link IsolationLevel}. */
+export const isolationLevelCheck = is.keyOf<IsolationLevel>({ si: true, rc: true, 'rc-check-ts': true })
+export const readViewCheck = is.having<ReadView>({
+  readTs: is.bigint,
+  isolation: isolationLevelCheck,
+  resolvedLocks: is.optional(is.iterable),
+  committedLocks: is.optional(is.iterable),
+})
+
 /** Decides what a read does about the lock on `key` (encoded). Follows `check_ts_conflict` in TiKV's `components/txn_types/src/lock.rs`. */
 export function judgeLock(key: Uint8Array, lock: Lock, view: ReadView): LockVerdict {
+  checkBytes('key', key)
+  checkArgument('lock', lock, is.anyObject)
+  checkArgument('view', view, is.anyObject)
   if (view.isolation === 'rc') return 'ignore'
   // A lock of kind `lock` changes no value, and a pessimistic lock is on a key that was not prewritten yet.
   if (lock.kind !== 'put' && lock.kind !== 'delete') return 'ignore'
@@ -45,6 +57,9 @@ export function judgeLock(key: Uint8Array, lock: Lock, view: ReadView): LockVerd
  * primary: a one-phase commit may already be visible on another replica (tikv#14716, tikv#18095).
  */
 export function judgeMemoryLock(key: Uint8Array, lock: Lock, view: ReadView): LockVerdict {
+  checkBytes('key', key)
+  checkArgument('lock', lock, lockCheck)
+  checkArgument('view', view, readViewCheck)
   const skipsPrimary = view.isolation === 'si' && view.readTs === maxTimestamp
   return judgeLock(key, lock, skipsPrimary ? { ...view, readTs: maxTimestamp - 1n } : view)
 }

@@ -1,6 +1,6 @@
-import type { Timestamp } from '@stratakv/core'
+import { checkArgument, checkBytes, type Timestamp } from '@stratakv/core'
 import { decodeKey } from './key.ts'
-import type { Lock, LockKind } from './lock-record.ts'
+import { type Lock, type LockKind, lockCheck } from './lock-record.ts'
 
 /** A lock in the form that clients get (kvrpcpb.LockInfo). All keys are raw. */
 export interface LockInfo {
@@ -19,6 +19,8 @@ export interface LockInfo {
 
 /** @param key encoded */
 export function lockInfo(key: Uint8Array, lock: Lock): LockInfo {
+  checkBytes('key', key)
+  checkArgument('lock', lock, lockCheck)
   return {
     primary: lock.primary,
     startTs: lock.startTs,

@@ -1,5 +1,4 @@
-import type { MemoryLock, Timestamp } from '@stratakv/core'
-import { assert } from '@stratakv/core'
+import { assert, checkArgument, checkBytes, is, type MemoryLock, type Timestamp } from '@stratakv/core'
 import { RecordReader } from './record-reader.ts'
 import { compactBytesLength, RecordWriter, varintBytes, varintNumberBytes } from './record-writer.ts'
 
@@ -34,11 +33,27 @@ export interface Lock {
   readonly rollbackTs: readonly Timestamp[]
 }
 
+export const lockKindCheck = is.keyOf<LockKind>({ lock: true, put: true, delete: true, pessimistic: true })
+export const lockCheck = is.having<Lock>({
+  kind: lockKindCheck,
+  primary: is.bytes,
+  startTs: is.bigint,
+  ttlMs: is.anyNumber,
+  shortValue: is.optional(is.bytes),
+  forUpdateTs: is.bigint,
+  txnSize: is.anyNumber,
+  minCommitTs: is.bigint,
+  useAsyncCommit: is.boolean,
+  secondaries: is.byteArrays,
+  rollbackTs: is.arrayOf(is.bigint),
+})
+
 /** Creates a lock. Optional fields that are left out are 0, false or empty. */
 export function createLock(
   fields: Pick<Lock, 'kind' | 'primary' | 'startTs' | 'ttlMs'> &
     Partial<Omit<Lock, 'kind' | 'primary' | 'startTs' | 'ttlMs'>>,
 ): Lock {
+  checkArgument('fields', fields, is.anyObject)
   return {
     kind: fields.kind,
     primary: fields.primary,
@@ -56,6 +71,7 @@ export function createLock(
 
 /** Converts a pessimistic lock that is kept in memory only. */
 export function lockFromMemory(lock: MemoryLock): Lock {
+  checkArgument('lock', lock, is.anyObject)
   return createLock({
     kind: 'pessimistic',
     primary: lock.primary,
@@ -67,6 +83,7 @@ export function lockFromMemory(lock: MemoryLock): Lock {
 }
 
 export function isPessimisticTxn(lock: Lock): boolean {
+  checkArgument('lock', lock, is.anyObject)
   return lock.forUpdateTs !== 0n
 }
 
@@ -113,6 +130,7 @@ function encodedLength(lock: Lock): number {
 
 /** Encodes a lock as it is stored (TiKV `components/txn_types/src/lock.rs`). Returns a new array. */
 export function encodeLock(lock: Lock): Uint8Array {
+  checkArgument('lock', lock, lockCheck)
   const writer = new RecordWriter(encodedLength(lock))
   writer.byte(kindBytes[lock.kind])
   writer.compactBytes(lock.primary)
@@ -155,6 +173,7 @@ export function encodeLock(lock: Lock): Uint8Array {
  * @throws MvccCorruptionError
  */
 export function decodeLock(record: Uint8Array): Lock {
+  checkBytes('record', record)
   const reader = new RecordReader(record, 'lock record')
   const kind = kindOf(reader.byte())
   if (kind === undefined) throw reader.corrupted('unknown lock type')

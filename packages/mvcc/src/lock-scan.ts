@@ -1,7 +1,9 @@
 import {
+  checkArgument,
   compareBytes,
   concatBytes,
   type EngineReader,
+  is,
   isPromise,
   type MaybePromise,
   type MemoryLocks,
@@ -35,17 +37,32 @@ export interface LockScanPage {
   readonly hasMore: boolean
 }
 
+const lockScanCheck = is.having<LockScan>({
+  start: is.bytes,
+  end: is.bytes,
+  maxTs: is.bigint,
+  limitCount: is.nonNegative,
+  accepts: is.optional(is.function),
+})
+const memoryLocksCheck = is.implementing('MemoryLocks', 'get', 'scan')
+
 /**
  * Finds locks, in key order: those on disk, and with `memoryLocks` also those that are in memory only. Locks in memory are read as they
  * are during the scan. So a lock that is prewritten meanwhile may be missing, as if it had been taken after the scan.
  * @throws MvccCorruptionError, and what `memoryLocks` throw
  */
 export function scanLocks(source: EngineReader, scan: LockScan, memoryLocks?: MemoryLocks): MaybePromise<LockScanPage> {
+  checkArgument('source', source, is.engineReader)
+  checkArgument('scan', scan, lockScanCheck)
+  if (memoryLocks !== undefined) checkArgument('memoryLocks', memoryLocks, memoryLocksCheck)
   return runSteps(lockScanSteps(source, scan, memoryLocks))
 }
 
 /** Same as {@link scanLocks}, for use inside steps. */
 export function* lockScanSteps(source: EngineReader, scan: LockScan, memoryLocks?: MemoryLocks): Steps<LockScanPage> {
+  checkArgument('source', source, is.engineReader)
+  checkArgument('scan', scan, lockScanCheck)
+  if (memoryLocks !== undefined) checkArgument('memoryLocks', memoryLocks, memoryLocksCheck)
   if (scan.end.length > 0 && compareBytes(scan.start, scan.end) >= 0) return { locks: [], hasMore: false }
   const inMemory = memoryLocks === undefined ? [].values() : locksInMemory(memoryLocks, scan)
   const cursor = source.iterate('lock', { lowerBound: scan.start, upperBound: scan.end })

@@ -1,6 +1,6 @@
-import type { KeyChange, Timestamp } from '@stratakv/core'
+import { checkArgument, checkBytes, is, type KeyChange, type Timestamp } from '@stratakv/core'
 import { appendTs } from './key.ts'
-import { encodeLock, type Lock } from './lock-record.ts'
+import { encodeLock, type Lock, lockCheck } from './lock-record.ts'
 import { createWrite, encodeWrite, type Write, writeKindOf } from './write-record.ts'
 
 /**
@@ -14,6 +14,8 @@ interface DeferredLock {
   readonly replacesPessimistic: boolean
 }
 
+export const mvccTxnCheck = is.implementing('MvccTxn', 'putLock', 'unlock')
+
 /**
  * Collects the changes that a command makes for one transaction, in the form that the engine takes. Keys are
  * encoded. Keys and values are not copied, so do not modify them until the changes are applied.
@@ -25,6 +27,7 @@ export class MvccTxn {
   private bytes = 0
 
   constructor(startTs: Timestamp) {
+    checkArgument('startTs', startTs, is.bigint)
     this.startTs = startTs
   }
 
@@ -42,31 +45,47 @@ export class MvccTxn {
   }
 
   putLock(key: Uint8Array, lock: Lock): void {
+    checkBytes('key', key)
+    checkArgument('lock', lock, is.anyObject)
     this.put('lock', key, encodeLock(lock))
   }
 
   unlock(key: Uint8Array): void {
+    checkBytes('key', key)
     this.delete('lock', key)
   }
 
   putWrite(key: Uint8Array, commitTs: Timestamp, write: Write): void {
+    checkBytes('key', key)
+    checkArgument('commitTs', commitTs, is.bigint)
+    checkArgument('write', write, is.anyObject)
     this.put('write', appendTs(key, commitTs), encodeWrite(write))
   }
 
   deleteWrite(key: Uint8Array, commitTs: Timestamp): void {
+    checkBytes('key', key)
+    checkArgument('commitTs', commitTs, is.bigint)
     this.delete('write', appendTs(key, commitTs))
   }
 
   putValue(key: Uint8Array, startTs: Timestamp, value: Uint8Array): void {
+    checkBytes('key', key)
+    checkArgument('startTs', startTs, is.bigint)
+    checkBytes('value', value)
     this.put('default', appendTs(key, startTs), value)
   }
 
   deleteValue(key: Uint8Array, startTs: Timestamp): void {
+    checkBytes('key', key)
+    checkArgument('startTs', startTs, is.bigint)
     this.delete('default', appendTs(key, startTs))
   }
 
   /** Keeps a lock back until {@link commitDeferred} or {@link putDeferred} decides what it becomes. */
   deferLock(key: Uint8Array, lock: Lock, replacesPessimistic: boolean): void {
+    checkBytes('key', key)
+    checkArgument('lock', lock, lockCheck)
+    checkArgument('replacesPessimistic', replacesPessimistic, is.boolean)
     this.deferred.push({ key, lock, replacesPessimistic })
   }
 
@@ -75,6 +94,7 @@ export class MvccTxn {
    * removed before the record is put, while a commit in two phases removes its lock afterwards. Change capture tells the two apart by this.
    */
   commitDeferred(commitTs: Timestamp): void {
+    checkArgument('commitTs', commitTs, is.bigint)
     for (const { key, lock, replacesPessimistic } of this.deferred) {
       if (replacesPessimistic) this.unlock(key)
       this.putWrite(key, commitTs, createWrite(writeKindOf(lock.kind), lock.startTs, lock.shortValue))

@@ -1,14 +1,17 @@
 import {
   chain,
+  checkArgument,
+  checkBytes,
   compareBytes,
   type EngineIterator,
   type EngineReader,
+  is,
   isPromise,
   type MaybePromise,
   maxTimestamp,
 } from '@stratakv/core'
 import { MvccError, WriteConflictError } from './errors.ts'
-import { type IsolationLevel, judgeLock, type ReadView } from './isolation.ts'
+import { type IsolationLevel, judgeLock, type ReadView, readViewCheck } from './isolation.ts'
 import { decodeKey, timestampBytes, versionsEnd } from './key.ts'
 import { decodeLock } from './lock-record.ts'
 import { runSteps, type Steps, settle, wait } from './steps.ts'
@@ -21,6 +24,9 @@ import { descendTo, plainPut, seekVersion, timestampSuffix, versionAt, visiblePu
  * @throws KeyIsLockedError, WriteConflictError, DefaultNotFoundError, MvccCorruptionError
  */
 export function pointGet(source: EngineReader, key: Uint8Array, view: ReadView): MaybePromise<Uint8Array | undefined> {
+  checkArgument('source', source, is.engineReader)
+  checkBytes('key', key)
+  checkArgument('view', view, readViewCheck)
   if (view.isolation === 'rc') return readNewest(source, key, view)
   return chain(source.get('lock', key), (record) =>
     record === undefined ? readNewest(source, key, view) : runSteps(readLocked(source, key, record, view)),
@@ -106,6 +112,9 @@ export function batchGet(
   keys: readonly Uint8Array[],
   view: ReadView,
 ): MaybePromise<readonly ReadOutcome[]> {
+  checkArgument('source', source, is.engineReader)
+  checkArgument('keys', keys, is.byteArrays)
+  checkArgument('view', view, readViewCheck)
   if (keys.length === 0) return []
   return runSteps(batchSteps(source, keys, view))
 }

@@ -1,7 +1,10 @@
 import {
   chain,
+  checkArgument,
+  checkBytes,
   type EngineIterator,
   type EngineReader,
+  is,
   isPromise,
   type MaybePromise,
   type MemoryLocks,
@@ -11,9 +14,9 @@ import {
 import { timestampBytes } from './key.ts'
 import { decodeLock, type Lock, lockFromMemory } from './lock-record.ts'
 import { runSteps, type Steps, settle } from './steps.ts'
-import { loadValue, type ValueHolder } from './value.ts'
+import { loadValue, type ValueHolder, valueHolderCheck } from './value.ts'
 import { decidingWrite, seekVersion, versionAt } from './version-cursor.ts'
-import { isFenced, type VersionedWrite, type Write } from './write-record.ts'
+import { isFenced, type VersionedWrite, versionedWriteCheck, type Write } from './write-record.ts'
 
 /** What became of one transaction on one key. */
 export type CommitRecord =
@@ -33,6 +36,9 @@ export interface OverlappedWrite {
   readonly gcFence: Timestamp
 }
 
+export const mvccReaderCheck = is.implementing('MvccReader', 'loadLock', 'seekWrite')
+const memoryLocksCheck = is.implementing('MemoryLocks', 'get', 'scan')
+
 /**
  * Reads locks and write records for the transaction actions. Locks do not stop it: what to do about a lock is up
  * to the action. All calls share one write cursor, so each must end before the next begins. Keys are encoded.
@@ -44,12 +50,15 @@ export class MvccReader {
 
   /** @param memoryLocks pessimistic locks of the region that are in memory only; absent: only locks on disk are read */
   constructor(source: EngineReader, memoryLocks?: MemoryLocks) {
+    checkArgument('source', source, is.engineReader)
+    if (memoryLocks !== undefined) checkArgument('memoryLocks', memoryLocks, memoryLocksCheck)
     this.source = source
     this.memoryLocks = memoryLocks
   }
 
   /** The lock on `key`, in memory or on disk. @throws MvccCorruptionError */
   loadLock(key: Uint8Array): MaybePromise<Lock | undefined> {
+    checkBytes('key', key)
     const inMemory = this.memoryLocks?.get(key)
     if (inMemory !== undefined) return lockFromMemory(inMemory)
     return chain(this.source.get('lock', key), (record) => (record === undefined ? undefined : decodeLock(record)))
@@ -57,12 +66,15 @@ export class MvccReader {
 
   /** The newest record of `key` committed at or below `timestamp`, of any kind. */
   seekWrite(key: Uint8Array, timestamp: Timestamp): MaybePromise<VersionedWrite | undefined> {
+    checkBytes('key', key)
+    checkArgument('timestamp', timestamp, is.bigint)
     const cursor = this.writes()
     return chain(seekVersion(cursor, key, timestamp), () => versionAt(cursor, key))
   }
 
   /** The next older record of `key`. The call before must have been `seekWrite` or `nextWrite` for the same key. */
   nextWrite(key: Uint8Array): MaybePromise<VersionedWrite | undefined> {
+    checkBytes('key', key)
     const cursor = this.writes()
     if (!cursor.valid) return undefined
     return chain(cursor.next(), () => versionAt(cursor, key))
@@ -72,11 +84,15 @@ export class MvccReader {
    * The put or delete that a read at `timestamp` would find if the key had no lock; `undefined` when there is none, or when it is fenced.
    */
   dataWrite(key: Uint8Array, timestamp: Timestamp): MaybePromise<VersionedWrite | undefined> {
+    checkBytes('key', key)
+    checkArgument('timestamp', timestamp, is.bigint)
     return runSteps(this.dataWriteSteps(key, timestamp))
   }
 
   /** Same as {@link dataWrite}, for use inside steps. */
   *dataWriteSteps(key: Uint8Array, timestamp: Timestamp): Steps<VersionedWrite | undefined> {
+    checkBytes('key', key)
+    checkArgument('timestamp', timestamp, is.bigint)
     const cursor = this.writes()
     const found = seekVersion(cursor, key, timestamp)
     if (isPromise(found)) yield* settle(found)
@@ -88,6 +104,8 @@ export class MvccReader {
    * @param newest the newest record of the key, of any kind
    */
   *newestDataSteps(key: Uint8Array, newest: VersionedWrite): Steps<VersionedWrite | undefined> {
+    checkBytes('key', key)
+    checkArgument('newest', newest, versionedWriteCheck)
     if (isFenced(newest.write, maxTimestamp)) return undefined
     if (newest.write.kind === 'put' || newest.write.kind === 'delete') return newest
     return yield* this.dataWriteSteps(key, newest.commitTs - 1n)
@@ -95,16 +113,22 @@ export class MvccReader {
 
   /** The value of a put record or a put lock. @throws DefaultNotFoundError */
   loadValue(key: Uint8Array, record: ValueHolder): MaybePromise<Uint8Array> {
+    checkBytes('key', key)
+    checkArgument('record', record, valueHolderCheck)
     return loadValue(this.source, key, record)
   }
 
   /** Finds out what became of the transaction that started at `startTs` on `key`. Reads all newer records of the key. */
   commitRecord(key: Uint8Array, startTs: Timestamp): MaybePromise<CommitRecord> {
+    checkBytes('key', key)
+    checkArgument('startTs', startTs, is.bigint)
     return runSteps(this.commitRecordSteps(key, startTs))
   }
 
   /** Same as {@link commitRecord}, for use inside steps. */
   *commitRecordSteps(key: Uint8Array, startTs: Timestamp): Steps<CommitRecord> {
+    checkBytes('key', key)
+    checkArgument('startTs', startTs, is.bigint)
     const cursor = this.writes()
     const found = seekVersion(cursor, key, maxTimestamp)
     if (isPromise(found)) yield* settle(found)
@@ -127,6 +151,8 @@ export class MvccReader {
 
   /** True when the write column family holds anything in `[lowerBound, upperBound)`. */
   hasWrites(lowerBound: Uint8Array, upperBound: Uint8Array): MaybePromise<boolean> {
+    checkBytes('lowerBound', lowerBound)
+    checkBytes('upperBound', upperBound)
     const cursor = this.source.iterate('write', { lowerBound, upperBound, keysOnly: true, expectedCount: 1 })
     const found = cursor.seekToFirst()
     if (isPromise(found)) return found.finally(() => cursor.close())
@@ -152,6 +178,9 @@ export function withReader<T>(
   memoryLocks: MemoryLocks | undefined,
   body: (reader: MvccReader) => Steps<T>,
 ): MaybePromise<T> {
+  checkArgument('source', source, is.engineReader)
+  if (memoryLocks !== undefined) checkArgument('memoryLocks', memoryLocks, memoryLocksCheck)
+  checkArgument('body', body, is.function)
   return runSteps(closing(new MvccReader(source, memoryLocks), body))
 }
 

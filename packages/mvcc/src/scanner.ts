@@ -1,6 +1,6 @@
-import { type EngineIterator, type EngineReader, isPromise, type MaybePromise } from '@stratakv/core'
+import { type EngineIterator, type EngineReader, is, isPromise, type MaybePromise } from '@stratakv/core'
 import { KeyIsLockedError, type MvccError } from './errors.ts'
-import { judgeLock, type ReadView } from './isolation.ts'
+import { isolationLevelCheck, judgeLock, type ReadView } from './isolation.ts'
 import { decodeKey } from './key.ts'
 import { decodeLock } from './lock-record.ts'
 import { runSteps, type Steps, settle, wait } from './steps.ts'
@@ -150,3 +150,15 @@ export abstract class Scanner {
   protected abstract skip(key: Uint8Array): void
   protected abstract nextLock(): MaybePromise<boolean>
 }
+
+export const scanOptionsCheck = is.object<ScanOptions>({
+  lowerBound: is.optional(is.bytes),
+  upperBound: is.optional(is.bytes),
+  order: is.oneOf('ascending', 'descending'),
+  keysOnly: is.optional(is.boolean),
+  expectedCount: is.optional(is.nonNegative),
+  readTs: is.bigint,
+  isolation: isolationLevelCheck,
+  resolvedLocks: is.optional(is.iterable),
+  committedLocks: is.optional(is.iterable),
+})

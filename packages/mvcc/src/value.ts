@@ -1,4 +1,4 @@
-import { chain, type EngineReader, type MaybePromise, type Timestamp } from '@stratakv/core'
+import { chain, type EngineReader, is, type MaybePromise, type Timestamp } from '@stratakv/core'
 import { DefaultNotFoundError } from './errors.ts'
 import { appendTs, decodeKey } from './key.ts'
 
@@ -20,3 +20,5 @@ export function loadValue(source: EngineReader, key: Uint8Array, record: ValueHo
     return value
   })
 }
+
+export const valueHolderCheck = is.having<ValueHolder>({ startTs: is.bigint, shortValue: is.optional(is.bytes) })

@@ -1,5 +1,5 @@
-import { assert, type Timestamp } from '@stratakv/core'
-import { type LockKind, shortValueBytesMax } from './lock-record.ts'
+import { assert, checkArgument, checkBytes, is, type Timestamp } from '@stratakv/core'
+import { type LockKind, lockKindCheck, shortValueBytesMax } from './lock-record.ts'
 import { RecordReader } from './record-reader.ts'
 import { RecordWriter, varintBytes } from './record-writer.ts'
 
@@ -29,7 +29,20 @@ export interface VersionedWrite {
   readonly write: Write
 }
 
+const writeKindCheck = is.keyOf<WriteKind>({ lock: true, put: true, delete: true, rollback: true })
+const writeCheck = is.having<Write>({
+  kind: writeKindCheck,
+  startTs: is.bigint,
+  shortValue: is.optional(is.bytes),
+  hasOverlappedRollback: is.boolean,
+  gcFence: is.optional(is.bigint),
+})
+export const versionedWriteCheck = is.having<VersionedWrite>({ commitTs: is.bigint, write: writeCheck })
+
 export function createWrite(kind: WriteKind, startTs: Timestamp, shortValue?: Uint8Array): Write {
+  checkArgument('kind', kind, writeKindCheck)
+  checkArgument('startTs', startTs, is.bigint)
+  if (shortValue !== undefined) checkBytes('shortValue', shortValue)
   return { kind, startTs, shortValue, hasOverlappedRollback: false, gcFence: undefined }
 }
 
@@ -37,25 +50,33 @@ const protectedMark = 0x70
 
 /** Creates a rollback record. A later rollback of the same key may remove it, unless it is protected. */
 export function createRollback(startTs: Timestamp, isProtected: boolean): Write {
+  checkArgument('startTs', startTs, is.bigint)
+  checkArgument('isProtected', isProtected, is.boolean)
   return createWrite('rollback', startTs, isProtected ? new Uint8Array([protectedMark]) : undefined)
 }
 
 export function isProtectedRollback(write: Write): boolean {
+  checkArgument('write', write, is.anyObject)
   return write.kind === 'rollback' && write.shortValue?.length === 1 && write.shortValue[0] === protectedMark
 }
 
 /** Lets `write` stand for a rollback at its commit timestamp too: see {@link Write.hasOverlappedRollback}. */
 export function withOverlappedRollback(write: Write, gcFence: Timestamp | undefined): Write {
+  checkArgument('write', write, writeCheck)
+  if (gcFence !== undefined) checkArgument('gcFence', gcFence, is.bigint)
   return { ...write, hasOverlappedRollback: true, gcFence }
 }
 
 /** Kind of the write record that replaces a committed lock. */
 export function writeKindOf(kind: LockKind): WriteKind {
+  checkArgument('kind', kind, lockKindCheck)
   return kind === 'pessimistic' ? 'lock' : kind
 }
 
 /** True when a read at `readTs` that reaches this record must treat the key as absent: see {@link Write.gcFence}. */
 export function isFenced(write: Write, readTs: Timestamp): boolean {
+  checkArgument('write', write, is.anyObject)
+  checkArgument('readTs', readTs, is.bigint)
   return write.gcFence !== undefined && write.gcFence !== 0n && write.gcFence <= readTs
 }
 
@@ -82,6 +103,7 @@ function kindOf(byte: number): WriteKind | undefined {
 
 /** Encodes a write record as it is stored (TiKV `components/txn_types/src/write.rs`). Returns a new array. */
 export function encodeWrite(write: Write): Uint8Array {
+  checkArgument('write', write, writeCheck)
   const shortValue = write.shortValue
   const writer = new RecordWriter(
     1 +
@@ -112,6 +134,7 @@ export function encodeWrite(write: Write): Uint8Array {
  * @throws MvccCorruptionError
  */
 export function decodeWrite(record: Uint8Array): Write {
+  checkBytes('record', record)
   const reader = new RecordReader(record, 'write record')
   const kind = kindOf(reader.byte())
   if (kind === undefined) throw reader.corrupted('unknown write type')

@@ -1,6 +1,15 @@
-import type { Clock, Region, RegionId, RegionObserver, Telemetry, WaitForEdge } from '@stratakv/core'
-import { assert } from '@stratakv/core'
-import type { DeadlockLink, DeadlockRequest, DeadlockServer } from './deadlock-link.ts'
+import {
+  assert,
+  type Clock,
+  checkArgument,
+  is,
+  type Region,
+  type RegionId,
+  type RegionObserver,
+  type Telemetry,
+  type WaitForEdge,
+} from '@stratakv/core'
+import { type DeadlockLink, type DeadlockRequest, type DeadlockServer, deadlockLinkCheck } from './deadlock-link.ts'
 import { LeaderStream } from './leader-stream.ts'
 import { type Deadlock, WaitForGraph } from './wait-for-graph.ts'
 
@@ -44,11 +53,22 @@ export interface DeadlockDetector extends DeadlockSearch, DeadlockServer {
   close(): void
 }
 
+const deadlockDetectorDepsCheck = is.object<DeadlockDetectorDeps>({
+  clock: is.clock,
+  link: deadlockLinkCheck,
+  telemetry: is.telemetry,
+})
+const deadlockDetectorOptionsCheck = is.options<DeadlockDetectorOptions>({ edgeTtlMs: is.nonNegative })
+export const deadlockSearchCheck = is.implementing('DeadlockSearch', 'detect', 'cleanUpWaitFor')
+
 /** Creates the deadlock detector of one store. */
 export function createDeadlockDetector(
-  { clock, link, telemetry }: DeadlockDetectorDeps,
+  deps: DeadlockDetectorDeps,
   options: DeadlockDetectorOptions = {},
 ): DeadlockDetector {
+  checkArgument('deps', deps, deadlockDetectorDepsCheck)
+  checkArgument('options', options, deadlockDetectorOptionsCheck)
+  const { clock, link, telemetry } = deps
   const tasks = telemetry.counter({
     name: 'tikv_lock_manager_task_counter',
     help: 'Tasks of the waits for locks and of the deadlock detector.',

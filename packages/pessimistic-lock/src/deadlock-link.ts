@@ -1,4 +1,4 @@
-import type { MaybePromise, Timestamp, WaitForEdge } from '@stratakv/core'
+import { checkArgument, is, type MaybePromise, type Timestamp, type WaitForEdge } from '@stratakv/core'
 import type { Deadlock } from './wait-for-graph.ts'
 
 /** What a store tells the store that searches for deadlocks (`deadlock.DeadlockRequest`). See `WaitForGraph` for what each means. */
@@ -36,8 +36,11 @@ export interface DeadlockServer {
   serve(request: DeadlockRequest): Deadlock | undefined
 }
 
+export const deadlockLinkCheck = is.implementing('DeadlockLink', 'connect')
+
 /** Connects stores in one process. `stores` is looked through for each stream, so stores may be added later. */
 export function inProcessDeadlockLink(stores: Iterable<DeadlockServer>): DeadlockLink {
+  checkArgument('stores', stores, is.iterable)
   return {
     connect({ onDeadlock }) {
       const leader = [...stores].find(({ isLeader }) => isLeader)

@@ -1,3 +1,5 @@
+import { checkBytes } from '@stratakv/core'
+
 const mask = (1n << 64n) - 1n
 // Arbitrary odd numbers that the algorithm prescribes.
 const k0 = 0xc3a5c85c97cb3127n
@@ -19,6 +21,7 @@ function combine(left: bigint, right: bigint, factor: bigint): bigint {
  * farmhashna::Hash64. It takes some microseconds, so it is for keys that a transaction waits for, and for no others.
  */
 export function fingerprint64(key: Uint8Array): bigint {
+  checkBytes('key', key)
   const view = new DataView(key.buffer, key.byteOffset, key.length)
   const { length } = key
   const word = (at: number) => view.getBigUint64(at, true)

@@ -1,4 +1,6 @@
 import {
+  checkArgument,
+  is,
   keyInRange,
   type LockedInMemory,
   type MemoryLocks,
@@ -65,8 +67,17 @@ export interface LockTable extends MemoryLockTable {
 const handOverWriteBytesMax = 512 * 1024
 const regionBytesMaxDefault = 512 * 1024
 
+const lockTableDepsCheck = is.object<LockTableDeps>({ telemetry: is.telemetry })
+const lockTableOptionsCheck = is.options<LockTableOptions>({
+  regionBytesMax: is.nonNegative,
+  totalBytesMax: is.nonNegative,
+})
+
 /** Creates the pessimistic locks in memory of one store. Its `observer` has to be registered with the store before the first snapshot. */
-export function createLockTable({ telemetry }: LockTableDeps, options: LockTableOptions = {}): LockTable {
+export function createLockTable(deps: LockTableDeps, options: LockTableOptions = {}): LockTable {
+  checkArgument('deps', deps, lockTableDepsCheck)
+  checkArgument('options', options, lockTableOptionsCheck)
+  const { telemetry } = deps
   const { regionBytesMax = regionBytesMaxDefault, totalBytesMax = 100 * 1024 * 1024 } = options
   const acquired = telemetry.counter({
     name: 'tikv_in_memory_pessimistic_locking',

@@ -1,7 +1,9 @@
 import {
   type Clock,
+  checkArgument,
   equalBytes,
   type Instant,
+  is,
   type LockWaitEnd,
   type LockWaits,
   type Telemetry,
@@ -9,7 +11,7 @@ import {
   type WaitForEdge,
 } from '@stratakv/core'
 import { hashKey } from '@stratakv/mvcc'
-import type { DeadlockSearch } from './deadlock-detector.ts'
+import { type DeadlockSearch, deadlockSearchCheck } from './deadlock-detector.ts'
 import { fingerprint64 } from './fingerprint.ts'
 
 export interface LockWaitsDeps {
@@ -59,14 +61,24 @@ interface Waiter extends RunningWait {
   readonly resolve: (end: LockWaitEnd) => void
 }
 
+const lockWaitsDepsCheck = is.object<LockWaitsDeps>({
+  clock: is.clock,
+  detector: deadlockSearchCheck,
+  telemetry: is.telemetry,
+})
+const lockWaitsOptionsCheck = is.options<LockWaitsOptions>({
+  waitTimeoutMs: is.nonNegative,
+  wakeUpDelayMs: is.nonNegative,
+})
+
 /**
  * Creates the waits for locks of one store. A transaction that goes on has no lock yet. Its client asks again, and whoever comes first gets the
  * lock. `detector` may be shared with nobody else, because it has one listener.
  */
-export function createLockWaits(
-  { clock, detector, telemetry }: LockWaitsDeps,
-  options: LockWaitsOptions = {},
-): LockWaitTable {
+export function createLockWaits(deps: LockWaitsDeps, options: LockWaitsOptions = {}): LockWaitTable {
+  checkArgument('deps', deps, lockWaitsDepsCheck)
+  checkArgument('options', options, lockWaitsOptionsCheck)
+  const { clock, detector, telemetry } = deps
   let { waitTimeoutMs = 1_000, wakeUpDelayMs = 20 } = options
   let isClosed = false
   /** The waits by the hash of their key. Those for one hash are in the order in which they have begun. */

@@ -1,9 +1,13 @@
 import {
+  checkArgument,
+  checkBytes,
   compareBytes,
   EpochNotMatchError,
+  is,
   keyInRange,
   type LockedInMemory,
   type LockRemoval,
+  lockedInMemoryCheck,
   type MemoryLock,
   type MemoryLocks,
   type Region,
@@ -49,6 +53,8 @@ export class LedRegion {
   }
 }
 
+const locksCheck = is.arrayOf(lockedInMemoryCheck)
+
 class RegionLocks implements MemoryLocks {
   readonly supports = { holds: true }
   readonly #led: LedRegion
@@ -60,10 +66,14 @@ class RegionLocks implements MemoryLocks {
   }
 
   get(key: Uint8Array): MemoryLock | undefined {
+    checkBytes('key', key)
     return this.#entries().get(key)?.lock
   }
 
   scan(start: Uint8Array, end: Uint8Array, limitCount: number): readonly LockedInMemory[] {
+    checkBytes('start', start)
+    checkBytes('end', end)
+    checkArgument('limitCount', limitCount, is.nonNegative)
     const found: { readonly key: Uint8Array; readonly entry: LockEntry }[] = []
     for (const entry of this.#entries().all()) {
       const { key } = entry
@@ -75,11 +85,13 @@ class RegionLocks implements MemoryLocks {
   }
 
   acquire(locks: readonly LockedInMemory[]): 'acquired' | 'refused' {
+    checkArgument('locks', locks, locksCheck)
     const { isLed, isHandingOver, entries } = this.#led
     return isLed && !isHandingOver && this.#isCurrent ? this.#led.acquire(entries, locks) : 'refused'
   }
 
   beginRemoval(keys: readonly Uint8Array[]): LockRemoval | undefined {
+    checkArgument('keys', keys, is.byteArrays)
     // The version is not checked. If it has changed, the write will be refused, and the removal undone.
     let removed: LockEntry[] | undefined
     for (const key of keys) {

@@ -1,4 +1,4 @@
-import type { Instant, Timestamp, WaitForEdge } from '@stratakv/core'
+import { checkArgument, type Instant, is, type Timestamp, type WaitForEdge, waitForEdgeCheck } from '@stratakv/core'
 
 /** Transactions that wait for each other in a circle. */
 export interface Deadlock {
@@ -25,6 +25,11 @@ interface Waiting {
   toldAt: Instant
 }
 
+const waitForGraphOptionsCheck = is.options<WaitForGraphOptions>({
+  edgeTtlMs: is.nonNegative,
+  edgeCountMax: is.nonNegative,
+})
+
 /**
  * Which transactions wait for which, and whether they do so in a circle. It has no clock: callers say what time it is, and `now` must never go
  * back.
@@ -38,7 +43,9 @@ export class WaitForGraph {
   #edgeCount = 0
   #sweptAt: Instant = 0
 
-  constructor({ edgeTtlMs = 1_000, edgeCountMax = 100_000 }: WaitForGraphOptions = {}) {
+  constructor(options: WaitForGraphOptions = {}) {
+    checkArgument('options', options, waitForGraphOptionsCheck)
+    const { edgeTtlMs = 1_000, edgeCountMax = 100_000 } = options
     this.edgeTtlMs = edgeTtlMs
     this.#edgeCountMax = edgeCountMax
   }
@@ -50,6 +57,8 @@ export class WaitForGraph {
 
   /** Adds the edge if it closes no circle. Returns the circle if it does. */
   detect(edge: WaitForEdge, now: Instant): Deadlock | undefined {
+    checkArgument('edge', edge, waitForEdgeCheck)
+    checkArgument('now', now, is.anyNumber)
     this.#sweep(now)
     const known = this.#waiting.get(edge.startTs)?.get(edge.waitsForTs)
     if (known === undefined || this.#isExpired(known, now)) {
@@ -61,7 +70,9 @@ export class WaitForGraph {
   }
 
   /** The transaction does not wait for this key of this other transaction any more. */
-  cleanUpWaitFor({ startTs, waitsForTs, keyHash }: WaitForEdge): void {
+  cleanUpWaitFor(waitForEdge: WaitForEdge): void {
+    checkArgument('waitForEdge', waitForEdge, waitForEdgeCheck)
+    const { startTs, waitsForTs, keyHash } = waitForEdge
     const edges = this.#waiting.get(startTs)?.get(waitsForTs)?.edges
     const at = edges?.findIndex((edge) => edge.keyHash === keyHash) ?? -1
     if (edges === undefined || at < 0) return
@@ -72,6 +83,7 @@ export class WaitForGraph {
 
   /** The transaction waits for nothing any more. */
   cleanUp(startTs: Timestamp): void {
+    checkArgument('startTs', startTs, is.bigint)
     for (const waitsForTs of this.#waiting.get(startTs)?.keys() ?? []) this.#delete(startTs, waitsForTs)
   }
 

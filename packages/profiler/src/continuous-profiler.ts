@@ -2,13 +2,16 @@ import type { MessagePort } from 'node:worker_threads'
 import {
   type Clock,
   ClosedError,
+  checkArgument,
   type FileSystem,
+  is,
   MiB,
   noTelemetry,
   type Random,
   systemClock,
   systemRandom,
   type Telemetry,
+  withDefaults,
 } from '@stratakv/core'
 import { activityText, readActivity } from './activity.ts'
 import { type CpuSampler, openCpuSampler } from './cpu/cpu-sampler.ts'
@@ -17,7 +20,7 @@ import { WorkerProfiles } from './cpu/worker-profiles.ts'
 import { type HeapSampler, openHeapSampler } from './heap/heap-sampler.ts'
 import { IntervalRecorder, type IntervalRecorderOptions, windowMsOf } from './interval-recorder.ts'
 import { type LoopWatch, openLoopWatch } from './loop-load.ts'
-import type { ContinuousProfiler, ProfileKind, Profiles } from './profile.ts'
+import { type ContinuousProfiler, type ProfileKind, type Profiles, profileKindCheck } from './profile.ts'
 import type { LocateFrame } from './stacks/profile-builder.ts'
 import { encodeParts } from './stacks/profile-bytes.ts'
 import { ProfileStore } from './store/profile-store.ts'
@@ -70,6 +73,36 @@ export interface AdjustableProfiler extends ContinuousProfiler {
   adjust(options: Partial<AdjustableOptions>): Promise<void>
 }
 
+const profilerDepsCheck = is.object<ProfilerDeps>({
+  fileSystem: is.fileSystem,
+  clock: is.optional(is.clock),
+  random: is.optional(is.random),
+  telemetry: is.optional(is.telemetry),
+  describe: is.optional(is.function),
+  locate: is.optional(is.function),
+  onTrouble: is.optional(is.function),
+})
+const optionsCheck = is.object<Partial<ProfilerOptions> & Pick<ProfilerOptions, 'directory'>>({
+  directory: is.nonEmptyString,
+  isEnabled: is.optional(is.boolean),
+  recentMsMax: is.optional(is.nonNegative),
+  mergedMsMax: is.optional(is.nonNegative),
+  bytesMax: is.optional(is.nonNegative),
+  freeBytesMin: is.optional(is.nonNegative),
+  intervalMs: is.optional(is.nonNegative),
+  frequencyHz: is.optional(is.nonNegative),
+  overloadDelayMsMax: is.optional(is.nonNegative),
+})
+const adjustOptionsCheck = is.options<Partial<AdjustableOptions>>({
+  bytesMax: is.nonNegative,
+  freeBytesMin: is.nonNegative,
+  intervalMs: is.nonNegative,
+  isEnabled: is.boolean,
+  recentMsMax: is.nonNegative,
+  mergedMsMax: is.nonNegative,
+  overloadDelayMsMax: is.nonNegative,
+})
+
 /**
  * Records the process from now on. A process should have one profiler: two would do the same work twice.
  *
@@ -82,6 +115,8 @@ export async function startProfiler(
   deps: ProfilerDeps,
   options: Partial<ProfilerOptions> & Pick<ProfilerOptions, 'directory'>,
 ): Promise<AdjustableProfiler> {
+  checkArgument('deps', deps, profilerDepsCheck)
+  checkArgument('options', options, optionsCheck)
   const complete: CompleteDeps = {
     fileSystem: deps.fileSystem,
     clock: deps.clock ?? systemClock(),
@@ -91,7 +126,7 @@ export async function startProfiler(
     onTrouble: deps.onTrouble ?? (() => {}),
     locate: deps.locate ?? ((frame) => frame),
   }
-  const all = { ...profilerDefaults, ...options }
+  const all = withDefaults<ProfilerOptions>({ ...profilerDefaults, directory: '' }, options)
   const profiler = new ProcessProfiler(complete, await ProfileStore.open(complete, all), all)
   await profiler.adjust({})
   return profiler
@@ -139,14 +174,16 @@ class ProcessProfiler implements AdjustableProfiler {
   }
 
   thread(name: string): MessagePort {
+    checkArgument('name', name, is.string)
     return this.#workers.connect(name)
   }
 
-  adjust(options: Partial<AdjustableOptions>): Promise<void> {
+  async adjust(options: Partial<AdjustableOptions>): Promise<void> {
+    checkArgument('options', options, adjustOptionsCheck)
     this.#adjusting = this.#adjusting.then(async () => {
       if (this.#closing.signal.aborted) return
       const before = this.#options
-      this.#options = { ...before, ...options }
+      this.#options = withDefaults(before, options)
       this.#store.limit(this.#options)
       const isSame = recorderOptions.every((key) => before[key] === this.#options[key])
       if (isSame && this.#recording !== undefined) return
@@ -159,6 +196,9 @@ class ProcessProfiler implements AdjustableProfiler {
   }
 
   async capture(kind: ProfileKind, durationMs: number, signal?: AbortSignal): Promise<Uint8Array> {
+    checkArgument('kind', kind, profileKindCheck)
+    checkArgument('durationMs', durationMs, is.anyNumber)
+    if (signal !== undefined) checkArgument('signal', signal, is.abortSignal)
     this.#closing.signal.throwIfAborted()
     const { clock, describe, locate } = this.#deps
     if (kind === 'activity') {

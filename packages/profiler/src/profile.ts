@@ -1,4 +1,5 @@
 import type { MessagePort } from 'node:worker_threads'
+import { is } from '@stratakv/core'
 import type { LoopLoad } from './loop-load.ts'
 
 /**
@@ -93,3 +94,5 @@ export interface ContinuousProfiler {
   /** Ends recordings that are under way, and waits for what is being written. Idempotent. */
   close(): Promise<void>
 }
+
+export const profileKindCheck = is.keyOf<ProfileKind>({ activity: true, cpu: true, heap: true })

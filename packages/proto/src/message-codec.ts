@@ -1,4 +1,4 @@
-import type { FieldBudget } from '@stratakv/core'
+import { checkArgument, type FieldBudget, is } from '@stratakv/core'
 import { WireReader } from './wire-reader.ts'
 import { WireWriter } from './wire-writer.ts'
 
@@ -10,6 +10,7 @@ const writer = new WireWriter()
  * very often may write its message by hand in the same way.
  */
 export function encodeWith<T>(writeTo: (writer: WireWriter, message: T) => void, message: T): Uint8Array {
+  checkArgument('writeTo', writeTo, is.function)
   writer.reset()
   writeTo(writer, message)
   return writer.finish()

@@ -1,4 +1,11 @@
-import type { PeerChange, RegionOperator, RegionOrder } from '@stratakv/core'
+import {
+  checkArgument,
+  is,
+  type PeerChange,
+  type RegionOperator,
+  type RegionOrder,
+  regionOperatorCheck,
+} from '@stratakv/core'
 import { ConfChangeType } from './gen/eraftpb.ts'
 import * as metapb from './gen/metapb.ts'
 import * as pdpb from './gen/pdpb.ts'
@@ -16,12 +23,9 @@ const policies = {
 } as const
 
 /** Converts an operator to a message without a header. Keys are shared, not copied. */
-export function operatorToMessage({
-  regionId,
-  epoch,
-  targetPeer,
-  order,
-}: RegionOperator): pdpb.RegionHeartbeatResponse {
+export function operatorToMessage(operator: RegionOperator): pdpb.RegionHeartbeatResponse {
+  checkArgument('operator', operator, regionOperatorCheck)
+  const { regionId, epoch, targetPeer, order } = operator
   return pdpb.RegionHeartbeatResponse.create({
     regionId,
     regionEpoch: { confVer: epoch.confVer, version: epoch.version },
@@ -36,6 +40,7 @@ export function operatorToMessage({
  * @throws UnknownPeerRoleError
  */
 export function operatorFromMessage(message: pdpb.RegionHeartbeatResponse): RegionOperator | undefined {
+  checkArgument('message', message, is.anyObject)
   const { regionId, regionEpoch, targetPeer } = message
   const order = orderOf(message)
   if (order === undefined || targetPeer === undefined) return undefined

@@ -1,10 +1,11 @@
-import type { Peer, PeerRole, Region } from '@stratakv/core'
+import { checkArgument, is, type Peer, type PeerRole, peerCheck, type Region, regionCheck } from '@stratakv/core'
 import { UnknownPeerRoleError } from './errors.ts'
 import * as metapb from './gen/metapb.ts'
 
 const roleByNumber: readonly PeerRole[] = ['voter', 'learner', 'incoming-voter', 'demoting-voter']
 
 export function peerToMessage(peer: Peer): metapb.Peer {
+  checkArgument('peer', peer, peerCheck)
   return metapb.Peer.create({
     id: peer.id,
     storeId: peer.storeId,
@@ -14,6 +15,7 @@ export function peerToMessage(peer: Peer): metapb.Peer {
 
 /** @throws UnknownPeerRoleError */
 export function peerFromMessage(message: metapb.Peer): Peer {
+  checkArgument('message', message, is.anyObject)
   const role = roleByNumber[message.role]
   if (role === undefined) throw new UnknownPeerRoleError(message.id, message.role)
   return { id: message.id, storeId: message.storeId, role }
@@ -21,6 +23,7 @@ export function peerFromMessage(message: metapb.Peer): Peer {
 
 /** Keys are shared, not copied. */
 export function regionToMessage(region: Region): metapb.Region {
+  checkArgument('region', region, regionCheck)
   return metapb.Region.create({
     id: region.id,
     startKey: region.startKey,
@@ -32,6 +35,7 @@ export function regionToMessage(region: Region): metapb.Region {
 
 /** Keys are shared, not copied. A missing epoch reads as version 0, which no region has. @throws UnknownPeerRoleError */
 export function regionFromMessage(message: metapb.Region): Region {
+  checkArgument('message', message, is.anyObject)
   return {
     id: message.id,
     startKey: message.startKey,

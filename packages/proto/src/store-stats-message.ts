@@ -1,4 +1,4 @@
-import type { RegionReads, StoreStats } from '@stratakv/core'
+import { checkArgument, is, type RegionReads, type StoreStats } from '@stratakv/core'
 import { PeerStat, type RecordPair, StoreStats as StoreStatsMessage } from './gen/pdpb.ts'
 
 /**
@@ -9,6 +9,7 @@ const proposeWaitKey = 'stratakv-propose-wait-us'
 const loopDelayKey = 'stratakv-loop-delay-us'
 
 export function storeStatsToMessage(stats: StoreStats): StoreStatsMessage {
+  checkArgument('stats', stats, is.anyObject)
   const latencies: readonly [string, number | undefined][] = [
     [proposeWaitKey, stats.proposeWaitMs],
     [loopDelayKey, stats.loopDelayMs],
@@ -38,6 +39,7 @@ export function storeStatsToMessage(stats: StoreStats): StoreStatsMessage {
 }
 
 export function storeStatsFromMessage(message: StoreStatsMessage): StoreStats {
+  checkArgument('message', message, is.anyObject)
   const proposeWaitMs = latencyMs(message.opLatencies, proposeWaitKey)
   const loopDelayMs = latencyMs(message.opLatencies, loopDelayKey)
   return {

@@ -1,5 +1,7 @@
 import {
   type ByteCount,
+  checkArgument,
+  is,
   type LogIndex,
   MiB,
   type RaftLogChange,
@@ -63,11 +65,18 @@ export class RaftLogSourceChangedError extends StrataError {
   }
 }
 
+const raftLogCopyOptionsCheck = is.options<RaftLogCopyOptions>({
+  onProgress: is.function,
+  bytesPerBatch: is.number(1),
+  signal: is.abortSignal,
+})
+
 /**
  * True when a copy into `engine` was stopped, failed or crashed. No node may be started on such an engine. Another copy starts
  * from the beginning.
  */
 export async function isUnfinishedCopy(engine: RaftLogEngine): Promise<boolean> {
+  checkArgument('engine', engine, is.raftLogEngine)
   return (await engine.get(copyRegionId, copyKey)) !== undefined
 }
 
@@ -87,6 +96,9 @@ export async function copyRaftLogs(
   target: RaftLogEngine,
   options: RaftLogCopyOptions = {},
 ): Promise<RaftLogCopyProgress> {
+  checkArgument('source', source, is.raftLogEngine)
+  checkArgument('target', target, is.raftLogEngine)
+  checkArgument('options', options, raftLogCopyOptionsCheck)
   if (await isUnfinishedCopy(source)) throw new RaftLogUnfinishedCopyError()
   await empty(target)
   const regions = regionsOf(source)

@@ -1,3 +1,4 @@
+import { is } from '@stratakv/core'
 import type { LogQueue } from './format/file-name.ts'
 
 /** Is told what the engine does, synchronously and in order. Its methods must not throw. */
@@ -11,3 +12,10 @@ export interface RaftEngineListener {
   /** The file was removed or is kept to be used again. So were all files before it. */
   onPurged?(queue: LogQueue, seq: number): void
 }
+
+export const raftEngineListenerCheck = is.having<RaftEngineListener>({
+  onFileOpened: is.optional(is.function),
+  onAppended: is.optional(is.function),
+  onApplied: is.optional(is.function),
+  onPurged: is.optional(is.function),
+})

@@ -1,5 +1,5 @@
-import { GiB, KiB, MiB, StrataError } from '@stratakv/core'
-import type { FormatVersion } from './format/file-header.ts'
+import { GiB, is, KiB, MiB, StrataError } from '@stratakv/core'
+import { type FormatVersion, formatVersionCheck } from './format/file-header.ts'
 
 /**
  * What to do with damaged files when the engine is opened.
@@ -168,3 +168,29 @@ export function sanitizeOptions(options: RaftEngineOptions): SanitizedOptions {
     readCacheSize: size('read-cache-size', options.readCacheSize ?? MiB(8), 0, 'a number of bytes'),
   }
 }
+
+const recoveryModeCheck = is.keyOf<RecoveryMode>({
+  'absolute-consistency': true,
+  'tolerate-tail-corruption': true,
+  'tolerate-any-corruption': true,
+})
+export const raftEngineOptionsCheck = is.object<RaftEngineOptions>({
+  directory: is.nonEmptyString,
+  spillDirectory: is.optional(is.string),
+  recoveryMode: is.optional(recoveryModeCheck),
+  recoveryReadBlockSize: is.optional(is.nonNegative),
+  recoveryThreads: is.optional(is.nonNegative),
+  batchCompressionThreshold: is.optional(is.nonNegative),
+  compressionLevel: is.optional(is.nonNegative),
+  bytesPerSync: is.optional(is.nonNegative),
+  formatVersion: is.optional(formatVersionCheck),
+  targetFileSize: is.optional(is.nonNegative),
+  purgeThreshold: is.optional(is.nonNegative),
+  purgeRewriteThreshold: is.optional(is.nonNegative),
+  purgeRewriteGarbageRatio: is.optional(is.nonNegative),
+  memoryLimit: is.optional(is.nonNegative),
+  enableLogRecycle: is.optional(is.boolean),
+  prefillForRecycle: is.optional(is.boolean),
+  prefillLimit: is.optional(is.nonNegative),
+  readCacheSize: is.optional(is.nonNegative),
+})

@@ -1,8 +1,11 @@
 import {
   type Clock,
   ClosedError,
+  checkArgument,
+  checkBytes,
   type FileLock,
   type FileSystem,
+  is,
   type LogIndex,
   type MaybePromise,
   noTelemetry,
@@ -15,6 +18,10 @@ import {
   type RaftLogValueRange,
   type RaftLogWriteOptions,
   type RegionId,
+  raftLogChangeCheck,
+  raftLogReadOptionsCheck,
+  raftLogValueRangeCheck,
+  raftLogWriteOptionsCheck,
   type Telemetry,
 } from '@stratakv/core'
 import { createChecksum, createCompressor, createKernels, findNativeChecksum } from '@stratakv/wasm'
@@ -23,13 +30,13 @@ import { BlockReader } from './block-reader.ts'
 import { EntryReader } from './entry-reader.ts'
 import { BatchReader } from './format/batch-reader.ts'
 import { LogBatchWriter } from './format/batch-writer.ts'
-import type { RaftEngineListener } from './listener.ts'
+import { type RaftEngineListener, raftEngineListenerCheck } from './listener.ts'
 import { LiveCounts } from './live-counts.ts'
 import { listLogFiles, lockDirectories } from './log-directory.ts'
 import { FileTable } from './log-file.ts'
 import { LogPipe, type LogPipeDeps } from './log-pipe.ts'
 import { RaftEngineMetrics } from './metrics.ts'
-import { type RaftEngineOptions, sanitizeOptions } from './options.ts'
+import { type RaftEngineOptions, raftEngineOptionsCheck, sanitizeOptions } from './options.ts'
 import { Poison } from './poison.ts'
 import { Purger } from './purger.ts'
 import { recoverQueue } from './recovery.ts'
@@ -70,11 +77,21 @@ export interface RaftEngineStats {
   readonly memoryBytes: number
 }
 
+const raftEngineDepsCheck = is.object<RaftEngineDeps>({
+  fileSystem: is.fileSystem,
+  clock: is.clock,
+  telemetry: is.optional(is.telemetry),
+  listeners: is.optional(is.arrayOf(raftEngineListenerCheck)),
+})
+const changesCheck = is.arrayOf(raftLogChangeCheck)
+
 /**
  * Opens the log in `options.directory` and reads it back. No other engine may have it open.
  * @throws RaftEngineOptionError, RaftLogCorruptionError, FileLockedError, NoSpaceError, FileIoError
  */
 export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOptions): Promise<RaftEngine> {
+  checkArgument('deps', deps, raftEngineDepsCheck)
+  checkArgument('options', options, raftEngineOptionsCheck)
   const sanitized = sanitizeOptions(options)
   const { fileSystem, clock, listeners = [] } = deps
   const kernels = createKernels()
@@ -195,7 +212,14 @@ class OpenRaftEngine implements RaftEngine {
     this.#parts = parts
   }
 
-  write(changes: readonly RaftLogChange[], { sync }: RaftLogWriteOptions): Promise<number> {
+  write(changes: readonly RaftLogChange[], options: RaftLogWriteOptions): Promise<number> {
+    try {
+      checkArgument('changes', changes, changesCheck)
+      checkArgument('options', options, raftLogWriteOptionsCheck)
+    } catch (error) {
+      return Promise.reject(error)
+    }
+    const { sync } = options
     if (this.#closing !== undefined) return Promise.reject(closed())
     return this.#parts.writes.write(changes, sync)
   }
@@ -206,6 +230,8 @@ class OpenRaftEngine implements RaftEngine {
   }
 
   get(regionId: RegionId, key: Uint8Array): Uint8Array | undefined {
+    checkArgument('regionId', regionId, is.unsigned)
+    checkBytes('key', key)
     this.#checkOpen()
     const { clock, metrics, regions } = this.#parts
     const started = clock.now()
@@ -215,11 +241,15 @@ class OpenRaftEngine implements RaftEngine {
   }
 
   values(regionId: RegionId, range: RaftLogValueRange = {}): readonly RaftLogValue[] {
+    checkArgument('regionId', regionId, is.unsigned)
+    checkArgument('range', range, raftLogValueRangeCheck)
     this.#checkOpen()
     return this.#parts.regions.get(regionId)?.values(range) ?? []
   }
 
   entry(regionId: RegionId, index: LogIndex): MaybePromise<Uint8Array | undefined> {
+    checkArgument('regionId', regionId, is.unsigned)
+    checkArgument('index', index, is.anyNumber)
     this.#checkOpen()
     const region = this.#parts.regions.get(regionId)
     const firstIndex = region?.firstIndex
@@ -233,8 +263,13 @@ class OpenRaftEngine implements RaftEngine {
     regionId: RegionId,
     from: LogIndex,
     to: LogIndex,
-    { bytesMax = Number.POSITIVE_INFINITY }: RaftLogReadOptions = {},
+    options: RaftLogReadOptions = {},
   ): MaybePromise<readonly Uint8Array[]> {
+    checkArgument('regionId', regionId, is.unsigned)
+    checkArgument('from', from, is.anyNumber)
+    checkArgument('to', to, is.anyNumber)
+    checkArgument('options', options, raftLogReadOptionsCheck)
+    const { bytesMax = Number.POSITIVE_INFINITY } = options
     this.#checkOpen()
     if (from >= to) return []
     const region = this.#parts.regions.get(regionId)
@@ -257,11 +292,13 @@ class OpenRaftEngine implements RaftEngine {
   }
 
   firstIndex(regionId: RegionId): LogIndex | undefined {
+    checkArgument('regionId', regionId, is.unsigned)
     this.#checkOpen()
     return this.#parts.regions.get(regionId)?.firstIndex
   }
 
   lastIndex(regionId: RegionId): LogIndex | undefined {
+    checkArgument('regionId', regionId, is.unsigned)
     this.#checkOpen()
     return this.#parts.regions.get(regionId)?.lastIndex
   }

@@ -1,3 +1,5 @@
+import { is } from '@stratakv/core'
+
 /** Id of one node of a group. 0 means no node. */
 export type NodeId = number
 
@@ -14,3 +16,11 @@ export interface ConfState {
   /** True when the leader leaves the joint configuration by itself, as soon as the change that entered it is applied. */
   readonly autoLeave: boolean
 }
+
+export const confStateCheck = is.having<ConfState>({
+  voters: is.arrayOf(is.anyNumber),
+  learners: is.arrayOf(is.anyNumber),
+  votersOutgoing: is.arrayOf(is.anyNumber),
+  learnersNext: is.arrayOf(is.anyNumber),
+  autoLeave: is.boolean,
+})

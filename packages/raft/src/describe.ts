@@ -1,12 +1,19 @@
-import type { ConfChange, ConfChangeSingle, ConfChangeType } from './conf-change.ts'
-import type { ConfState, NodeId } from './conf-state.ts'
-import type { Entry, EntryType } from './entry.ts'
+import { checkArgument, is } from '@stratakv/core'
+import {
+  type ConfChange,
+  type ConfChangeSingle,
+  type ConfChangeType,
+  confChangeCheck,
+  confChangeSingleCheck,
+} from './conf-change.ts'
+import { type ConfState, confStateCheck, type NodeId } from './conf-state.ts'
+import { type Entry, type EntryType, entryTypeCheck } from './entry.ts'
 import type { Membership } from './membership/membership.ts'
 import { ascending } from './membership/membership.ts'
-import type { MessageType } from './message.ts'
+import { type MessageType, messageTypeCheck } from './message.ts'
 import type { Progress, ProgressState } from './progress/progress.ts'
 import { isJoint } from './quorum/joint.ts'
-import type { RaftRole } from './role.ts'
+import { type RaftRole, raftRoleCheck } from './role.ts'
 
 /** Message names as in etcd's log lines and scenario files. */
 const messageNames: Readonly<Record<MessageType, string>> = {
@@ -68,20 +75,27 @@ const transitionNames = {
   explicit: 'ConfChangeTransitionJointExplicit',
 } as const
 
+const changesCheck = is.arrayOf(confChangeSingleCheck)
+const entryCheck = is.having({ type: entryTypeCheck, data: is.bytes })
+
 export function messageName(type: MessageType): string {
+  checkArgument('type', type, messageTypeCheck)
   return messageNames[type]
 }
 
 export function roleName(role: RaftRole): string {
+  checkArgument('role', role, raftRoleCheck)
   return roleNames[role]
 }
 
 export function entryName(type: EntryType): string {
+  checkArgument('type', type, entryTypeCheck)
   return entryNames[type]
 }
 
 /** Node ids are printed in hexadecimal. */
 export function idText(id: NodeId): string {
+  checkArgument('id', id, is.unsigned)
   return id.toString(16)
 }
 
@@ -96,6 +110,7 @@ export type ProgressField =
   | 'inflights'
 
 export function progressText(progress: Readonly<Pick<Progress, ProgressField>>): string {
+  checkArgument('progress', progress, is.anyObject)
   const { state, match, next, isLearner, isPaused, pendingSnapshot, isRecentlyActive, inflights } = progress
   let text = `${stateNames[state]} match=${match} next=${next}`
   if (isLearner) text += ' learner'
@@ -106,7 +121,9 @@ export function progressText(progress: Readonly<Pick<Progress, ProgressField>>):
   return text
 }
 
-export function membershipText({ voters, learners, learnersNext, autoLeave }: Membership): string {
+export function membershipText(membership: Membership): string {
+  checkArgument('membership', membership, is.anyObject)
+  const { voters, learners, learnersNext, autoLeave } = membership
   let text = `voters=${idsText(voters.incoming)}`
   if (isJoint(voters)) text += `&&${idsText(voters.outgoing)}`
   if (learners.size > 0) text += ` learners=${idsText(learners)}`
@@ -116,6 +133,7 @@ export function membershipText({ voters, learners, learnersNext, autoLeave }: Me
 }
 
 export function confStateText(state: ConfState): string {
+  checkArgument('state', state, confStateCheck)
   const { voters, votersOutgoing, learners, learnersNext, autoLeave } = state
   const list = (ids: readonly NodeId[]): string => `[${ids.join(' ')}]`
   return `Voters:${list(voters)} VotersOutgoing:${list(votersOutgoing)} Learners:${list(learners)} LearnersNext:${list(learnersNext)} AutoLeave:${autoLeave}`
@@ -130,11 +148,15 @@ const changeLetters: Readonly<Record<ConfChangeType, string>> = {
 
 /** For example `v1 l2 r3`: 1 becomes a voter, 2 becomes a learner, 3 is removed. */
 export function changesText(changes: readonly ConfChangeSingle[]): string {
+  checkArgument('changes', changes, changesCheck)
   return changes.map(({ type, nodeId }) => `${changeLetters[type]}${nodeId}`).join(' ')
 }
 
 /** A membership change as etcd prints it in log lines. Empty for an entry without data. */
-export function confChangeText({ type, data }: Pick<Entry, 'type' | 'data'>, change: ConfChange): string {
+export function confChangeText(entry: Pick<Entry, 'type' | 'data'>, change: ConfChange): string {
+  checkArgument('entry', entry, entryCheck)
+  checkArgument('change', change, confChangeCheck)
+  const { type, data } = entry
   if (data.length === 0) return ''
   const fields = change.changes.map(({ type: kind, nodeId }) => `type:${changeNames[kind]} node_id:${nodeId}`)
   const context = change.context.length > 0 ? [`context:${JSON.stringify(decoder.decode(change.context))}`] : []

@@ -1,7 +1,10 @@
+import { checkArgument, is } from '@stratakv/core'
 import type { Entry } from './entry.ts'
 
 /** Approximate size of an entry in a protobuf message. Message and batch limits count these bytes. */
-export function entryBytes({ term, index, data, context }: Entry): number {
+export function entryBytes(entry: Entry): number {
+  checkArgument('entry', entry, is.anyObject)
+  const { term, index, data, context } = entry
   let bytes = 2 + 1 + varintBytes(term) + 1 + varintBytes(index)
   if (data.length > 0) bytes += 1 + varintBytes(data.length) + data.length
   if (context.length > 0) bytes += 1 + varintBytes(context.length) + context.length
@@ -9,6 +12,7 @@ export function entryBytes({ term, index, data, context }: Entry): number {
 }
 
 export function entriesBytes(entries: readonly Entry[]): number {
+  checkArgument('entries', entries, is.array)
   let bytes = 0
   for (const entry of entries) bytes += entryBytes(entry)
   return bytes
@@ -23,6 +27,8 @@ export function payloadBytes(entries: readonly Pick<Entry, 'data'>[]): number {
 
 /** The first entries that fit into `bytesMax` together. The first entry is always included, even if it is larger. */
 export function limitEntries(entries: readonly Entry[], bytesMax: number): readonly Entry[] {
+  checkArgument('entries', entries, is.array)
+  checkArgument('bytesMax', bytesMax, is.anyNumber)
   let bytes = 0
   for (let at = 0; at < entries.length; at++) {
     bytes += entryBytes(entries[at]!)

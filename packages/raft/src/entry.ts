@@ -1,4 +1,4 @@
-import type { LogIndex, Term } from '@stratakv/core'
+import { is, type LogIndex, type Term } from '@stratakv/core'
 
 export type EntryType = 'normal' | 'conf-change' | 'conf-change-v2'
 
@@ -15,3 +15,12 @@ export interface Entry {
 
 /** What a caller proposes: an entry before it has a term and an index. */
 export type Proposal = Pick<Entry, 'type' | 'data' | 'context'>
+
+export const entryTypeCheck = is.keyOf<EntryType>({ normal: true, 'conf-change': true, 'conf-change-v2': true })
+export const entryCheck = is.having<Entry>({
+  type: entryTypeCheck,
+  term: is.anyNumber,
+  index: is.anyNumber,
+  data: is.bytes,
+  context: is.bytes,
+})

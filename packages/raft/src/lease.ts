@@ -1,4 +1,4 @@
-import type { Instant, Term } from '@stratakv/core'
+import { checkArgument, type Instant, is, type Term } from '@stratakv/core'
 
 /**
  * Until when a leader may answer reads by itself: nobody else can have been elected before, as voters that have heard of it
@@ -15,11 +15,14 @@ export class Lease {
   #forfeitedTerm: Term = 0
 
   constructor(lengthMs: number) {
+    checkArgument('lengthMs', lengthMs, is.anyNumber)
     this.#lengthMs = lengthMs
   }
 
   /** A majority has heard of the leader of `term` from a message that was sent at `sentAt` or later. */
   renew(term: Term, sentAt: Instant): void {
+    checkArgument('term', term, is.anyNumber)
+    checkArgument('sentAt', sentAt, is.anyNumber)
     if (term === this.#forfeitedTerm) return
     if (term !== this.#term) this.#until = Number.NEGATIVE_INFINITY
     this.#term = term
@@ -28,6 +31,7 @@ export class Lease {
 
   /** Leadership was offered to another. */
   forfeit(term: Term): void {
+    checkArgument('term', term, is.anyNumber)
     this.#forfeitedTerm = term
     this.expire()
   }
@@ -37,11 +41,14 @@ export class Lease {
   }
 
   isValid(term: Term, now: Instant): boolean {
+    checkArgument('term', term, is.anyNumber)
+    checkArgument('now', now, is.anyNumber)
     return term === this.#term && now < this.#until
   }
 
   /** Whether it should be renewed before it runs out, as readers come. */
   isEnding(now: Instant): boolean {
+    checkArgument('now', now, is.anyNumber)
     return now >= this.#until - this.#lengthMs / 4
   }
 }

@@ -1,3 +1,5 @@
+import { is } from '@stratakv/core'
+
 export type RaftLogLevel = 'debug' | 'info' | 'warn' | 'error'
 
 /** Receives a node's log lines. The text of a line is built only if `isEnabled` allows its level. */
@@ -10,3 +12,5 @@ export const silentLogger: RaftLogger = {
   isEnabled: () => false,
   log: () => {},
 }
+
+export const raftLoggerCheck = is.implementing('RaftLogger', 'isEnabled', 'log')

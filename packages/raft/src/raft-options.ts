@@ -1,8 +1,8 @@
-import { assert, type LogIndex, type Random } from '@stratakv/core'
-import type { ConfChangeCodec } from './conf-change.ts'
+import { assert, is, type LogIndex, type Random } from '@stratakv/core'
+import { type ConfChangeCodec, confChangeCodecCheck } from './conf-change.ts'
 import type { NodeId } from './conf-state.ts'
-import { type RaftLogger, silentLogger } from './logger.ts'
-import type { RaftStorage } from './storage.ts'
+import { type RaftLogger, raftLoggerCheck, silentLogger } from './logger.ts'
+import { type RaftStorage, raftStorageCheck } from './storage.ts'
 
 /** What a node needs from its host. */
 export interface RaftDeps {
@@ -114,3 +114,29 @@ export function sanitizeRaftOptions(options: RaftOptions, logger: RaftLogger = s
   assert(sanitized.reads === 'safe' || sanitized.checkQuorum, 'lease reads need checkQuorum')
   return sanitized
 }
+
+export const raftDepsCheck = is.object<RaftDeps>({
+  storage: raftStorageCheck,
+  confChanges: confChangeCodecCheck,
+  random: is.random,
+  logger: is.optional(raftLoggerCheck),
+})
+export const raftOptionsCheck = is.object<RaftOptions>({
+  id: is.nonNegative,
+  electionTicks: is.nonNegative,
+  heartbeatTicks: is.nonNegative,
+  applied: is.optional(is.nonNegative),
+  messageBytesMax: is.optional(is.nonNegative),
+  applyingBytesMax: is.optional(is.nonNegative),
+  uncommittedBytesMax: is.optional(is.nonNegative),
+  inflightCountMax: is.optional(is.nonNegative),
+  inflightBytesMax: is.optional(is.nonNegative),
+  checkQuorum: is.optional(is.boolean),
+  preVote: is.optional(is.boolean),
+  reads: is.optional(is.oneOf('lease', 'safe')),
+  stepsDownOnRemoval: is.optional(is.boolean),
+  skipsConfChangeChecks: is.optional(is.boolean),
+  reportsCommit: is.optional(is.boolean),
+  tellsCommitLater: is.optional(is.boolean),
+  avoidsSplitVotes: is.optional(is.boolean),
+})

@@ -1,5 +1,4 @@
-import type { LogIndex, Term } from '@stratakv/core'
-import { StrataError } from '@stratakv/core'
+import { is, type LogIndex, StrataError, type Term } from '@stratakv/core'
 import type { ConfState } from './conf-state.ts'
 import type { Entry } from './entry.ts'
 import type { HardState, Snapshot } from './message.ts'
@@ -48,3 +47,5 @@ export class RaftSnapshotUnavailableError extends StrataError {
     super('the snapshot is not ready yet')
   }
 }
+
+export const raftStorageCheck = is.implementing('RaftStorage', 'initialState', 'firstIndex')

@@ -1,3 +1,4 @@
+import { checkArgument, is } from '@stratakv/core'
 import type { Message } from './message.ts'
 
 /**
@@ -9,6 +10,7 @@ export class VoteEmbargo {
   #ticksLeft: number
 
   constructor(ticks: number) {
+    checkArgument('ticks', ticks, is.anyNumber)
     this.#ticksLeft = ticks
   }
 
@@ -17,7 +19,9 @@ export class VoteEmbargo {
   }
 
   /** True when the message may be given to Raft. */
-  lets({ type, context }: Message): boolean {
+  lets(message: Message): boolean {
+    checkArgument('message', message, is.anyObject)
+    const { type, context } = message
     if (this.#ticksLeft === 0 || (type !== 'vote' && type !== 'pre-vote')) return true
     return context.length > 0
   }

@@ -1,4 +1,4 @@
-import { GiB, type Modify } from '@stratakv/core'
+import { checkArgument, GiB, is, type Modify } from '@stratakv/core'
 
 export interface DiskSpaceGateOptions {
   /**
@@ -16,6 +16,12 @@ export interface DiskSpaceGateOptions {
 /** A disk that writes 1 GiB/s fills this much between two reports of the free space, which come once a second. */
 const roomBytesMin = GiB(1)
 
+const diskSpaceGateOptionsCheck = is.object<DiskSpaceGateOptions>({
+  reserveBytes: is.anyOf(is.nonNegative, is.function),
+  copyCount: is.optional(is.nonNegative),
+})
+export const diskSpaceGateCheck = is.implementing('DiskSpaceGate', 'wrote', 'report')
+
 /**
  * Decides which writes a nearly full disk still takes. It does no I/O: its owner reports the free space from time to time. The gate counts
  * what is written between two reports, because a fast disk fills the reserve within a second.
@@ -29,6 +35,7 @@ export class DiskSpaceGate {
   #availableBytes = Number.POSITIVE_INFINITY
 
   constructor(options: DiskSpaceGateOptions) {
+    checkArgument('options', options, diskSpaceGateOptionsCheck)
     const { reserveBytes } = options
     this.#reserve = typeof reserveBytes === 'function' ? reserveBytes : () => reserveBytes
     this.#copyCount = options.copyCount ?? 3
@@ -36,11 +43,13 @@ export class DiskSpaceGate {
 
   /** Counts a write that is about to go to the disk. */
   wrote(sizeBytes: number): void {
+    checkArgument('sizeBytes', sizeBytes, is.anyNumber)
     this.#availableBytes -= sizeBytes * this.#copyCount
   }
 
   /** `availableBytes`: what the file system reports as free for this process. */
   report(availableBytes: number): void {
+    checkArgument('availableBytes', availableBytes, is.anyNumber)
     this.#availableBytes = availableBytes
   }
 
@@ -60,6 +69,7 @@ export class DiskSpaceGate {
 
   /** Why these changes are refused; `undefined` when they pass. @param addsData see `KvContext.addsData` */
   refusal(changes: readonly Modify[], addsData = false): string | undefined {
+    checkArgument('changes', changes, is.array)
     if (!this.isLow) return undefined
     const bringsData = changes.some(
       (change) => change.type === 'put' && (change.cf === 'default' || change.cf === 'lock'),

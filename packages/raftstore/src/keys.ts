@@ -1,4 +1,4 @@
-import { assert, type RegionId } from '@stratakv/core'
+import { assert, checkArgument, checkBytes, is, type RegionId } from '@stratakv/core'
 
 /*
  * The physical key layout of a store, as TiKV 6.1 has it (components/keys/src/lib.rs). Bytes on disk: never renumber.
@@ -43,13 +43,18 @@ function regionKey(kind: number, regionId: RegionId, suffix: number): Uint8Array
 }
 
 /** Where a region's range, epoch, peers and peer state live, in CF raft. */
-export const regionStateKey = (regionId: RegionId): Uint8Array =>
-  regionKey(regionMetaPrefix, regionId, regionStateSuffix)
+export const regionStateKey = (regionId: RegionId): Uint8Array => {
+  checkArgument('regionId', regionId, is.unsigned)
+  return regionKey(regionMetaPrefix, regionId, regionStateSuffix)
+}
 /** Where the epoch of the last snapshot that a region was restored from lives, in CF raft. Our own; TiKV has nothing like it. */
 export const restoredEpochKey = (regionId: RegionId): Uint8Array =>
   regionKey(regionMetaPrefix, regionId, restoredEpochSuffix)
 /** Where a region's applied index and truncated log position live, in CF raft. */
-export const applyStateKey = (regionId: RegionId): Uint8Array => regionKey(regionRaftPrefix, regionId, applyStateSuffix)
+export const applyStateKey = (regionId: RegionId): Uint8Array => {
+  checkArgument('regionId', regionId, is.unsigned)
+  return regionKey(regionRaftPrefix, regionId, applyStateSuffix)
+}
 
 /** True for the keys made by {@link regionStateKey}: the range between the bounds also holds other kinds. */
 export function isRegionStateKey(key: Uint8Array): boolean {
@@ -63,6 +68,7 @@ export function isRegionStateKey(key: Uint8Array): boolean {
 
 /** The physical form of a logical key. */
 export function dataKey(logical: Uint8Array): Uint8Array {
+  checkBytes('logical', logical)
   const key = new Uint8Array(logical.length + 1)
   key[0] = dataPrefix
   key.set(logical, 1)
@@ -71,11 +77,13 @@ export function dataKey(logical: Uint8Array): Uint8Array {
 
 /** The physical form of an exclusive upper bound, where empty means unbounded. */
 export function dataEndKey(logicalEnd: Uint8Array): Uint8Array {
+  checkBytes('logicalEnd', logicalEnd)
   return logicalEnd.length === 0 ? dataMaxKey : dataKey(logicalEnd)
 }
 
 /** The logical key inside a physical one: a view. */
 export function logicalKey(physical: Uint8Array): Uint8Array {
+  checkBytes('physical', physical)
   assert(physical[0] === dataPrefix, 'data keys begin with z')
   return physical.subarray(1)
 }

@@ -1,4 +1,12 @@
-import { assert, type KvEngine, type LogIndex, type RaftLogEngine, type RegionId } from '@stratakv/core'
+import {
+  assert,
+  checkArgument,
+  is,
+  type KvEngine,
+  type LogIndex,
+  type RaftLogEngine,
+  type RegionId,
+} from '@stratakv/core'
 import { RaftLogLostError } from './errors.ts'
 import { applyStateKey } from './keys.ts'
 import { loadRegionRecords } from './region-records.ts'
@@ -30,11 +38,16 @@ export interface LostLog {
   readonly canBeLeft: boolean
 }
 
+const closedStoreCheck = is.having<ClosedStore>({ engine: is.kvEngine, logEngine: is.raftLogEngine })
+const lostLogCheck = is.having<LostLog>({ regionId: is.unsigned, appliedIndex: is.anyNumber, canBeLeft: is.boolean })
+
 /**
  * Finds the regions for which `RaftStore.open` would throw a RaftLogLostError. A log engine without an owner is given the store's identity.
  * @throws ForeignRaftLogError, StateRecordError
  */
-export async function findLostLogs({ engine, logEngine }: ClosedStore): Promise<readonly LostLog[]> {
+export async function findLostLogs(store: ClosedStore): Promise<readonly LostLog[]> {
+  checkArgument('store', store, closedStoreCheck)
+  const { engine, logEngine } = store
   await claimLog(engine, logEngine)
   const found: LostLog[] = []
   for (const record of await loadRegionRecords(engine)) {
@@ -63,10 +76,11 @@ export async function findLostLogs({ engine, logEngine }: ClosedStore): Promise<
  *
  * After a crash within this function the log still counts as lost, and the function can be called again.
  */
-export async function leaveLostLog(
-  { engine, logEngine }: ClosedStore,
-  { regionId, canBeLeft }: LostLog,
-): Promise<void> {
+export async function leaveLostLog(store: ClosedStore, log: LostLog): Promise<void> {
+  checkArgument('store', store, closedStoreCheck)
+  checkArgument('log', log, lostLogCheck)
+  const { engine, logEngine } = store
+  const { regionId, canBeLeft } = log
   assert(canBeLeft, 'a log is left only where nothing is lost by it')
   const record = (await loadRegionRecords(engine)).find(({ region }) => region.id === regionId)!
   const applied = await appliedPosition(engine, record)

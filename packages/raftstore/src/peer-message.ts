@@ -1,4 +1,4 @@
-import type { Peer, Region, RegionEpoch, RegionId } from '@stratakv/core'
+import { is, type Peer, type Region, type RegionEpoch, type RegionId } from '@stratakv/core'
 import type { Message } from '@stratakv/raft'
 
 /** A message from one peer of a region to another (raft_serverpb.RaftMessage). */
@@ -34,3 +34,5 @@ export interface PeerTransport {
    */
   sendSnapshot(message: PeerMessage, chunks: AsyncIterable<Uint8Array>, done: (isTaken: boolean) => void): void
 }
+
+export const peerTransportCheck = is.implementing('PeerTransport', 'send', 'sendSnapshot')

@@ -1,14 +1,18 @@
 import {
+  checkArgument,
   DataIsNotReadyError,
   EpochNotMatchError,
+  is,
   type Kv,
   type KvContext,
   type KvSnapshot,
+  kvContextCheck,
   type LogIndex,
   type MaybePromise,
   type MemoryLockTable,
   MergingModeError,
   type Modify,
+  modifyCheck,
   NotLeaderError,
   type Peer,
   PeerMismatchError,
@@ -17,6 +21,7 @@ import {
   type RegionId,
   RegionNotFoundError,
   type ReplicaRead,
+  replicaReadCheck,
   StaleCommandError,
   StoreDiskFullError,
   StoreNotMatchError,
@@ -24,11 +29,11 @@ import {
   type WriteStage,
 } from '@stratakv/core'
 import { changesBytes } from './command/region-command.ts'
-import type { DiskSpaceGate } from './disk-space-gate.ts'
+import { type DiskSpaceGate, diskSpaceGateCheck } from './disk-space-gate.ts'
 import { RegionSnapshot } from './region-snapshot.ts'
 import { isSoleVoter } from './region-voters.ts'
 import type { Replica } from './replica/replica.ts'
-import type { RaftStore } from './store/raft-store.ts'
+import { type RaftStore, raftStoreCheck } from './store/raft-store.ts'
 import { writeRefusal } from './write-refusal.ts'
 
 export interface RaftKvDeps {
@@ -60,6 +65,15 @@ export interface KvFlow {
 /** An EpochNotMatchError names the region and at most this many regions before it. */
 const neighboursMax = 10
 
+const raftKvDepsCheck = is.object<RaftKvDeps>({
+  store: raftStoreCheck,
+  locks: is.optional(is.implementing('MemoryLockTable', 'ofRegion', 'forgetRange')),
+  diskSpace: diskSpaceGateCheck,
+  safeTs: is.optional(is.function),
+})
+const raftKvOptionsCheck = is.object<RaftKvOptions>({ raftEntryMaxBytes: is.nonNegative })
+const changesCheck = is.arrayOf(modifyCheck)
+
 /**
  * {@link Kv} on Raft. It serves the regions that are led on this store, and reads with `replicaRead` of all regions that have a replica here.
  * Each request is checked in TiKV's order (TiKV components/raftstore/src/store/fsm/peer.rs, pre-propose checks).
@@ -75,7 +89,11 @@ export class RaftKv implements Kv {
   #bytesRead = 0
   #keysRead = 0
 
-  constructor({ store, locks, diskSpace, safeTs }: RaftKvDeps, { raftEntryMaxBytes }: RaftKvOptions) {
+  constructor(deps: RaftKvDeps, options: RaftKvOptions) {
+    checkArgument('deps', deps, raftKvDepsCheck)
+    checkArgument('options', options, raftKvOptionsCheck)
+    const { store, locks, diskSpace, safeTs } = deps
+    const { raftEntryMaxBytes } = options
     this.#safeTs = safeTs ?? (() => 0n)
     this.#store = store
     this.#locks = locks
@@ -93,6 +111,8 @@ export class RaftKv implements Kv {
   }
 
   snapshot(context: KvContext, read?: ReplicaRead): MaybePromise<KvSnapshot> {
+    checkArgument('context', context, kvContextCheck)
+    if (read !== undefined) checkArgument('read', read, replicaReadCheck)
     if (context.staleReadTs !== undefined) return this.#staleSnapshot(context, context.staleReadTs)
     const replica = this.#admitRead(context)
     // After a failure, a region whose only voter is here can still be read: no other store can have taken it over. It is not read when its
@@ -107,12 +127,14 @@ export class RaftKv implements Kv {
 
   /** The region's data as the engine has it now, on any replica. Asks nobody. `undefined`: there is no data of the region here. */
   localSnapshot(regionId: RegionId): KvSnapshot | undefined {
+    checkArgument('regionId', regionId, is.unsigned)
     const replica = this.#store.replicas.get(regionId)
     return replica?.hasData ? this.#snapshotOf(replica) : undefined
   }
 
   /** Same as `snapshot`, with the index in the region's log up to which the snapshot has the writes. */
   async indexedSnapshot(context: KvContext): Promise<{ readonly snapshot: KvSnapshot; readonly index: LogIndex }> {
+    checkArgument('context', context, kvContextCheck)
     const snapshot = (await this.snapshot(context)) as RegionSnapshot
     try {
       return { snapshot, index: await snapshot.appliedIndex() }
@@ -124,6 +146,7 @@ export class RaftKv implements Kv {
 
   /** The peer that leads the region, if this store has a replica that knows it. */
   leaderOf(regionId: RegionId): Peer | undefined {
+    checkArgument('regionId', regionId, is.unsigned)
     return this.#store.replicas.get(regionId)?.leader
   }
 
@@ -132,6 +155,8 @@ export class RaftKv implements Kv {
    * answered before this call. Rejects with a RegionError, and with an error of the store's `ReplicaReadGuard`.
    */
   async readIndex(context: KvContext, read: ReplicaRead): Promise<LogIndex> {
+    checkArgument('context', context, kvContextCheck)
+    checkArgument('read', read, replicaReadCheck)
     const anywhere = { ...context, replicaRead: true }
     const replica = this.#admitRead(anywhere)
     const guard = this.#store.readGuard
@@ -143,6 +168,9 @@ export class RaftKv implements Kv {
   }
 
   async write(context: KvContext, changes: readonly Modify[], onStage?: (stage: WriteStage) => void): Promise<void> {
+    checkArgument('context', context, kvContextCheck)
+    checkArgument('changes', changes, changesCheck)
+    if (onStage !== undefined) checkArgument('onStage', onStage, is.function)
     const replica = this.#admit(context)
     const { region } = replica
     const writeBytes = changesBytes(changes)

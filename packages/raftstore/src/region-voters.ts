@@ -1,10 +1,13 @@
-import type { Peer, Region } from '@stratakv/core'
+import { checkArgument, is, type Peer, type Region } from '@stratakv/core'
 
 /**
  * True when the members that `agrees` names are a majority. While members change, the voters before and after the change each need a majority
  * of their own.
  */
-export function isMajority({ peers }: Region, agrees: (peer: Peer) => boolean): boolean {
+export function isMajority(region: Region, agrees: (peer: Peer) => boolean): boolean {
+  checkArgument('region', region, is.anyObject)
+  checkArgument('agrees', agrees, is.function)
+  const { peers } = region
   const isEnough = (voters: readonly Peer[]) => 2 * voters.filter(agrees).length > voters.length
   const before = peers.filter(({ role }) => role === 'voter' || role === 'demoting-voter')
   const after = peers.filter(({ role }) => role === 'voter' || role === 'incoming-voter')

@@ -1,4 +1,13 @@
-import type { ApiVersionName, ClusterId, LogIndex, Region, RegionEpoch, StoreId, Term } from '@stratakv/core'
+import {
+  type ApiVersionName,
+  type ClusterId,
+  checkBytes,
+  type LogIndex,
+  type Region,
+  type RegionEpoch,
+  type StoreId,
+  type Term,
+} from '@stratakv/core'
 import { regionFromMessage, regionToMessage } from '@stratakv/proto'
 import { APIVersion } from '@stratakv/proto/kvrpcpb'
 import * as metapb from '@stratakv/proto/metapb'
@@ -38,6 +47,8 @@ export function encodeStoreIdent(identity: StoreIdentity, apiVersion: ApiVersion
 
 /** The API version in a store ident. */
 export function decodeStoreApiVersion(key: Uint8Array, record: Uint8Array): ApiVersionName {
+  checkBytes('key', key)
+  checkBytes('record', record)
   const { apiVersion } = decodeRecord(key, () => StoreIdent.decode(record))
   const name = (Object.keys(apiVersions) as ApiVersionName[]).find((each) => apiVersions[each] === apiVersion)
   if (name === undefined) throw new StateRecordError(key, `store ident with the unknown API version ${apiVersion}`)
@@ -45,6 +56,8 @@ export function decodeStoreApiVersion(key: Uint8Array, record: Uint8Array): ApiV
 }
 
 export function decodeStoreIdent(key: Uint8Array, record: Uint8Array): StoreIdentity {
+  checkBytes('key', key)
+  checkBytes('record', record)
   const ident = decodeRecord(key, () => StoreIdent.decode(record))
   if (ident.storeId === 0 || ident.clusterId === 0n) throw new StateRecordError(key, 'store ident without ids')
   return { clusterId: ident.clusterId, storeId: ident.storeId }

@@ -1,13 +1,18 @@
 import {
   type ApiVersionName,
+  apiVersionNameCheck,
+  checkArgument,
   emptyBytes,
+  is,
   type KeyChange,
   type KvEngine,
   type PlacementDriver,
   type RaftLogEngine,
   type Region,
+  regionCheck,
   type StoreId,
   type StoreMeta,
+  storeLabelCheck,
 } from '@stratakv/core'
 import { ClusterIdMismatchError, StoreNotEmptyError } from './errors.ts'
 import { applyStateKey, dataMaxKey, dataMinKey, prepareBootstrapKey, regionStateKey, storeIdentKey } from './keys.ts'
@@ -25,6 +30,19 @@ import { checkApiVersionSwitch } from './store-api-version.ts'
 
 /** What the placement driver is told about the store. Only the id is missing: the placement driver gives it out. */
 export type StoreDescription = Omit<StoreMeta, 'id'>
+
+const storeDescriptionCheck = is.having<StoreDescription>({
+  state: is.oneOf('up', 'offline', 'tombstone'),
+  address: is.string,
+  version: is.string,
+  labels: is.arrayOf(storeLabelCheck),
+  peerAddress: is.string,
+  statusAddress: is.string,
+  gitHash: is.string,
+  startTimestamp: is.anyNumber,
+  deployPath: is.string,
+})
+const regionsCheck = is.arrayOf(regionCheck)
 
 /**
  * Makes the engine's directory a member of the placement driver's cluster, or recognises it as one, and registers the store.
@@ -50,6 +68,11 @@ export async function joinCluster(
   apiVersion: ApiVersionName = 'V1',
   logEngine?: RaftLogEngine,
 ): Promise<StoreIdentity> {
+  checkArgument('engine', engine, is.kvEngine)
+  checkArgument('placementDriver', placementDriver, is.placementDriver)
+  checkArgument('description', description, storeDescriptionCheck)
+  checkArgument('apiVersion', apiVersion, apiVersionNameCheck)
+  if (logEngine !== undefined) checkArgument('logEngine', logEngine, is.raftLogEngine)
   const identity = await identify(engine, placementDriver, apiVersion, logEngine)
   const store: StoreMeta = { ...description, id: identity.storeId }
   await bootstrapCluster(engine, placementDriver, store)
@@ -87,6 +110,8 @@ async function identify(
  * @throws StateRecordError
  */
 export async function adoptApiVersion(engine: KvEngine, apiVersion: ApiVersionName): Promise<void> {
+  checkArgument('engine', engine, is.kvEngine)
+  checkArgument('apiVersion', apiVersion, apiVersionNameCheck)
   const record = await engine.get('default', storeIdentKey)
   if (record === undefined || decodeStoreApiVersion(storeIdentKey, record) === apiVersion) return
   await writeIdent(engine, decodeStoreIdent(storeIdentKey, record), apiVersion)
@@ -166,6 +191,8 @@ async function prepareFirstRegion(
 
 /** Writes new regions without data and without log entries, as bootstrap does for its first one. Only for a store that was never opened. */
 export async function prepareRegions(engine: KvEngine, regions: readonly Region[]): Promise<void> {
+  checkArgument('engine', engine, is.kvEngine)
+  checkArgument('regions', regions, regionsCheck)
   const changes = regions.flatMap((region): KeyChange[] => [
     { type: 'put', cf: 'raft', key: regionStateKey(region.id), value: encodeRegionState(region) },
     { type: 'put', cf: 'raft', key: applyStateKey(region.id), value: encodeInitialApplyState() },

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import { EngineCorruptionError } from '@stratakv/core'
+import { checkArgument, EngineCorruptionError, is } from '@stratakv/core'
 import { type Entry, EntryRead } from './entry-read.ts'
 import { checkFormat, checkManifest } from './open-database.ts'
 import { makeDatabase, type RocksdbDatabase, walRecoveryMode } from './rocksdb-binding.ts'
@@ -39,6 +39,8 @@ export async function inspectRocksdb(
   folder: string,
   onProgress: (entryCount: number) => void = () => {},
 ): Promise<RocksdbInspection> {
+  checkArgument('folder', folder, is.string)
+  checkArgument('onProgress', onProgress, is.function)
   const path = resolve(folder)
   const damage: RocksdbDamage[] = []
   try {

@@ -1,4 +1,4 @@
-import type { ByteCount } from '@stratakv/core'
+import { type ByteCount, is } from '@stratakv/core'
 
 /** Default of {@link RocksdbEngineOptions.memtableCountMax}. */
 export const defaultMemtableCountMax = 5
@@ -20,3 +20,12 @@ export interface RocksdbEngineOptions {
   /** Use RocksDB's block cache of 32 MiB. It only changes the speed. Default true. */
   readonly blockCache?: boolean
 }
+
+export const rocksdbEngineOptionsCheck = is.object<RocksdbEngineOptions>({
+  path: is.nonEmptyString,
+  memtableBytes: is.optional(is.nonNegative),
+  memtableCountMax: is.optional(is.nonNegative),
+  backgroundJobCountMax: is.optional(is.nonNegative),
+  maxOpenFiles: is.optional(is.nonNegative),
+  blockCache: is.optional(is.boolean),
+})

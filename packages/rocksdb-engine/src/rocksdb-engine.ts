@@ -1,18 +1,28 @@
 import {
   ClosedError,
   type ColumnFamily,
+  checkArgument,
+  checkBytes,
   compareBytes,
   type EngineIterator,
   type EngineSnapshot,
   type EngineWriteOptions,
+  engineWriteOptionsCheck,
   type IterateOptions,
+  is,
+  iterateOptionsCheck,
   type KeyChange,
   type KvEngine,
+  keyChangeCheck,
 } from '@stratakv/core'
 import { diskEnd, diskKey, diskStart } from './key-space.ts'
 import { openDatabase } from './open-database.ts'
 import type { RocksdbDatabase } from './rocksdb-binding.ts'
-import { defaultMemtableCountMax, type RocksdbEngineOptions } from './rocksdb-engine-options.ts'
+import {
+  defaultMemtableCountMax,
+  type RocksdbEngineOptions,
+  rocksdbEngineOptionsCheck,
+} from './rocksdb-engine-options.ts'
 import { fromRocksdbError } from './rocksdb-errors.ts'
 import { RocksdbFlowSignals } from './rocksdb-flow-signals.ts'
 import { RocksdbIterator } from './rocksdb-iterator.ts'
@@ -20,12 +30,15 @@ import { RocksdbVersion } from './rocksdb-version.ts'
 import type { WriteAheadLog } from './write-ahead-log.ts'
 import { WriteQueue } from './write-queue.ts'
 
+const batchCheck = is.arrayOf(keyChangeCheck)
+
 /**
  * Opens the engine in `options.path`, and creates it if there is none.
  *
  * @throws RocksdbUnavailableError; FileLockedError when another process has it open; EngineCorruptionError; NoSpaceError; FileIoError
  */
 export async function openRocksdbEngine(options: RocksdbEngineOptions): Promise<KvEngine> {
+  checkArgument('options', options, rocksdbEngineOptionsCheck)
   const { db, log } = await openDatabase(options)
   const flowSignals = await RocksdbFlowSignals.watch(db, options.memtableCountMax ?? defaultMemtableCountMax)
   return new RocksdbEngine(db, log, options.path, flowSignals)
@@ -58,11 +71,15 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
   }
 
   async get(cf: ColumnFamily, key: Uint8Array): Promise<Uint8Array | undefined> {
+    checkArgument('cf', cf, is.columnFamily)
+    checkBytes('key', key)
     const [value] = await this.getMany(cf, [key])
     return value
   }
 
   async getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
+    checkArgument('cf', cf, is.columnFamily)
+    checkArgument('keys', keys, is.byteArrays)
     this.#checkOpen()
     const version = this.acquireVersion()
     try {
@@ -73,12 +90,18 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
   }
 
   iterate(cf: ColumnFamily, options: IterateOptions = {}): EngineIterator {
+    checkArgument('cf', cf, is.columnFamily)
+    checkArgument('options', options, iterateOptionsCheck)
     this.#checkOpen()
     return makeIterator(this.path, this, this.acquireVersion(), cf, options)
   }
 
   write(batch: readonly KeyChange[], options: EngineWriteOptions): Promise<void> {
-    return this.#whileOpen(() => this.#queue.write(batch, options))
+    return this.#whileOpen(() => {
+      checkArgument('batch', batch, batchCheck)
+      checkArgument('options', options, engineWriteOptionsCheck)
+      return this.#queue.write(batch, options)
+    })
   }
 
   syncWal(): Promise<void> {
@@ -93,10 +116,19 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
   }
 
   deleteRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array, options: EngineWriteOptions): Promise<void> {
-    return this.#whileOpen(() => this.flowSignals.countRangeDeletion(this.#queue.removeRange(cf, start, end, options)))
+    return this.#whileOpen(() => {
+      checkArgument('cf', cf, is.columnFamily)
+      checkBytes('start', start)
+      checkBytes('end', end)
+      checkArgument('options', options, engineWriteOptionsCheck)
+      return this.flowSignals.countRangeDeletion(this.#queue.removeRange(cf, start, end, options))
+    })
   }
 
   async approximateSizeBytes(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<number> {
+    checkArgument('cf', cf, is.columnFamily)
+    checkBytes('start', start)
+    checkBytes('end', end)
     this.#checkOpen()
     const [first, last] = [diskStart(cf, start), diskEnd(cf, end)]
     if (compareBytes(first, last) >= 0) return 0
@@ -161,15 +193,21 @@ class RocksdbEngineSnapshot implements EngineSnapshot, IteratorOwner {
   }
 
   async get(cf: ColumnFamily, key: Uint8Array): Promise<Uint8Array | undefined> {
+    checkArgument('cf', cf, is.columnFamily)
+    checkBytes('key', key)
     const [value] = await readMany(this.#engine.path, this.#open(), cf, [key])
     return value
   }
 
   async getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
+    checkArgument('cf', cf, is.columnFamily)
+    checkArgument('keys', keys, is.byteArrays)
     return readMany(this.#engine.path, this.#open(), cf, keys)
   }
 
   iterate(cf: ColumnFamily, options: IterateOptions = {}): EngineIterator {
+    checkArgument('cf', cf, is.columnFamily)
+    checkArgument('options', options, iterateOptionsCheck)
     const version = this.#open()
     version.acquire()
     return makeIterator(this.#engine.path, this, version, cf, options)

@@ -2,6 +2,7 @@ import {
   assert,
   ClosedError,
   type ColumnFamily,
+  checkBytes,
   compareBytes,
   type EngineIterator,
   emptyBytes,
@@ -81,12 +82,14 @@ export class RocksdbIterator implements EngineIterator {
   }
 
   seek(key: Uint8Array): MaybePromise<boolean> {
+    checkBytes('key', key)
     this.#checkOpen()
     const target = laterKey(diskKey(this.#cf, key), this.#start)
     return this.#seekWithin(target) || this.#restart('forward', { gte: target, lt: this.#end })
   }
 
   seekForPrev(key: Uint8Array): MaybePromise<boolean> {
+    checkBytes('key', key)
     this.#checkOpen()
     const target = diskKey(this.#cf, key)
     if (compareBytes(target, this.#end) >= 0) return this.seekToLast()

@@ -293,18 +293,6 @@ async function compose(
       .views()
       .filter(({ isLeader }) => isLeader)
       .map(({ region }) => region)
-  const gcWorker = new GcWorker({
-    storage,
-    kv,
-    clock,
-    telemetry,
-    placementDriver: safePointGuard,
-    get apiVersion() {
-      return collectedVersion(apiVersion, apiMove)
-    },
-    ledRegions,
-    onEvent: (event) => logGcEvent({ logger, news }, event),
-  })
   const ttlSweeper = openTtlSweeper(
     { storage, kv, clock, telemetry, apiVersion, ledRegions: () => (apiMove?.hasCopies ? [] : ledRegions()) },
     { logger, config: live },
@@ -358,6 +346,18 @@ async function compose(
           split: (region, keys) => agent.split(region, keys),
         })
       : undefined
+  const gcWorker = new GcWorker({
+    storage,
+    kv,
+    clock,
+    telemetry,
+    placementDriver: safePointGuard,
+    get apiVersion() {
+      return collectedVersion(apiVersion, apiMove)
+    },
+    ledRegions,
+    onEvent: (event) => logGcEvent({ logger, news }, event),
+  })
   const client = makeClient(() => apiMove?.clientVersion ?? storage.apiVersion.name)
   const gcCoordinator = new GcCoordinator(
     {

@@ -1,7 +1,15 @@
-import type { Clock, Instant, Kv, LockWaits, Telemetry, WriteAdmission } from '@stratakv/core'
+import {
+  type Clock,
+  type Instant,
+  is,
+  type Kv,
+  type LockWaits,
+  type Telemetry,
+  type WriteAdmission,
+} from '@stratakv/core'
 import type { CommandEnv } from './command.ts'
-import type { ConcurrencyManager } from './concurrency-manager.ts'
-import type { SlowWrites } from './slow-writes.ts'
+import { type ConcurrencyManager, concurrencyManagerCheck } from './concurrency-manager.ts'
+import { type SlowWrites, slowWritesCheck } from './slow-writes.ts'
 
 export interface CommandSchedulerDeps extends Pick<CommandEnv, 'checkSafePoint'> {
   readonly kv: Kv
@@ -54,3 +62,21 @@ export interface PlainWriteOptions extends ExecuteOptions {
   /** See `WriteResult.writer`. */
   readonly writer?: Pick<Kv, 'write'>
 }
+
+export const commandSchedulerDepsCheck = is.having<CommandSchedulerDeps>({
+  kv: is.implementing('Kv', 'snapshot', 'write'),
+  admission: is.implementing('WriteAdmission', 'admit', 'charge'),
+  clock: is.clock,
+  concurrency: concurrencyManagerCheck,
+  telemetry: is.telemetry,
+  lockWaits: is.optional(is.implementing('LockWaits', 'wait', 'release')),
+  slowWrites: is.optional(slowWritesCheck),
+  checkSafePoint: is.optional(is.function),
+})
+export const commandSchedulerOptionsCheck = is.having<CommandSchedulerOptions>({
+  latchSlotCount: is.number(1),
+  pendingWriteThresholdBytes: is.nonNegative,
+  pendingCommandCountMax: is.nonNegative,
+  maxKeyBytes: is.nonNegative,
+  raftEntryMaxBytes: is.nonNegative,
+})

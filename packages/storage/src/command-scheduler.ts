@@ -1,7 +1,9 @@
 import {
   assert,
   ClosedError,
+  checkArgument,
   type Instant,
+  is,
   isPromise,
   type KvContext,
   type KvSnapshot,
@@ -21,11 +23,13 @@ import {
 } from '@stratakv/core'
 import type { CommandEnv, WriteCommand, WriteResult } from './command.ts'
 import { CommandAdmission, changesBytes } from './command-admission.ts'
-import type {
-  CommandSchedulerDeps,
-  CommandSchedulerOptions,
-  ExecuteOptions,
-  PlainWriteOptions,
+import {
+  type CommandSchedulerDeps,
+  type CommandSchedulerOptions,
+  commandSchedulerDepsCheck,
+  commandSchedulerOptionsCheck,
+  type ExecuteOptions,
+  type PlainWriteOptions,
 } from './command-scheduler-options.ts'
 import type { KeyGuard } from './concurrency-manager.ts'
 import { CommandCancelledError } from './errors.ts'
@@ -94,6 +98,8 @@ function unknownOutcome<R>({ work }: Task<R>, error: unknown): WriteOutcomeUnkno
   return new WriteOutcomeUnknownError(work.kv.regionId, 'failure', { cause: error })
 }
 
+export const commandSchedulerCheck = is.implementing('CommandScheduler', 'execute', 'write')
+
 /**
  * Runs write commands. Commands that share a key run one after the other, all others side by side (TiKV `src/storage/txn/scheduler.rs`).
  */
@@ -128,6 +134,8 @@ export class CommandScheduler {
   readonly #onIdle: (() => void)[] = []
 
   constructor(deps: CommandSchedulerDeps, options: CommandSchedulerOptions) {
+    checkArgument('deps', deps, commandSchedulerDepsCheck)
+    checkArgument('options', options, commandSchedulerOptionsCheck)
     this.#deps = deps
     this.#options = options
     this.#lockWaits = deps.lockWaits ?? noLockWaits()

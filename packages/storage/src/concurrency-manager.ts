@@ -1,6 +1,6 @@
-import { assert, compareBytes, type RegionId, type Timestamp } from '@stratakv/core'
+import { assert, checkArgument, compareBytes, is, type RegionId, type Timestamp } from '@stratakv/core'
 import type { Lock } from '@stratakv/mvcc'
-import { MaxTs, type MaxTsDeps } from './max-ts.ts'
+import { MaxTs, type MaxTsDeps, maxTsDepsCheck } from './max-ts.ts'
 
 /** The exclusive right to one key of the memory lock table. */
 export interface KeyGuard {
@@ -59,8 +59,11 @@ interface Entry {
   lock: Lock | undefined
 }
 
+export const concurrencyManagerCheck = is.implementing('ConcurrencyManager', 'maxTs', 'updateMaxTs')
+
 /** Creates an empty table with max_ts 0. Make one per store: readers and writers of a store must share it. Without `deps`, timestamps are not checked against PD. */
 export function createConcurrencyManager(deps?: MaxTsDeps): ConcurrencyManager {
+  if (deps !== undefined) checkArgument('deps', deps, maxTsDepsCheck)
   const maxTs = new MaxTs(deps)
   const syncedRegions = new Set<RegionId>()
   let hasUnknownWrites = false

@@ -2,6 +2,7 @@ import {
   type Clock,
   composeTimestamp,
   type Instant,
+  is,
   maxTimestamp,
   type PlacementDriver,
   sleep,
@@ -128,3 +129,8 @@ export class MaxTs {
     this.#value = later(this.#sinceRequest, this.#issued)
   }
 }
+
+export const maxTsDepsCheck = is.having<MaxTsDeps>({
+  clock: is.clock,
+  placementDriver: is.implementing('PlacementDriver', 'timestamps'),
+})

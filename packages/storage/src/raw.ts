@@ -4,9 +4,11 @@ import {
   type Clock,
   type ColumnFamily,
   chain,
+  checkArgument,
   compareBytes,
   type EngineReader,
   emptyBytes,
+  is,
   isPromise,
   type KeyChange,
   type Kv,
@@ -17,32 +19,43 @@ import {
   TtlNotEnabledError,
 } from '@stratakv/core'
 import type { CommandCounter } from './command-counter.ts'
-import type { CommandScheduler } from './command-scheduler.ts'
+import { type CommandScheduler, commandSchedulerCheck } from './command-scheduler.ts'
 import { walk, withCursor } from './cursor-walk.ts'
 import { InvalidRequestRangeError, RawKeyTooLargeError, TtlCountMismatchError } from './errors.ts'
 import { executeOptions } from './execution-limits.ts'
 import { rawRecords } from './newest-versions.ts'
 import { atomicStoreCommand, compareAndSwapCommand } from './raw-commands.ts'
-import type {
-  RawBatchDeleteRequest,
-  RawBatchGetRequest,
-  RawBatchPutRequest,
-  RawBatchScanRequest,
-  RawChecksumRequest,
-  RawChecksumResponse,
-  RawCompareAndSwapRequest,
-  RawCompareAndSwapResponse,
-  RawDeleteRangeRequest,
-  RawDeleteRequest,
-  RawGetOutcome,
-  RawGetRequest,
-  RawPair,
-  RawPutRequest,
-  RawRequest,
-  RawScanRequest,
+import {
+  type RawBatchDeleteRequest,
+  type RawBatchGetRequest,
+  type RawBatchPutRequest,
+  type RawBatchScanRequest,
+  type RawChecksumRequest,
+  type RawChecksumResponse,
+  type RawCompareAndSwapRequest,
+  type RawCompareAndSwapResponse,
+  type RawDeleteRangeRequest,
+  type RawDeleteRequest,
+  type RawGetOutcome,
+  type RawGetRequest,
+  type RawPair,
+  type RawPutRequest,
+  type RawRequest,
+  type RawScanRequest,
+  rawBatchDeleteRequestCheck,
+  rawBatchGetRequestCheck,
+  rawBatchPutRequestCheck,
+  rawBatchScanRequestCheck,
+  rawChecksumRequestCheck,
+  rawCompareAndSwapRequestCheck,
+  rawDeleteRangeRequestCheck,
+  rawDeleteRequestCheck,
+  rawGetRequestCheck,
+  rawPutRequestCheck,
+  rawScanRequestCheck,
 } from './raw-request.ts'
 import { closeRanges, type RawScan, scanRawRange } from './raw-scan.ts'
-import type { ReadTurns } from './read-turns.ts'
+import { type ReadTurns, readTurnsCheck } from './read-turns.ts'
 import { checkBoundInRegion, checkKeyInRegion, inOrder, readSnapshot } from './region-snapshot.ts'
 import { type ReplyBudget, type ReplyLimits, withReplyBudget } from './reply-budget.ts'
 import type { RequestContext } from './request.ts'
@@ -72,6 +85,24 @@ export interface RawStoreOptions extends ReplyLimits {
   readonly readSliceMs: number
 }
 
+const rawStoreDepsCheck = is.having<RawStoreDeps>({
+  kv: is.implementing('Kv', 'snapshot', 'write'),
+  scheduler: commandSchedulerCheck,
+  writer: is.implementing('Kv', 'write'),
+  apiVersion: is.implementing('ApiVersion', 'checkKeys', 'checkRanges'),
+  clock: is.clock,
+  turns: readTurnsCheck,
+  checksum: is.checksum,
+  commandCounter: is.function,
+})
+const rawStoreOptionsCheck = is.having<RawStoreOptions>({
+  maxKeyBytes: is.nonNegative,
+  readSliceMs: is.nonNegative,
+  replyBytesMax: is.nonNegative,
+  quota: is.implementing('ByteQuota', 'tryTake', 'take'),
+})
+const requestsCheck = is.arrayOf(rawGetRequestCheck)
+
 /**
  * The part of the API without transactions: plain keys and values. Each write is atomic. But only writes with
  * `forCas` take latches; others may take place between the read and the write of a compare-and-swap. Unlike in
@@ -86,12 +117,15 @@ export class RawStore {
   readonly #density = new VersionDensity()
 
   constructor(deps: RawStoreDeps, options: RawStoreOptions) {
+    checkArgument('deps', deps, rawStoreDepsCheck)
+    checkArgument('options', options, rawStoreOptionsCheck)
     this.#deps = deps
     this.#options = options
   }
 
   /** Returns `undefined` when the key was not found. */
   get(request: RawGetRequest): MaybePromise<Uint8Array | undefined> {
+    checkArgument('request', request, rawGetRequestCheck)
     const { context, key } = request
     const cf = this.#checkKeys('raw_get', request, [key])
     const stored = this.#deps.apiVersion.encodeRawKey(key)
@@ -106,6 +140,7 @@ export class RawStore {
    * @throws ReplyTooLargeError, ServerIsBusyError when the results of all reads have used up their memory
    */
   batchGet(request: RawBatchGetRequest): MaybePromise<readonly RawPair[]> {
+    checkArgument('request', request, rawBatchGetRequestCheck)
     const { context, keys } = request
     const cf = this.#checkKeys('raw_batch_get', request, keys)
     const stored = keys.map((key) => this.#deps.apiVersion.encodeRawKey(key))
@@ -134,6 +169,7 @@ export class RawStore {
    * snapshot. Outcomes are in the order of `requests`. A request of the wrong API version fails all of them, as in TiKV.
    */
   batchGetCommand(requests: readonly RawGetRequest[]): MaybePromise<readonly RawGetOutcome[]> {
+    checkArgument('requests', requests, requestsCheck)
     const groups = new Map<string, { kv: KvContext; cf: ColumnFamily; indexes: number[] }>()
     for (const [index, request] of requests.entries()) {
       const cf = this.#checkKeys('raw_batch_get_command', request, [request.key])
@@ -150,6 +186,7 @@ export class RawStore {
   }
 
   put(request: RawPutRequest): Promise<void> {
+    checkArgument('request', request, rawPutRequestCheck)
     const { key, value } = request
     return this.#store('raw_put', request, request.forCas, [key], (cf) => [
       this.#putChange(cf, key, value, request.ttlSeconds),
@@ -158,6 +195,7 @@ export class RawStore {
 
   /** Writes all pairs or none. @throws TtlCountMismatchError */
   batchPut(request: RawBatchPutRequest): Promise<void> {
+    checkArgument('request', request, rawBatchPutRequestCheck)
     const { pairs, ttlsSeconds = [] } = request
     const keys = pairs.map((pair) => pair.key)
     return this.#store('raw_batch_put', request, request.forCas, keys, (cf) => {
@@ -170,6 +208,7 @@ export class RawStore {
   }
 
   delete(request: RawDeleteRequest): Promise<void> {
+    checkArgument('request', request, rawDeleteRequestCheck)
     return this.#store('raw_delete', request, request.forCas, [request.key], (cf) => [
       this.#deleteChange(cf, request.key),
     ])
@@ -177,6 +216,7 @@ export class RawStore {
 
   /** Deletes all keys or none. */
   batchDelete(request: RawBatchDeleteRequest): Promise<void> {
+    checkArgument('request', request, rawBatchDeleteRequestCheck)
     const { keys } = request
     return this.#store('raw_batch_delete', request, request.forCas, keys, (cf) =>
       keys.map((key) => this.#deleteChange(cf, key)),
@@ -185,6 +225,7 @@ export class RawStore {
 
   /** Returns pairs within the region. Fewer than the limit means that the range, or the region, ends there. @throws ReplyTooLargeError */
   scan(request: RawScanRequest): MaybePromise<readonly RawPair[]> {
+    checkArgument('request', request, rawScanRequestCheck)
     const { context, startKey: start, endKey: end, limitCount } = request
     this.#count('raw_scan')
     this.#deps.apiVersion.checkRanges(context.apiVersion ?? 0, 'raw', 'raw_scan', [{ start, end }])
@@ -195,6 +236,7 @@ export class RawStore {
 
   /** Returns the pairs of all ranges, one range after the other. @throws InvalidKeyRangesError, ReplyTooLargeError */
   batchScan(request: RawBatchScanRequest): MaybePromise<readonly RawPair[]> {
+    checkArgument('request', request, rawBatchScanRequestCheck)
     const { context, ranges, eachLimitCount, reverse = false } = request
     this.#count('raw_batch_scan')
     this.#deps.apiVersion.checkRanges(context.apiVersion ?? 0, 'raw', 'raw_batch_scan', ranges)
@@ -214,6 +256,7 @@ export class RawStore {
 
   /** @throws InvalidRequestRangeError when the range ends before it starts */
   async deleteRange(request: RawDeleteRangeRequest): Promise<void> {
+    checkArgument('request', request, rawDeleteRangeRequestCheck)
     const { context, startKey: start, endKey: end } = request
     const { apiVersion, scheduler, clock } = this.#deps
     this.#count('raw_delete_range')
@@ -241,6 +284,7 @@ export class RawStore {
    * @throws TtlNotEnabledError
    */
   async compareAndSwap(request: RawCompareAndSwapRequest): Promise<RawCompareAndSwapResponse> {
+    checkArgument('request', request, rawCompareAndSwapRequestCheck)
     const { context, key, previousValue } = request
     const { apiVersion, scheduler, clock, writer } = this.#deps
     const cf = this.#checkWrite('raw_compare_and_swap', request, [key])
@@ -268,6 +312,7 @@ export class RawStore {
    * @throws TtlNotEnabledError (a TiKV 6.1 without ttl panics here)
    */
   getKeyTtl(request: RawGetRequest): MaybePromise<number | undefined> {
+    checkArgument('request', request, rawGetRequestCheck)
     const { context, key } = request
     const { apiVersion } = this.#deps
     const cf = this.#checkKeys('raw_get_key_ttl', request, [key])
@@ -286,6 +331,7 @@ export class RawStore {
 
   /** Returns a checksum of the live data. Expired values do not count. */
   checksum(request: RawChecksumRequest): MaybePromise<RawChecksumResponse> {
+    checkArgument('request', request, rawChecksumRequestCheck)
     const { context, ranges } = request
     const { apiVersion, checksum } = this.#deps
     this.#count('raw_checksum')

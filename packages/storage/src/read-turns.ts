@@ -1,4 +1,4 @@
-import { type Clock, sleep } from '@stratakv/core'
+import { type Clock, checkArgument, is, sleep } from '@stratakv/core'
 
 /** A read that has run for longer than this, without its pauses, counts as long. */
 const longMs = 50
@@ -19,6 +19,8 @@ interface Waiting {
   readonly begin: () => void
 }
 
+export const readTurnsCheck = is.implementing('ReadTurns', 'enter')
+
 /**
  * Decides which read may go on when several are not done after their first slice. Only one runs at a time, and everything
  * else on the event loop runs between two turns. So a short request waits for one slice at most, however many clients scan.
@@ -36,6 +38,7 @@ export class ReadTurns {
   #endTurn = () => {}
 
   constructor(clock: Clock) {
+    checkArgument('clock', clock, is.clock)
     this.#clock = clock
   }
 

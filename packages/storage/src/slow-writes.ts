@@ -1,4 +1,4 @@
-import type { Instant, RegionId } from '@stratakv/core'
+import { type Instant, is, type RegionId } from '@stratakv/core'
 
 /** Where a write command waited, in milliseconds. The rest of its duration it waited for the event loop, or used it. */
 export interface WriteWaits {
@@ -29,3 +29,5 @@ export interface SlowWrites {
   readonly thresholdMs: number
   add(write: SlowWrite): void
 }
+
+export const slowWritesCheck = is.implementing('SlowWrites', 'add')

@@ -4,6 +4,8 @@ import {
   type Checksum,
   type Clock,
   type ColumnFamily,
+  checkArgument,
+  is,
   KiB,
   type Kv,
   type LockWaits,
@@ -28,6 +30,8 @@ import {
   type PessimisticLockOptions,
   type PessimisticLockRequest,
   pessimisticLockCommand,
+  pessimisticLockOptionsCheck,
+  pessimisticLockRequestCheck,
 } from './commands/pessimistic-lock.ts'
 import { type ConcurrencyManager, createConcurrencyManager } from './concurrency-manager.ts'
 import { executeOptions } from './execution-limits.ts'
@@ -38,20 +42,33 @@ import { RawStore } from './raw.ts'
 import { RawVersionWriter } from './raw-version-writer.ts'
 import { ReadTurns } from './read-turns.ts'
 import { replicaReadGuard } from './replica-read-guard.ts'
-import type {
-  BatchGetRequest,
-  DeleteRangeRequest,
-  GetRequest,
-  KvPair,
-  MvccGetByKeyRequest,
-  MvccGetByStartTsRequest,
-  RequestContext,
-  ScanLockRequest,
-  ScanRequest,
-  UnsafeDestroyRangeRequest,
+import {
+  type BatchGetRequest,
+  batchGetRequestCheck,
+  type DeleteRangeRequest,
+  deleteRangeRequestCheck,
+  type GetRequest,
+  getRequestCheck,
+  type KvPair,
+  type MvccGetByKeyRequest,
+  type MvccGetByStartTsRequest,
+  mvccGetByKeyRequestCheck,
+  mvccGetByStartTsRequestCheck,
+  type RequestContext,
+  type ScanLockRequest,
+  type ScanRequest,
+  scanLockRequestCheck,
+  scanRequestCheck,
+  type UnsafeDestroyRangeRequest,
+  unsafeDestroyRangeRequestCheck,
 } from './request.ts'
-import type { SlowWrites } from './slow-writes.ts'
-import { defaultTimestampStockOptions, TimestampStock, type TimestampStockOptions } from './timestamp-stock.ts'
+import { type SlowWrites, slowWritesCheck } from './slow-writes.ts'
+import {
+  defaultTimestampStockOptions,
+  TimestampStock,
+  type TimestampStockOptions,
+  timestampStockOptionsCheck,
+} from './timestamp-stock.ts'
 import { TxnReads } from './txn-reads.ts'
 import { VersionsInFlight } from './versions-in-flight.ts'
 
@@ -130,6 +147,42 @@ export interface ExecuteContext extends Omit<RequestContext, 'kv'> {
   readonly checkedKeys?: readonly Uint8Array[]
 }
 
+const storageDepsCheck = is.object<StorageDeps>({
+  kv: is.implementing('Kv', 'snapshot', 'write'),
+  apiVersion: is.implementing('ApiVersion', 'checkKeys', 'checkRanges'),
+  admission: is.implementing('WriteAdmission', 'admit', 'charge'),
+  clock: is.clock,
+  checksum: is.checksum,
+  telemetry: is.telemetry,
+  placementDriver: is.implementing('PlacementDriver', 'timestamps'),
+  destroyRange: is.function,
+  answers: is.optional(is.implementing('ByteQuota', 'tryTake', 'take')),
+  lockWaits: is.optional(is.implementing('LockWaits', 'wait', 'release')),
+  checkSafePoint: is.optional(is.function),
+  slowWrites: is.optional(slowWritesCheck),
+})
+const storageOptionsCheck = is.object<StorageOptions>({
+  maxKeyBytes: is.nonNegative,
+  latchSlotCount: is.number(1),
+  pendingWriteThresholdBytes: is.nonNegative,
+  pendingCommandCountMax: is.nonNegative,
+  raftEntryMaxBytes: is.nonNegative,
+  replyBytesMax: is.nonNegative,
+  readSliceMs: is.nonNegative,
+  pessimisticLocks: pessimisticLockOptionsCheck,
+  rawTimestamps: timestampStockOptionsCheck,
+})
+const apiVersionCheck = is.implementing('ApiVersion', 'checkKeys', 'checkRanges')
+const commandCheck = is.implementing('WriteCommand', 'process')
+const executeContextCheck = is.having<ExecuteContext>({
+  checkedKeys: is.optional(is.byteArrays),
+  signal: is.optional(is.abortSignal),
+  apiVersion: is.optional(is.anyNumber),
+  requestSource: is.optional(is.string),
+  maxExecutionDurationMs: is.optional(is.anyNumber),
+  isHighPriority: is.optional(is.boolean),
+})
+
 /**
  * The key-value API of one store, for a gRPC edge or a caller in the same process. Requests and results are
  * domain types. Reads return a promise only if the `Kv` does.
@@ -157,6 +210,8 @@ export class Storage {
   readonly #makeRaw: (apiVersion: ApiVersion, maxKeyBytes?: number) => RawStore
 
   constructor(parts: StorageDeps, options: StorageOptions = defaultStorageOptions) {
+    checkArgument('parts', parts, storageDepsCheck)
+    checkArgument('options', options, storageOptionsCheck)
     const deps: StorageDeps = { ...parts, kv: timedSnapshots(parts.kv, parts) }
     this.#deps = deps
     this.apiVersion = deps.apiVersion
@@ -191,6 +246,8 @@ export class Storage {
    * @param maxKeyBytes default: `storage.max-key-size`
    */
   rawIn(apiVersion: ApiVersion, maxKeyBytes?: number): RawStore {
+    checkArgument('apiVersion', apiVersion, apiVersionCheck)
+    if (maxKeyBytes !== undefined) checkArgument('maxKeyBytes', maxKeyBytes, is.anyNumber)
     return this.#makeRaw(apiVersion, maxKeyBytes)
   }
 
@@ -213,6 +270,7 @@ export class Storage {
 
   /** Returns `undefined` when the key has no value. @throws KeyIsLockedError, WriteConflictError (isolation level `rc-check-ts`) */
   get(request: GetRequest): MaybePromise<Uint8Array | undefined> {
+    checkArgument('request', request, getRequestCheck)
     return this.#reads.get(request)
   }
 
@@ -221,6 +279,7 @@ export class Storage {
    * @throws KeyIsLockedError for a lock in memory, ReplyTooLargeError
    */
   batchGet(request: BatchGetRequest): MaybePromise<readonly KvPair[]> {
+    checkArgument('request', request, batchGetRequestCheck)
     return this.#reads.batchGet(request)
   }
 
@@ -229,6 +288,7 @@ export class Storage {
    *   WriteConflictError (isolation level `rc-check-ts`)
    */
   scan(request: ScanRequest): MaybePromise<readonly KvPair[]> {
+    checkArgument('request', request, scanRequestCheck)
     return this.#reads.scan(request)
   }
 
@@ -237,11 +297,13 @@ export class Storage {
    * @throws KeyIsLockedError when the write of such a lock is not applied yet, ReplyTooLargeError
    */
   scanLock(request: ScanLockRequest): MaybePromise<readonly LockInfo[]> {
+    checkArgument('request', request, scanLockRequestCheck)
     return this.#reads.scanLock(request)
   }
 
   /** Returns everything that is stored about one key, for debugging. */
   mvccGetByKey(request: MvccGetByKeyRequest): MaybePromise<KeyHistory> {
+    checkArgument('request', request, mvccGetByKeyRequestCheck)
     return this.#reads.mvccGetByKey(request)
   }
 
@@ -249,11 +311,14 @@ export class Storage {
   mvccGetByStartTs(
     request: MvccGetByStartTsRequest,
   ): MaybePromise<{ readonly key: Uint8Array; readonly history: KeyHistory } | undefined> {
+    checkArgument('request', request, mvccGetByStartTsRequestCheck)
     return this.#reads.mvccGetByStartTs(request)
   }
 
   /** Runs a write command to its end: admission, latches, snapshot, decision, charge, write. */
   execute<R>(command: WriteCommand<R>, context: ExecuteContext = {}): Promise<R> {
+    checkArgument('command', command, commandCheck)
+    checkArgument('context', context, executeContextCheck)
     this.#count(command.name)
     if (context.checkedKeys !== undefined) {
       try {
@@ -287,6 +352,7 @@ export class Storage {
    *   DeadlockError, PessimisticLockRolledBackError, AlreadyExistError, LockTypeNotMatchError, KeyTooLargeError, InvalidTxnRequestError
    */
   async lockKeys(request: PessimisticLockRequest): Promise<readonly LockedKeyAnswer[]> {
+    checkArgument('request', request, pessimisticLockRequestCheck)
     const command = pessimisticLockCommand(request, { ...this.#pessimisticLocks })
     const checkedKeys = request.keys.map(({ key }) => key)
     const result = await this.execute(command, { ...request.context, checkedKeys })
@@ -296,11 +362,13 @@ export class Storage {
 
   /** @throws InvalidRequestRangeError */
   deleteRange(request: DeleteRangeRequest): Promise<void> {
+    checkArgument('request', request, deleteRangeRequestCheck)
     return this.#rangeDeletes.deleteRange(request)
   }
 
   /** @throws UnboundedDestroyRangeError, InvalidRequestRangeError */
   unsafeDestroyRange(request: UnsafeDestroyRangeRequest): Promise<void> {
+    checkArgument('request', request, unsafeDestroyRangeRequestCheck)
     return this.#rangeDeletes.unsafeDestroyRange(request)
   }
 

@@ -2,6 +2,7 @@ import {
   assert,
   type Clock,
   type Instant,
+  is,
   type PlacementDriver,
   ServerIsBusyError,
   type Timer,
@@ -137,3 +138,10 @@ export class TimestampStock {
     return Math.min(countMax, Math.max(countMin, expectedCount, this.#waitingCount))
   }
 }
+
+export const timestampStockOptionsCheck = is.object<TimestampStockOptions>({
+  renewIntervalMs: is.nonNegative,
+  aheadMs: is.nonNegative,
+  countMin: is.nonNegative,
+  countMax: is.nonNegative,
+})

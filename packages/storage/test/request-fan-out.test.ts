@@ -62,14 +62,14 @@ describe('a small request', () => {
     let now = 0
     const clock = { now: () => now++ as Instant, unixMs: () => 0, after: vi.fn(timers.after.bind(timers)) }
     const { storage } = storageOn(undefined, {}, { clock })
-    const request = {
-      context,
-      keys: times(10_000, key),
-      ranges: times(100, { start: key, end: bytes('l') }),
-      eachLimitCount: 1,
+    const ranges = times(100, { start: key, end: bytes('l') })
+    const calls = {
+      batchGet: () => storage.raw.batchGet({ context, keys: times(10_000, key) }),
+      batchScan: () => storage.raw.batchScan({ context, ranges, eachLimitCount: 1 }),
+      checksum: () => storage.raw.checksum({ context, ranges }),
     }
     clock.after.mockClear()
-    expect(storage.raw[method](request)).toBeInstanceOf(Promise)
+    expect(calls[method]()).toBeInstanceOf(Promise)
     await settled()
     expect(clock.after).toHaveBeenCalled()
   })

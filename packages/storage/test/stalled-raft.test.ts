@@ -50,8 +50,12 @@ it('fails a read at its deadline while it waits for a snapshot, and releases the
   const ready = deferred<void>()
   kv.onSnapshot = (open) => ready.promise.then(open)
   const { storage, clock } = storageOn([wholeRegion], {}, { kv })
-  const request = { context: { ...context, maxExecutionDurationMs: 50 }, key, keys: [key], version: 5n }
-  for (const read of [() => storage.get(request), () => storage.batchGet(request), () => storage.raw.get(request)]) {
+  const request = { context: { ...context, maxExecutionDurationMs: 50 } }
+  for (const read of [
+    () => storage.get({ ...request, key, version: 5n }),
+    () => storage.batchGet({ ...request, keys: [key], version: 5n }),
+    () => storage.raw.get({ ...request, key }),
+  ]) {
     await expect(clock.settle<unknown>(Promise.resolve(read()), 1000)).rejects.toThrow('deadline is exceeded')
   }
   ready.resolve()

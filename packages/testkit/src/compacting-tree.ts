@@ -1,4 +1,12 @@
-import { columnFamilies, type EngineBrakes, type FlowSignals, MiB, type TreeDebt } from '@stratakv/core'
+import {
+  checkArgument,
+  columnFamilies,
+  type EngineBrakes,
+  type FlowSignals,
+  is,
+  MiB,
+  type TreeDebt,
+} from '@stratakv/core'
 
 export interface CompactingTreeOptions {
   /** Size of a full memtable, and of the file at level 0 that it becomes. */
@@ -23,6 +31,12 @@ const tableBytes = MiB(8)
 const level0Trigger = 4
 const brakes = { level0Files: { slow: 8, stop: 12 } } as const satisfies EngineBrakes
 
+const compactingTreeOptionsCheck = is.object<CompactingTreeOptions>({
+  memtableBytes: is.nonNegative,
+  bytesPerSecond: is.nonNegative,
+  dataBytes: is.optional(is.nonNegative),
+})
+
 /**
  * The debt of an LSM tree that is written to, without its data: a model of LevelDB with random keys (`db/version_set.cc`, `db/db_impl.cc`).
  * One thread writes full memtables to level 0 and compacts the level that is furthest above its size. Its disk can be made slower, stopped
@@ -43,7 +57,9 @@ export class CompactingTree implements FlowSignals {
   readonly #levels: number[] = [0, 0, 0, 0, 0, 0]
   #job: Job | undefined
 
-  constructor({ memtableBytes, bytesPerSecond, dataBytes }: CompactingTreeOptions) {
+  constructor(options: CompactingTreeOptions) {
+    checkArgument('options', options, compactingTreeOptionsCheck)
+    const { memtableBytes, bytesPerSecond, dataBytes } = options
     this.#memtableBytes = memtableBytes
     this.#dataBytes = dataBytes ?? Number.POSITIVE_INFINITY
     this.bytesPerSecond = bytesPerSecond

@@ -1,4 +1,4 @@
-import type { FileSystem } from '@stratakv/core'
+import { checkArgument, type FileSystem, is } from '@stratakv/core'
 import { type FileCall, type FileOperation, fileOperations, InterceptedFileSystem } from './intercepted-file-system.ts'
 
 export interface CountingFileSystemOptions {
@@ -34,7 +34,11 @@ export interface CountingFileSystem extends FileSystem {
   reset(): void
 }
 
+const countingFileSystemOptionsCheck = is.options<CountingFileSystemOptions>({ logCountMax: is.nonNegative })
+
 export function countingFileSystem(inner: FileSystem, options: CountingFileSystemOptions = {}): CountingFileSystem {
+  checkArgument('inner', inner, is.fileSystem)
+  checkArgument('options', options, countingFileSystemOptionsCheck)
   return new Counting(inner, options.logCountMax ?? 100_000)
 }
 

@@ -1,5 +1,21 @@
-import { below, concatBytes, FileIoError, type FileSystem, fileError, type Random } from '@stratakv/core'
-import { type ArmedFileFault, anyPrefix, type Fault, type FileFaultRule, RuleState } from './file-fault-rule.ts'
+import {
+  below,
+  checkArgument,
+  concatBytes,
+  FileIoError,
+  type FileSystem,
+  fileError,
+  is,
+  type Random,
+} from '@stratakv/core'
+import {
+  type ArmedFileFault,
+  anyPrefix,
+  type Fault,
+  type FileFaultRule,
+  fileFaultRuleCheck,
+  RuleState,
+} from './file-fault-rule.ts'
 import { type FileCall, InterceptedFileSystem } from './intercepted-file-system.ts'
 
 export interface FaultyFileSystemOptions {
@@ -19,7 +35,14 @@ export interface FaultyFileSystem extends FileSystem {
   toString(): string
 }
 
+const faultyFileSystemOptionsCheck = is.object<FaultyFileSystemOptions>({
+  random: is.random,
+  rules: is.optional(is.arrayOf(fileFaultRuleCheck)),
+})
+
 export function faultyFileSystem(inner: FileSystem, options: FaultyFileSystemOptions): FaultyFileSystem {
+  checkArgument('inner', inner, is.fileSystem)
+  checkArgument('options', options, faultyFileSystemOptionsCheck)
   return new Faulty(inner, options)
 }
 

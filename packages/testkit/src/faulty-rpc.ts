@@ -1,5 +1,7 @@
 import {
   type Clock,
+  checkArgument,
+  is,
   isPromise,
   type MaybePromise,
   type MethodDefinition,
@@ -45,8 +47,17 @@ export interface FaultyRpc extends Rpc {
   readonly lateCount: number
 }
 
+const depsCheck = is.having({ clock: is.clock })
+const faultyRpcOptionsCheck = is.object<FaultyRpcOptions>({
+  fault: is.function,
+  breakStreamAfter: is.optional(is.function),
+})
+
 /** Wraps an {@link Rpc} so that calls fail when `options` say so. All other calls are passed on. */
 export function faultyRpc(inner: Rpc, deps: { readonly clock: Clock }, options: FaultyRpcOptions): FaultyRpc {
+  checkArgument('inner', inner, is.rpc)
+  checkArgument('deps', deps, depsCheck)
+  checkArgument('options', options, faultyRpcOptionsCheck)
   return new Faulty(inner, deps.clock, options)
 }
 

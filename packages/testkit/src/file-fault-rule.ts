@@ -1,4 +1,4 @@
-import { assert, below, fraction, type Random } from '@stratakv/core'
+import { assert, below, fraction, is, type Random } from '@stratakv/core'
 import type { FileCall, FileOperation } from './intercepted-file-system.ts'
 
 /** What goes wrong with a call. */
@@ -127,3 +127,64 @@ function matches(pattern: RegExp, path: string): boolean {
 export function anyPrefix(lengthBytes: number, random: Random): number {
   return below(random, lengthBytes + 1)
 }
+
+const faultCheck = is.variant<Fault['type']>('type', {
+  error: { errno: is.string },
+  'torn-write': {},
+  'short-read': {},
+  'flip-bit': {},
+  lie: {},
+})
+export const fileFaultRuleCheck = is.having<FileFaultRule>({
+  on: is.anyOf(
+    is.arrayOf(
+      is.oneOf(
+        'lock',
+        'write',
+        'open',
+        'list',
+        'close',
+        'remove',
+        'link',
+        'read',
+        'stat',
+        'sync',
+        'append',
+        'allocate',
+        'truncate',
+        'createDirectory',
+        'rename',
+        'removeDirectory',
+        'syncDirectory',
+        'diskSpace',
+        'size',
+      ),
+    ),
+    is.oneOf(
+      'lock',
+      'write',
+      'open',
+      'list',
+      'close',
+      'remove',
+      'link',
+      'read',
+      'stat',
+      'sync',
+      'append',
+      'allocate',
+      'truncate',
+      'createDirectory',
+      'rename',
+      'removeDirectory',
+      'syncDirectory',
+      'diskSpace',
+      'size',
+    ),
+  ),
+  path: is.optional(is.anyObject),
+  nth: is.optional(is.anyNumber),
+  times: is.optional(is.anyNumber),
+  chance: is.optional(is.anyNumber),
+  fault: faultCheck,
+})

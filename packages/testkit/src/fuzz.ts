@@ -1,4 +1,14 @@
-import { assert, below, type SeededRandom, StrataError, seededRandom, toHex } from '@stratakv/core'
+import {
+  assert,
+  below,
+  checkArgument,
+  checkBytes,
+  is,
+  type SeededRandom,
+  StrataError,
+  seededRandom,
+  toHex,
+} from '@stratakv/core'
 import { mutate } from './mutate.ts'
 
 /** A decoder to test with damaged input, and what counts as a correct reaction of it. */
@@ -55,12 +65,21 @@ const outcomeCharsMax = 400
 /** Of the accepted inputs only those with a new outcome and every 16th are checked, because a check takes ten times as long as decoding. */
 const checkEvery = 16
 
+const targetCheck = is.implementing('FuzzTarget', 'seeds', 'decode')
+const fuzzOptionsCheck = is.object<FuzzOptions>({
+  seed: is.nonNegative,
+  runCount: is.nonNegative,
+  onInput: is.optional(is.function),
+})
+
 /**
  * Tries a decoder with the target's valid inputs, and then with damaged copies. Inputs that had a new outcome are damaged further.
  *
  * @throws FuzzFindingError at the first finding
  */
 export function fuzz<T>(target: FuzzTarget<T>, options: FuzzOptions): FuzzReport {
+  checkArgument('target', target, targetCheck)
+  checkArgument('options', options, fuzzOptionsCheck)
   const random = seededRandom(options.seed).fork(target.name)
   const corpus = [...target.seeds(random.fork('seeds'))]
   assert(corpus.length > 0, `${target.name} has no seeds`)
@@ -92,6 +111,8 @@ export function fuzz<T>(target: FuzzTarget<T>, options: FuzzOptions): FuzzReport
  * @throws FuzzFindingError
  */
 export function tryInput<T>(target: FuzzTarget<T>, input: Uint8Array): void {
+  checkArgument('target', target, targetCheck)
+  checkBytes('input', input)
   decodeOnce(target, input).check?.()
 }
 

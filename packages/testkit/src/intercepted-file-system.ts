@@ -1,5 +1,6 @@
 import {
   ClosedError,
+  checkArgument,
   type DirectoryEntry,
   type DiskSpace,
   type File,
@@ -7,6 +8,7 @@ import {
   type FileStatus,
   type FileSystem,
   type FileSystemSupports,
+  is,
   type OpenMode,
 } from '@stratakv/core'
 
@@ -64,6 +66,8 @@ export class InterceptedFileSystem implements FileSystem {
   readonly #intercept: Interceptor
 
   constructor(inner: FileSystem, intercept: Interceptor) {
+    checkArgument('inner', inner, is.fileSystem)
+    checkArgument('intercept', intercept, is.function)
     this.inner = inner
     this.#intercept = intercept
   }

@@ -1,10 +1,12 @@
 import {
+  checkArgument,
   compareBytes,
   EnginePoisonedError,
   type EngineSnapshot,
   EpochNotMatchError,
   emptyBytes,
   type IterateOptions,
+  is,
   type KeyChange,
   type Kv,
   type KvContext,
@@ -18,6 +20,7 @@ import {
   RaftEntryTooLargeError,
   type Region,
   RegionNotFoundError,
+  regionCheck,
   StaleCommandError,
   type StoreId,
   StoreNotMatchError,
@@ -41,6 +44,14 @@ export interface LocalKvOptions {
 /** What each change adds to the size of a write, besides its key and value. */
 const changeOverheadBytes = 16
 
+export const localKvOptionsCheck = is.object<LocalKvOptions>({
+  engine: is.kvEngine,
+  storeId: is.nonNegative,
+  regions: is.arrayOf(regionCheck),
+  entryBytesMax: is.optional(is.nonNegative),
+  locks: is.optional(is.implementing('MemoryLocks', 'get', 'scan')),
+})
+
 /**
  * A {@link Kv} without replication, for tests of transactions, and for benchmarks that compare Raft with it. Each region has one peer,
  * which is always the leader, and a write is committed when the engine has synced it. Requests are checked in the same order as by a Raft
@@ -56,7 +67,9 @@ export class LocalKv implements Kv {
   readonly #entryBytesMax: number
   readonly #locks: MemoryLocks
 
-  constructor({ engine, storeId, regions, entryBytesMax, locks }: LocalKvOptions) {
+  constructor(options: LocalKvOptions) {
+    checkArgument('options', options, localKvOptionsCheck)
+    const { engine, storeId, regions, entryBytesMax, locks } = options
     this.regions = regions
     this.#engine = engine
     this.#storeId = storeId

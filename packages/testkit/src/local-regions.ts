@@ -1,5 +1,6 @@
 import {
   assert,
+  checkArgument,
   compareBytes,
   type Kv,
   type KvContext,
@@ -19,7 +20,7 @@ import {
   type Term,
   type WriteStage,
 } from '@stratakv/core'
-import { LocalKv, type LocalKvOptions } from './local-kv.ts'
+import { LocalKv, type LocalKvOptions, localKvOptionsCheck } from './local-kv.ts'
 
 /** Where a region is led: on this store, or on another one that exists only in the test's mind. */
 type Place = 'here' | 'elsewhere'
@@ -53,6 +54,7 @@ export class LocalRegions implements Kv {
   #last: Promise<unknown> = Promise.resolve()
 
   constructor(options: LocalKvOptions) {
+    checkArgument('options', options, localKvOptionsCheck)
     this.#kv = new LocalKv(options)
     for (const region of options.regions) this.#add(region, 'here')
     this.elsewhere = {

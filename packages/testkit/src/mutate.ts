@@ -1,4 +1,4 @@
-import { below, type Random } from '@stratakv/core'
+import { below, checkArgument, checkBytes, is, type Random } from '@stratakv/core'
 
 /** Byte values at which decoders of lengths, counters and types often fail. */
 const strikingBytes = Uint8Array.of(0x00, 0x01, 0x7f, 0x80, 0xfe, 0xff)
@@ -19,6 +19,10 @@ const strikingRuns: readonly Uint8Array[] = [
  * bit, another byte, an extreme number, a piece that is removed, repeated or taken from `other`, or an early end.
  */
 export function mutate(random: Random, input: Uint8Array, other: Uint8Array, bytesMax: number): Uint8Array {
+  checkArgument('random', random, is.random)
+  checkBytes('input', input)
+  checkBytes('other', other)
+  checkArgument('bytesMax', bytesMax, is.anyNumber)
   let bytes: Uint8Array = input.slice(0, bytesMax)
   // Mostly one or two changes, because a decoder stops at the first one that it refuses.
   const changeCount = 1 + (below(random, 4) === 0 ? below(random, 8) : below(random, 2))

@@ -1,12 +1,23 @@
-import { compareBytes, equalBytes, keyInRange, type LockedInMemory, type MemoryLocks } from '@stratakv/core'
+import {
+  checkArgument,
+  compareBytes,
+  equalBytes,
+  is,
+  keyInRange,
+  type LockedInMemory,
+  type MemoryLocks,
+} from '@stratakv/core'
 
 export interface PlainMemoryLocksOptions {
   /** Locks beyond this number are refused. Default: no limit. */
   readonly lockCountMax?: number
 }
 
+const plainMemoryLocksOptionsCheck = is.options<PlainMemoryLocksOptions>({ lockCountMax: is.nonNegative })
+
 /** The simplest {@link MemoryLocks}, for tests of code that uses them. The region never changes. */
 export function plainMemoryLocks(options: PlainMemoryLocksOptions = {}): MemoryLocks {
+  checkArgument('options', options, plainMemoryLocksOptionsCheck)
   const lockCountMax = options.lockCountMax ?? Number.POSITIVE_INFINITY
   let held: readonly LockedInMemory[] = []
   const without = (keys: readonly Uint8Array[]) => held.filter((each) => !keys.some((key) => equalBytes(key, each.key)))

@@ -1,4 +1,4 @@
-import { StrataError } from '@stratakv/core'
+import { checkArgument, is, StrataError } from '@stratakv/core'
 
 /** An argument of a command: `key`, `key=value` or `key=(value, value)`. */
 export interface ScenarioArgument {
@@ -28,6 +28,16 @@ export class ScenarioSyntaxError extends StrataError {
   }
 }
 
+const scenarioArgumentCheck = is.having<ScenarioArgument>({ key: is.string, values: is.arrayOf(is.string) })
+const scenarioCommandCheck = is.having<ScenarioCommand>({
+  line: is.anyNumber,
+  name: is.string,
+  arguments: is.arrayOf(scenarioArgumentCheck),
+  input: is.string,
+  expected: is.string,
+})
+const commandsCheck = is.arrayOf(scenarioCommandCheck)
+
 /**
  * Reads a scenario file, in the format of cockroachdb/datadriven. The file consists of blocks with blank lines between them. A block is a
  * command, lines of input, a line `----`, and the expected output up to a blank line. If the output itself has blank lines, two lines
@@ -36,6 +46,7 @@ export class ScenarioSyntaxError extends StrataError {
  * @throws ScenarioSyntaxError
  */
 export function parseScenarioFile(text: string): ScenarioCommand[] {
+  checkArgument('text', text, is.string)
   const lines = text.split('\n').map((line) => (line.endsWith('\r') ? line.slice(0, -1) : line))
   const commands: ScenarioCommand[] = []
   let at = 0
@@ -87,6 +98,8 @@ export async function runScenario(
   commands: readonly ScenarioCommand[],
   run: (command: ScenarioCommand) => string | Promise<string>,
 ): Promise<ScenarioMismatch | undefined> {
+  checkArgument('commands', commands, commandsCheck)
+  checkArgument('run', run, is.function)
   for (const command of commands) {
     let printed: string
     try {

@@ -1,4 +1,4 @@
-import { assert, type SeededRandom, StrataError, seededRandom } from '@stratakv/core'
+import { assert, checkArgument, is, type SeededRandom, StrataError, seededRandom } from '@stratakv/core'
 
 /** A test failed for this seed. `cause` is the failure. */
 export class SeedFailedError extends StrataError {
@@ -26,6 +26,8 @@ export async function forSeeds(
   count: number,
   body: (seed: number, random: SeededRandom) => void | Promise<void>,
 ): Promise<void> {
+  checkArgument('count', count, is.anyNumber)
+  checkArgument('body', body, is.function)
   const caller = callerFile(new Error('where').stack)
   const [first, last] = seedRange(count)
   for (let seed = first; seed <= last; seed++) {

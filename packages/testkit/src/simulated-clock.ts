@@ -1,4 +1,4 @@
-import { assert, type Clock, type Instant, StrataError, type Timer } from '@stratakv/core'
+import { assert, type Clock, checkArgument, type Instant, is, StrataError, type Timer } from '@stratakv/core'
 import { settled } from './event-loop.ts'
 
 export interface SimulatedClockOptions {
@@ -67,7 +67,10 @@ interface ArmedTimer extends PendingTimer {
   readonly fire: () => void
 }
 
+const simulatedClockOptionsCheck = is.options<SimulatedClockOptions>({ unixMs: is.nonNegative })
+
 export function simulatedClock(options: SimulatedClockOptions = {}): SimulatedClock {
+  checkArgument('options', options, simulatedClockOptionsCheck)
   let now = 0
   let wallOffsetMs = options.unixMs ?? Date.UTC(2023, 0, 1)
   let armedCount = 0

@@ -1,4 +1,4 @@
-import type { Timestamp } from '@stratakv/core'
+import { is, type Timestamp } from '@stratakv/core'
 
 /**
  * A transaction as its client saw it. The value of each key is a list, and each write appends the id of its transaction. So a list tells
@@ -66,3 +66,13 @@ export interface Anomaly {
   /** Explains the anomaly to a reader. */
   readonly detail: string
 }
+
+const historyTxnCheck = is.having<HistoryTxn>({
+  id: is.unsigned,
+  startTs: is.bigint,
+  outcome: is.oneOf('unknown', 'aborted', 'committed'),
+  commitTs: is.optional(is.bigint),
+  reads: is.iterable,
+  appends: is.iterable,
+})
+export const historyCheck = is.having<History>({ txns: is.arrayOf(historyTxnCheck), finalLists: is.iterable })

@@ -1,5 +1,6 @@
+import { checkArgument } from '@stratakv/core'
 import { DependencyGraph } from './dependency-graph.ts'
-import type { Anomaly, History, HistoryTxn } from './snapshot-history.ts'
+import { type Anomaly, type History, type HistoryTxn, historyCheck } from './snapshot-history.ts'
 
 /**
  * Finds all ways in which a history breaks snapshot isolation. An empty result means that it does not. The check looks only at the lists
@@ -8,6 +9,7 @@ import type { Anomaly, History, HistoryTxn } from './snapshot-history.ts'
  * A transaction with the outcome `unknown` counts as committed if its writes are in some list, else as aborted.
  */
 export function snapshotIsolationAnomalies(history: History): Anomaly[] {
+  checkArgument('history', history, historyCheck)
   const judged = new Judged(history)
   const anomalies = [
     ...garbage(judged),

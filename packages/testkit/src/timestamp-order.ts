@@ -1,4 +1,4 @@
-import type { Timestamp } from '@stratakv/core'
+import { checkArgument, is, type Timestamp } from '@stratakv/core'
 
 /** An answered request for timestamps, as its caller saw it. */
 export interface TakenTimestamps {
@@ -10,11 +10,20 @@ export interface TakenTimestamps {
   readonly count: number
 }
 
+const takenTimestampsCheck = is.having<TakenTimestamps>({
+  invokedAt: is.anyNumber,
+  returnedAt: is.anyNumber,
+  last: is.bigint,
+  count: is.anyNumber,
+})
+const takenCheck = is.arrayOf(takenTimestampsCheck)
+
 /**
  * Checks the promise of a placement driver: no timestamp is given out twice, and a request that is made after another was answered gets
  * greater timestamps, whoever asks and whoever answers. Returns the first violation, for people; `undefined` when there is none.
  */
 export function timestampViolation(taken: readonly TakenTimestamps[]): string | undefined {
+  checkArgument('taken', taken, takenCheck)
   const byReturn = [...taken].sort((left, right) => left.returnedAt - right.returnedAt)
   const byInvocation = [...taken].sort((left, right) => left.invokedAt - right.invokedAt)
   let greatest: TakenTimestamps | undefined

@@ -1,4 +1,12 @@
-import { assert, CompressedBlockError, type CompressedBlockFault, type Compressor } from '@stratakv/core'
+import {
+  assert,
+  CompressedBlockError,
+  type CompressedBlockFault,
+  type Compressor,
+  checkArgument,
+  checkBytes,
+  is,
+} from '@stratakv/core'
 import {
   assertAcceleration,
   lz4CompressBound,
@@ -70,11 +78,17 @@ export function createTwinCompressor(): Compressor {
   return {
     compressBound: lz4CompressBound,
     compress(data, acceleration = 1) {
+      checkBytes('data', data)
+      checkArgument('acceleration', acceleration, is.numeric)
       assertAcceleration(acceleration)
       const target = new Uint8Array(lz4CompressBound(data.length))
       return target.slice(0, compressInto(data, target, 0, acceleration))
     },
     compressInto(data, target, offset, acceleration = 1) {
+      checkBytes('data', data)
+      checkBytes('target', target)
+      checkArgument('offset', offset, is.unsigned)
+      checkArgument('acceleration', acceleration, is.numeric)
       assertAcceleration(acceleration)
       const room = offset + lz4CompressBound(data.length)
       assert(offset >= 0 && room <= target.length, 'there is room for the longest block')

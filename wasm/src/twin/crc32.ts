@@ -1,3 +1,4 @@
+import { checkArgument, checkBytes, is } from '@stratakv/core'
 import { buildCrc32Tables } from '../crc-tables.ts'
 
 /** Computes the checksum of `bytes`. `seed` is the result of the bytes before them. Returns an unsigned 32-bit number. */
@@ -10,6 +11,8 @@ export type Crc32 = (bytes: Uint8Array, seed?: number) => number
 export function createTwinCrc32(polynomial: number): Crc32 {
   const tables = buildCrc32Tables(polynomial)
   return (bytes, seed = 0) => {
+    checkBytes('data', bytes)
+    checkArgument('seed', seed, is.anyNumber)
     const end = bytes.length
     let register = ~seed
     let at = 0

@@ -1,3 +1,4 @@
+import { checkArgument, checkBytes, is } from '@stratakv/core'
 import { buildCrc64Tables } from '../crc-tables.ts'
 
 /** Computes the checksum of `bytes`. `seed` is the result of the bytes before them. Returns an unsigned 64-bit number. */
@@ -10,6 +11,8 @@ export type Crc64 = (bytes: Uint8Array, seed?: bigint) => bigint
 export function createTwinCrc64(polynomial: bigint): Crc64 {
   const { low: lows, high: highs } = buildCrc64Tables(polynomial)
   return (bytes, seed = 0n) => {
+    checkBytes('data', bytes)
+    checkArgument('seed', seed, is.bigint)
     const end = bytes.length
     let low = ~Number(seed & 0xffffffffn)
     let high = ~Number((seed >> 32n) & 0xffffffffn)

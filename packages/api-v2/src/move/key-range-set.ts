@@ -1,4 +1,4 @@
-import { compareBytes, type RequestRange } from '@stratakv/core'
+import { checkArgument, checkBytes, compareBytes, is, type RequestRange, requestRangeCheck } from '@stratakv/core'
 
 /** A set of keys, kept as ranges. An empty end is unbounded. */
 export class KeyRangeSet {
@@ -6,6 +6,7 @@ export class KeyRangeSet {
   #ranges: readonly RequestRange[] = []
 
   constructor(ranges: Iterable<RequestRange> = []) {
+    checkArgument('ranges', ranges, is.iterable)
     for (const range of ranges) this.add(range)
   }
 
@@ -14,6 +15,7 @@ export class KeyRangeSet {
   }
 
   add(added: RequestRange): void {
+    checkArgument('added', added, requestRangeCheck)
     if (isEmpty(added)) return
     let { start, end } = added
     const apart = this.#ranges.filter((range) => {
@@ -27,11 +29,13 @@ export class KeyRangeSet {
   }
 
   remove(removed: RequestRange): void {
+    checkArgument('removed', removed, requestRangeCheck)
     if (isEmpty(removed)) return
     this.#ranges = this.#ranges.flatMap((range) => subtract(range, removed))
   }
 
   has(key: Uint8Array): boolean {
+    checkBytes('key', key)
     // The last range that begins at or before the key is the only one that can have it.
     let low = 0
     let high = this.#ranges.length
@@ -46,6 +50,7 @@ export class KeyRangeSet {
 
   /** The parts of `range` that are not in the set, in order. */
   gaps(range: RequestRange): readonly RequestRange[] {
+    checkArgument('range', range, requestRangeCheck)
     let gaps: readonly RequestRange[] = isEmpty(range) ? [] : [range]
     for (const each of this.#ranges) gaps = gaps.flatMap((gap) => subtract(gap, each))
     return gaps
@@ -54,18 +59,24 @@ export class KeyRangeSet {
 
 /** The keys that both ranges have. The result may be empty: see {@link isEmpty}. */
 export function intersection(one: RequestRange, other: RequestRange): RequestRange {
+  checkArgument('one', one, requestRangeCheck)
+  checkArgument('other', other, requestRangeCheck)
   const start = compareBytes(one.start, other.start) > 0 ? one.start : other.start
   const end = compareEnds(one.end, other.end) < 0 ? one.end : other.end
   return { start, end }
 }
 
 /** True when no key is in the range. */
-export function isEmpty({ start, end }: RequestRange): boolean {
+export function isEmpty(range: RequestRange): boolean {
+  checkArgument('range', range, requestRangeCheck)
+  const { start, end } = range
   return end.length > 0 && compareBytes(start, end) >= 0
 }
 
 /** The parts of `range` that are outside `removed`: none, one or two. */
 export function subtract(range: RequestRange, removed: RequestRange): readonly RequestRange[] {
+  checkArgument('range', range, requestRangeCheck)
+  checkArgument('removed', removed, requestRangeCheck)
   if (isEmpty(intersection(range, removed))) return [range]
   const before = { start: range.start, end: removed.start }
   const parts = removed.start.length === 0 || isEmpty(before) ? [] : [before]

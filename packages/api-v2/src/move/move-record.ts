@@ -1,4 +1,4 @@
-import { StrataError } from '@stratakv/core'
+import { checkArgument, is, StrataError } from '@stratakv/core'
 
 /**
  * How far the move of a cluster from API V1 to API V2 has come. Until `committed`, the data of API V1 is the truth and that of API V2 a copy.
@@ -74,12 +74,30 @@ export const moveRecordPrefix = '/stratakv/api-move/'
 export const moveStateName = `${moveRecordPrefix}state`
 const reportPrefix = `${moveRecordPrefix}stores/`
 
+export const movePhaseCheck = is.keyOf<MovePhase>({
+  none: true,
+  preparing: true,
+  copying: true,
+  stopping: true,
+  committed: true,
+  finished: true,
+  returning: true,
+})
+export const moveStateCheck = is.having<MoveState>({
+  phase: movePhaseCheck,
+  step: is.anyNumber,
+  move: is.anyNumber,
+  note: is.optional(is.string),
+})
+
 export function storeReportName(storeId: number): string {
+  checkArgument('storeId', storeId, is.unsigned)
   return `${reportPrefix}${storeId}`
 }
 
 /** `undefined`: the record is no report. */
 export function reportingStore(recordName: string): number | undefined {
+  checkArgument('recordName', recordName, is.string)
   return recordName.startsWith(reportPrefix) ? Number(recordName.slice(reportPrefix.length)) : undefined
 }
 
@@ -95,6 +113,7 @@ export class MoveRecordError extends StrataError {
 
 /** @throws MoveRecordError */
 export function readMoveState(text: string): MoveState {
+  checkArgument('text', text, is.string)
   let state: Partial<MoveState> | null
   try {
     state = JSON.parse(text)

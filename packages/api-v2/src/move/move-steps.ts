@@ -1,6 +1,6 @@
-import { emptyBytes, fromHex, type RequestRange, type StoreId } from '@stratakv/core'
+import { checkArgument, emptyBytes, fromHex, is, type RequestRange, type StoreId } from '@stratakv/core'
 import { KeyRangeSet } from './key-range-set.ts'
-import type { MovePhase, MoveState, StoreReport } from './move-record.ts'
+import { type MovePhase, type MoveState, movePhaseCheck, moveStateCheck, type StoreReport } from './move-record.ts'
 
 /** What the stores of a cluster have said about the move. */
 export interface MoveView {
@@ -13,12 +13,16 @@ export interface MoveView {
 const allKeys: RequestRange = { start: emptyBytes, end: emptyBytes }
 
 /** The stores that do not obey the present step yet. */
-export function lateStores({ state, storeIds, reports }: MoveView): readonly StoreId[] {
+export function lateStores(view: MoveView): readonly StoreId[] {
+  checkArgument('view', view, is.anyObject)
+  const { state, storeIds, reports } = view
   return storeIds.filter((id) => reports.get(id)?.step !== state.step)
 }
 
 /** The keys whose work for the present step is not done yet. */
-export function openRanges({ state, reports }: MoveView): readonly RequestRange[] {
+export function openRanges(view: MoveView): readonly RequestRange[] {
+  checkArgument('view', view, is.anyObject)
+  const { state, reports } = view
   const done = new KeyRangeSet()
   for (const report of reports.values()) {
     if (report.step !== state.step) continue
@@ -39,6 +43,7 @@ const successors: Partial<Record<MovePhase, MovePhase>> = {
  * The next state, if the present step is over. Any store may write it: the placement driver takes only one change of the state that was read.
  */
 export function nextState(view: MoveView): MoveState | undefined {
+  checkArgument('view', view, is.anyObject)
   if (view.state.phase === 'preparing') {
     const keys = [...view.reports.values()].flatMap(({ step, obstacles }) =>
       step === view.state.step ? obstacles : [],
@@ -53,6 +58,9 @@ export function nextState(view: MoveView): MoveState | undefined {
 
 /** The state after `state`, in another phase. */
 export function enter(state: MoveState, phase: MovePhase, note?: string): MoveState {
+  checkArgument('state', state, moveStateCheck)
+  checkArgument('phase', phase, movePhaseCheck)
+  if (note !== undefined) checkArgument('note', note, is.string)
   const move = phase === 'preparing' ? state.move + 1 : state.move
   return { phase, step: state.step + 1, move, ...(note === undefined ? {} : { note }) }
 }
@@ -61,7 +69,9 @@ export function enter(state: MoveState, phase: MovePhase, note?: string): MoveSt
 export const quietSecondsMin = 10
 
 /** What speaks against a commit and does not pass by waiting, for people: clients of API V1, and keys that cannot be moved. */
-export function lastingObstacles({ storeIds, reports }: MoveView): readonly string[] {
+export function lastingObstacles(view: MoveView): readonly string[] {
+  checkArgument('view', view, is.anyObject)
+  const { storeIds, reports } = view
   const obstacles: string[] = []
   for (const [id, report] of reports) {
     if (!storeIds.includes(id)) continue
@@ -77,6 +87,7 @@ export function lastingObstacles({ storeIds, reports }: MoveView): readonly stri
 
 /** What speaks against a commit now, for people. Empty: nothing. */
 export function commitObstacles(view: MoveView): readonly string[] {
+  checkArgument('view', view, is.anyObject)
   const { state, storeIds, reports } = view
   if (state.phase !== 'copying') return [`the move is not at the phase copying, but at ${state.phase}`]
   const late = lateStores(view)

@@ -1,4 +1,12 @@
-import { compareBytes, concatBytes, emptyBytes, type RequestRange } from '@stratakv/core'
+import {
+  checkArgument,
+  checkBytes,
+  compareBytes,
+  concatBytes,
+  emptyBytes,
+  type RequestRange,
+  requestRangeCheck,
+} from '@stratakv/core'
 import { decodeBytes, encodeBytes } from '@stratakv/wasm'
 import { keyspacePrefix, keyspacePrefixBytes, keyspaceRange } from '../keyspace.ts'
 import { v2 } from '../v2.ts'
@@ -17,6 +25,7 @@ const groupBytes = 9
 const timestampBytes = 8
 
 export function v1KeyKindOf(key: Uint8Array): V1KeyKind {
+  checkBytes('key', key)
   if (isReservedKey(key)) return 'reserved'
   if (!isVersionKey(key)) return 'raw'
   // Keyspaces with ids from 65536 on.
@@ -29,6 +38,7 @@ export function v1KeyKindOf(key: Uint8Array): V1KeyKind {
  * first byte alone would also match an application's `task/1`.
  */
 export function isTidbKey(key: Uint8Array): boolean {
+  checkBytes('key', key)
   if (key[0] === 0x74) return key.length >= 9 && (key[1] === 0x80 || key[1] === 0xff || key[1] === 0x7f)
   if (key[0] !== 0x6d) return false
   let marker = groupBytes
@@ -41,11 +51,13 @@ export function isTidbKey(key: Uint8Array): boolean {
 
 /** True for `r` or `x`, followed by a zero byte. Keyspaces have such keys if their id is below 65536. */
 export function isReservedKey(key: Uint8Array): boolean {
+  checkBytes('key', key)
   return key[1] === 0 && (key[0] === 0x72 || key[0] === 0x78)
 }
 
 /** True when the key looks like a memcomparable-encoded key with a timestamp behind it. */
 export function isVersionKey(key: Uint8Array): boolean {
+  checkBytes('key', key)
   const encodedBytes = key.length - timestampBytes
   if (encodedBytes < groupBytes || encodedBytes % groupBytes !== 0) return false
   for (let marker = groupBytes - 1; marker < encodedBytes - 1; marker += groupBytes) {
@@ -67,16 +79,20 @@ export const movedRange: RequestRange = {
 
 /** The key of API V2, not encoded, for a raw key of API V1. */
 export function movedKey(v1Key: Uint8Array): Uint8Array {
+  checkBytes('v1Key', v1Key)
   return concatBytes(prefix, v1Key)
 }
 
 /** The inverse of {@link movedKey}. `undefined`: the key is in another keyspace. */
 export function v1KeyOf(key: Uint8Array): Uint8Array | undefined {
+  checkBytes('key', key)
   return prefix.every((byte, index) => key[index] === byte) ? key.subarray(keyspacePrefixBytes) : undefined
 }
 
 /** The part of the stored keys of API V2 that belongs to a range of raw keys of API V1. Encoded. */
-export function movedPart({ start, end }: RequestRange): RequestRange {
+export function movedPart(range: RequestRange): RequestRange {
+  checkArgument('range', range, requestRangeCheck)
+  const { start, end } = range
   return {
     start: encodeBytes(movedKey(start)),
     end: end.length === 0 ? movedRange.end : encodeBytes(movedKey(end)),
@@ -87,7 +103,9 @@ export function movedPart({ start, end }: RequestRange): RequestRange {
  * The raw keys of API V1 whose place in API V2 is in a region. `undefined`: there are none. The region's borders may lie anywhere.
  * @throws MalformedRawDataError for a border among the keys of API V2 that is not a key of API V2
  */
-export function v1Part({ start, end }: RequestRange): RequestRange | undefined {
+export function v1Part(range: RequestRange): RequestRange | undefined {
+  checkArgument('range', range, requestRangeCheck)
+  const { start, end } = range
   const from = v1Border(start)
   const to = end.length === 0 ? 'after' : v1Border(end)
   if (from === 'after' || to === 'before') return undefined

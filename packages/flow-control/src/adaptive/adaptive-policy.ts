@@ -1,5 +1,11 @@
-import type { Instant, TreeDebt } from '@stratakv/core'
-import type { FlowDecision, FlowObservation, FlowPolicy, FlowStep } from '../flow-policy.ts'
+import { checkArgument, type Instant, is, type TreeDebt } from '@stratakv/core'
+import {
+  type FlowDecision,
+  type FlowObservation,
+  type FlowPolicy,
+  type FlowStep,
+  flowObservationCheck,
+} from '../flow-policy.ts'
 import { ClientDemand } from './client-demand.ts'
 import { TreeLoad } from './tree-load.ts'
 
@@ -31,6 +37,11 @@ interface Tree {
   readonly load: TreeLoad
 }
 
+const adaptiveThresholdsCheck = is.object<AdaptiveThresholds>({
+  beginsAtFiles: is.nonNegative,
+  level0FilesMax: is.nonNegative,
+})
+
 /**
  * Lets clients write as fast as compaction gets its work done, and a little faster or slower, so that level 0 is as full as it may be when
  * compaction turns to it. The policy measures both, so it needs to know neither the disk nor the shape of the tree.
@@ -52,10 +63,12 @@ export class AdaptivePolicy implements FlowPolicy {
   #reportedLimit = unlimited
 
   constructor(thresholds: AdaptiveThresholds) {
+    checkArgument('thresholds', thresholds, adaptiveThresholdsCheck)
     this.thresholds = thresholds
   }
 
   observe(observation: FlowObservation): FlowDecision {
+    checkArgument('observation', observation, flowObservationCheck)
     const { debts, now } = observation
     const ms = now - this.#at
     this.#at = now

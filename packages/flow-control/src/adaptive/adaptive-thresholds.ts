@@ -1,4 +1,4 @@
-import type { EngineBrakes } from '@stratakv/core'
+import { checkArgument, type EngineBrakes, engineBrakesCheck, is } from '@stratakv/core'
 import type { AdaptiveThresholds } from './adaptive-policy.ts'
 
 /** Where clients are first slowed down, as a share of the most files. There is time then to find the right speed. */
@@ -10,6 +10,8 @@ const beginsAtShare = 0.6
  * lower, but that costs each batch of writes only a millisecond.
  */
 export function adaptiveThresholds(level0FilesMax: number, brakes: EngineBrakes): AdaptiveThresholds {
+  checkArgument('level0FilesMax', level0FilesMax, is.anyNumber)
+  checkArgument('brakes', brakes, engineBrakesCheck)
   const stop = brakes.level0Files?.stop ?? Number.POSITIVE_INFINITY
   const most = Math.max(2, Math.min(level0FilesMax, stop - 2))
   return { beginsAtFiles: Math.max(1, Math.floor(most * beginsAtShare)), level0FilesMax: most }

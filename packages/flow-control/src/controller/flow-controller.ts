@@ -1,9 +1,11 @@
 import {
   type AdmissionRefusal,
   type Clock,
+  checkArgument,
   type FlowSignals,
   fraction,
   type Instant,
+  is,
   type MaybePromise,
   noTelemetry,
   type Random,
@@ -12,8 +14,16 @@ import {
   type TreeDebt,
   type WriteAdmission,
   type WritePurpose,
+  writePurposeCheck,
 } from '@stratakv/core'
-import { type FlowLimits, type FlowPolicy, type FlowStep, noLimits, observationIntervalMs } from '../flow-policy.ts'
+import {
+  type FlowLimits,
+  type FlowPolicy,
+  type FlowStep,
+  flowPolicyCheck,
+  noLimits,
+  observationIntervalMs,
+} from '../flow-policy.ts'
 import { flowMetrics } from './flow-metrics.ts'
 import { refusalFor, WriteGate } from './write-gate.ts'
 
@@ -43,6 +53,14 @@ const standingAfterMs = 1_000
 const recordedStepsMax = 1_000
 const metricsIntervalMs = 1_000
 
+const flowControllerDepsCheck = is.having<FlowControllerDeps>({
+  signals: is.implementing('FlowSignals', 'debts'),
+  clock: is.clock,
+  random: is.random,
+  telemetry: is.optional(is.telemetry),
+  onStep: is.optional(is.function),
+})
+
 /**
  * Watches the engine's debt and slows clients down as a {@link FlowPolicy} says.
  *
@@ -69,6 +87,8 @@ export class FlowController implements WriteAdmission {
 
   /** `policy`: `undefined` lets every write through. */
   constructor(deps: FlowControllerDeps, policy: FlowPolicy | undefined) {
+    checkArgument('deps', deps, flowControllerDepsCheck)
+    if (policy !== undefined) checkArgument('policy', policy, flowPolicyCheck)
     this.#deps = deps
     this.#gate = new WriteGate(deps, { waitMsMax })
     this.#metrics = flowMetrics(deps.telemetry ?? noTelemetry())
@@ -129,6 +149,9 @@ export class FlowController implements WriteAdmission {
     deadline: Instant,
     purpose: WritePurpose,
   ): MaybePromise<'charged' | 'deadline' | AdmissionRefusal> {
+    checkArgument('writeBytes', writeBytes, is.anyNumber)
+    checkArgument('deadline', deadline, is.anyNumber)
+    checkArgument('purpose', purpose, writePurposeCheck)
     if (purpose === 'release') {
       this.#gate.take(writeBytes)
       this.#chargedBytes += writeBytes
@@ -144,6 +167,7 @@ export class FlowController implements WriteAdmission {
   }
 
   refund(writeBytes: number): void {
+    checkArgument('writeBytes', writeBytes, is.anyNumber)
     this.#gate.take(-writeBytes)
     this.#chargedBytes -= writeBytes
   }

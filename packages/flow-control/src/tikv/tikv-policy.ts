@@ -1,4 +1,4 @@
-import type { Instant, TreeDebt } from '@stratakv/core'
+import { checkArgument, type Instant, is, type TreeDebt } from '@stratakv/core'
 import type { FlowDecision, FlowObservation, FlowPolicy, FlowStep } from '../flow-policy.ts'
 import { type FlowThresholds, flowThresholds } from '../thresholds.ts'
 import { type DebtEvent, debtEvents, treeName } from './debt-events.ts'
@@ -13,6 +13,13 @@ export interface TikvPolicy extends FlowPolicy {
   thresholds: FlowThresholds
 }
 
+const optionsCheck = is.options<Partial<FlowThresholds>>({
+  memtablesThreshold: is.numeric,
+  l0FilesThreshold: is.numeric,
+  softPendingCompactionBytesLimit: is.numeric,
+  hardPendingCompactionBytesLimit: is.numeric,
+})
+
 /**
  * The flow controller of TiKV 6.1, without its bugs. Too many full memtables or files at level 0 limit the bytes per second, in steps. Too many
  * pending bytes refuse a share of the commands.
@@ -20,6 +27,7 @@ export interface TikvPolicy extends FlowPolicy {
  * @throws FlowThresholdError
  */
 export function tikvPolicy(options: Partial<FlowThresholds> = {}): TikvPolicy {
+  checkArgument('options', options, optionsCheck)
   return new EventDrivenPolicy(flowThresholds(options))
 }
 

@@ -1,6 +1,6 @@
-import type { Timestamp } from '@stratakv/core'
-import type { MvccTxn } from '../mvcc-txn.ts'
-import type { MvccReader } from '../reader.ts'
+import { checkArgument, checkBytes, is, type Timestamp } from '@stratakv/core'
+import { type MvccTxn, mvccTxnCheck } from '../mvcc-txn.ts'
+import { type MvccReader, mvccReaderCheck } from '../reader.ts'
 import { type Steps, wait } from '../steps.ts'
 import type { VersionedWrite } from '../write-record.ts'
 
@@ -30,6 +30,11 @@ export function* gcKey(
   safePoint: Timestamp,
   writeBytesMax: number,
 ): Steps<GcOutcome> {
+  checkArgument('reader', reader, mvccReaderCheck)
+  checkArgument('txn', txn, mvccTxnCheck)
+  checkBytes('key', key)
+  checkArgument('safePoint', safePoint, is.bigint)
+  checkArgument('writeBytesMax', writeBytesMax, is.anyNumber)
   let foundCount = 0
   let deletedCount = 0
   let decided = false

@@ -1,4 +1,4 @@
-import { type MemoryLock, maxTimestamp, type Timestamp } from '@stratakv/core'
+import { checkArgument, checkBytes, is, type MemoryLock, maxTimestamp, type Timestamp } from '@stratakv/core'
 import {
   AlreadyExistError,
   KeyIsLockedError,
@@ -9,7 +9,7 @@ import {
 import { decodeKey } from '../key.ts'
 import { lockInfo } from '../lock-info.ts'
 import type { Lock } from '../lock-record.ts'
-import type { MvccReader } from '../reader.ts'
+import { type MvccReader, mvccReaderCheck } from '../reader.ts'
 import { type Steps, wait } from '../steps.ts'
 import type { VersionedWrite } from '../write-record.ts'
 import { type CommitTimestamps, later } from './prewrite.ts'
@@ -40,6 +40,19 @@ export interface PessimisticLockOutcome {
   readonly value: Uint8Array | undefined
 }
 
+/** Run-time check for arguments of type {@link LockQuestion}. */
+export const lockQuestionCheck = is.keyOf<LockQuestion>({ value: true, nothing: true, existence: true })
+const pessimisticLockPropertiesCheck = is.having<PessimisticLockProperties>({
+  startTs: is.bigint,
+  primary: is.bytes,
+  lockTtlMs: is.anyNumber,
+  forUpdateTs: is.bigint,
+  minCommitTs: is.bigint,
+  question: lockQuestionCheck,
+  locksOnlyIfExists: is.optional(is.boolean),
+})
+const timestampsCheck = is.implementing('CommitTimestamps', 'updateMaxTs')
+
 /**
  * Decides whether a transaction can have a pessimistic lock on one key. It only decides: the caller takes the lock.
  *
@@ -54,6 +67,11 @@ export function* acquirePessimisticLock(
   key: Uint8Array,
   mustNotExist: boolean,
 ): Steps<PessimisticLockOutcome> {
+  checkArgument('reader', reader, mvccReaderCheck)
+  checkArgument('properties', properties, pessimisticLockPropertiesCheck)
+  checkArgument('timestamps', timestamps, timestampsCheck)
+  checkBytes('key', key)
+  checkArgument('mustNotExist', mustNotExist, is.boolean)
   const { startTs, forUpdateTs, question, locksOnlyIfExists = false } = properties
   const needsData = mustNotExist || locksOnlyIfExists || question !== 'nothing'
   // What the client learns is a read at `forUpdateTs`: no calculated commit may appear below it later.

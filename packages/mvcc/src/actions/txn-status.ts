@@ -1,10 +1,10 @@
-import { maxTimestamp, type Timestamp } from '@stratakv/core'
+import { checkArgument, checkBytes, is, maxTimestamp, type Timestamp } from '@stratakv/core'
 import { PrimaryMismatchError, TxnNotFoundError } from '../errors.ts'
 import { decodeKey, isEncodedFrom } from '../key.ts'
 import { type LockInfo, lockInfo } from '../lock-info.ts'
 import type { Lock } from '../lock-record.ts'
-import type { MvccTxn } from '../mvcc-txn.ts'
-import type { MvccReader } from '../reader.ts'
+import { type MvccTxn, mvccTxnCheck } from '../mvcc-txn.ts'
+import { type MvccReader, mvccReaderCheck } from '../reader.ts'
 import { type Steps, wait } from '../steps.ts'
 import { isExpired } from '../time-to-live.ts'
 import {
@@ -41,6 +41,15 @@ export interface TxnStatusQuestion {
   readonly verifyIsPrimary?: boolean
 }
 
+const txnStatusQuestionCheck = is.having<TxnStatusQuestion>({
+  callerStartTs: is.bigint,
+  currentTs: is.bigint,
+  rollbackIfNotExist: is.boolean,
+  forceSyncCommit: is.boolean,
+  resolvingPessimisticLock: is.boolean,
+  verifyIsPrimary: is.optional(is.boolean),
+})
+
 /**
  * Finds out the state of a transaction from its primary key. Rolls the transaction back if its time to live
  * is over, or if there is no trace of it and `rollbackIfNotExist` is set.
@@ -53,6 +62,10 @@ export function* checkTxnStatus(
   key: Uint8Array,
   question: TxnStatusQuestion,
 ): Steps<TxnStatus> {
+  checkArgument('reader', reader, mvccReaderCheck)
+  checkArgument('txn', txn, mvccTxnCheck)
+  checkBytes('key', key)
+  checkArgument('question', question, txnStatusQuestionCheck)
   const lock = yield* wait(reader.loadLock(key))
   const { resolvingPessimisticLock, verifyIsPrimary = false } = question
   const action = question.rollbackIfNotExist ? 'protected-rollback' : 'throw'
@@ -113,6 +126,9 @@ export type SecondaryStatus =
 
 /** Finds out the state of one secondary key. If the key was not prewritten, writes a protected rollback, so that a late prewrite fails. */
 export function* checkSecondaryLock(reader: MvccReader, txn: MvccTxn, key: Uint8Array): Steps<SecondaryStatus> {
+  checkArgument('reader', reader, mvccReaderCheck)
+  checkArgument('txn', txn, mvccTxnCheck)
+  checkBytes('key', key)
   const lock = yield* wait(reader.loadLock(key))
   const isOwn = lock !== undefined && lock.startTs === txn.startTs
   if (isOwn && lock.kind !== 'pessimistic') return { type: 'locked', lock: lockInfo(key, lock) }
@@ -135,6 +151,10 @@ export function* checkSecondaryLock(reader: MvccReader, txn: MvccTxn, key: Uint8
  * @throws TxnNotFoundError when the lock is gone
  */
 export function* heartbeat(reader: MvccReader, txn: MvccTxn, key: Uint8Array, adviseTtlMs: number): Steps<number> {
+  checkArgument('reader', reader, mvccReaderCheck)
+  checkArgument('txn', txn, mvccTxnCheck)
+  checkBytes('key', key)
+  checkArgument('adviseTtlMs', adviseTtlMs, is.anyNumber)
   const lock = yield* wait(reader.loadLock(key))
   if (lock === undefined || lock.startTs !== txn.startTs) throw new TxnNotFoundError(txn.startTs, decodeKey(key))
   if (lock.ttlMs >= adviseTtlMs) return lock.ttlMs

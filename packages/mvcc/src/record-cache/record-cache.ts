@@ -1,11 +1,13 @@
 import {
   type ColumnFamily,
   type Counter,
+  checkArgument,
   compareBytes,
   type EngineIterator,
   type EngineSnapshot,
   type EngineWriteOptions,
   type IterateOptions,
+  is,
   type KeyChange,
   type KvEngine,
   keyInRange,
@@ -45,6 +47,13 @@ const sharesWithRaw = { default: 1 / 8, lock: 1 / 8, write: 1 / 4, raw: 3 / 8 }
 /** The rest, for the order of raw keys. */
 const rawOrderShare = 1 / 8
 
+const recordCacheDepsCheck = is.object<RecordCacheDeps>({ engine: is.kvEngine, telemetry: is.telemetry })
+const keyRangeCheck = is.having<KeyRange>({ start: is.bytes, end: is.bytes })
+const recordCacheOptionsCheck = is.object<RecordCacheOptions>({
+  bytesMax: is.nonNegative,
+  rawVersions: is.optional(keyRangeCheck),
+})
+
 /**
  * Makes an engine that answers from memory what was lately read or written: the lock, the newest write record and the value of a key. A
  * transaction looks for the same write record twice, to read the key and to check for conflicts. Each time that is a seek, the most expensive
@@ -58,6 +67,8 @@ const rawOrderShare = 1 / 8
  * changed a key. A snapshot may use what is known about the key only if that write had ended when the snapshot was taken.
  */
 export function openRecordCache(deps: RecordCacheDeps, options: RecordCacheOptions): RecordCache {
+  checkArgument('deps', deps, recordCacheDepsCheck)
+  checkArgument('options', options, recordCacheOptionsCheck)
   return new CachedEngine(deps, options)
 }
 

@@ -32,9 +32,12 @@ export const deletes = (...keys: string[]): Modify[] =>
   keys.map((key) => ({ type: 'delete', cf: 'lock', key: text(key) }))
 
 /** One region that holds all keys, on a store with a lock table. */
-export function openLockedRegions(options: LockTableOptions & { readonly telemetry?: Telemetry } = {}) {
+export function openLockedRegions({
+  telemetry,
+  ...options
+}: LockTableOptions & { readonly telemetry?: Telemetry } = {}) {
   const regions = new LocalRegions({ engine: createMemoryEngine(), storeId: 1, regions: [wholeRegion] })
-  const table = createLockTable({ telemetry: options.telemetry ?? recordedTelemetry().telemetry }, options)
+  const table = createLockTable({ telemetry: telemetry ?? recordedTelemetry().telemetry }, options)
   regions.observe(table.observer)
 
   function snapshotOf<T>(kv: Kv, regionId: RegionId, read: (snapshot: Awaited<ReturnType<Kv['snapshot']>>) => T): T {

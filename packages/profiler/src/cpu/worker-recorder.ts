@@ -1,5 +1,5 @@
 import type { MessagePort } from 'node:worker_threads'
-import { concatBytes, systemRandom } from '@stratakv/core'
+import { checkArgument, concatBytes, is, systemRandom } from '@stratakv/core'
 import { type CpuSampler, openCpuSampler } from './cpu-sampler.ts'
 import { WindowRecorder } from './window-recorder.ts'
 
@@ -26,6 +26,7 @@ export interface WorkerAnswer {
  * @param port from {@link ContinuousProfiler.thread}, which the main thread has passed on in `workerData` and `transferList`
  */
 export function profileThread(port: MessagePort): void {
+  checkArgument('port', port, is.anyObject)
   let recording: { readonly sampler: CpuSampler; readonly recorder: WindowRecorder } | undefined
   const begin = async (frequencyHz: number) => {
     const sampler = await openCpuSampler(systemRandom(), frequencyHz)

@@ -1,5 +1,6 @@
+import { checkArgument, is } from '@stratakv/core'
 import type { FrameKind } from './frame-kind.ts'
-import type { StackNode, StackTree } from './stack-tree.ts'
+import { type StackNode, type StackTree, stackTreeCheck } from './stack-tree.ts'
 
 /** Sizes in pixels. */
 const width = 1200
@@ -23,7 +24,10 @@ const colors: Readonly<Record<FrameKind, string>> = {
  *
  * @param title one line above the graph
  */
-export function flameImage({ root }: StackTree, title: string): string {
+export function flameImage(tree: StackTree, title: string): string {
+  checkArgument('tree', tree, stackTreeCheck)
+  checkArgument('title', title, is.string)
+  const { root } = tree
   const calls: string[] = []
   let depthMax = 0
   const draw = (node: StackNode, left: number, depth: number) => {

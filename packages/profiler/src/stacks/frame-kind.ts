@@ -1,3 +1,4 @@
+import { checkArgument, is } from '@stratakv/core'
 import type { Frame } from './profile-builder.ts'
 
 /**
@@ -34,7 +35,9 @@ const packagesFolder = 'node_modules/'
  * Names the function of a frame. V8 has an own name for each way in which JavaScript and WebAssembly call each other, such as
  * `js-to-wasm:i:i`. These have one name here. They often stand for small functions of WebAssembly that V8 has put into their callers.
  */
-export function functionOf({ name: given, file }: Pick<Frame, 'name' | 'file'>): CodeFunction {
+export function functionOf(frame: Pick<Frame, 'name' | 'file'>): CodeFunction {
+  checkArgument('frame', frame, is.anyObject)
+  const { name: given, file } = frame
   // Heap profiles of `@datadog/pprof` have the line in such names, which differs between versions of a program.
   const name = given.replace(/^\(anonymous:.*\)$/, '(anonymous)')
   if (/^(js-to-wasm|wasm-to-js)\b/.test(name))

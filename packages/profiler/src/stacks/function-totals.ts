@@ -1,5 +1,6 @@
+import { checkArgument } from '@stratakv/core'
 import type { CodeFunction } from './frame-kind.ts'
-import { functionKey, type StackNode, type StackTree } from './stack-tree.ts'
+import { functionKey, type StackNode, type StackTree, stackTreeCheck } from './stack-tree.ts'
 
 /** What a function took, whoever called it. */
 export interface FunctionTotal extends CodeFunction {
@@ -10,7 +11,9 @@ export interface FunctionTotal extends CodeFunction {
 }
 
 /** Sums by function, the largest `self` first. */
-export function functionTotals({ root }: StackTree): FunctionTotal[] {
+export function functionTotals(tree: StackTree): FunctionTotal[] {
+  checkArgument('tree', tree, stackTreeCheck)
+  const { root } = tree
   const sums = new Map<string, { called: CodeFunction; self: number; total: number; depth: number }>()
   const visit = (caller: StackNode) => {
     for (const [key, { name, file, kind, self, total, callees }] of caller.callees) {

@@ -1,3 +1,4 @@
+import { checkArgument, is } from '@stratakv/core'
 import { emptyTableToken, Profile, StringTable } from 'pprof-format'
 
 /** What the numbers of a profile mean, such as `cpu` in `nanoseconds`. */
@@ -33,6 +34,9 @@ interface Sample {
   readonly values: number[]
 }
 
+const valueMeaningCheck = is.having<ValueMeaning>({ type: is.string, unit: is.string })
+const meaningsCheck = is.arrayOf(valueMeaningCheck)
+
 /** Builds a profile of pprof's profile.proto. Samples with the same stack and labels become one, and their values are added. */
 export class ProfileBuilder {
   readonly #meanings: ValueMeaning[]
@@ -49,6 +53,8 @@ export class ProfileBuilder {
 
   /** @param meanings of the first values. More can follow with {@link ProfileBuilder.meaning} */
   constructor(meanings: readonly ValueMeaning[] = [], locate: LocateFrame = (frame) => frame) {
+    checkArgument('meanings', meanings, meaningsCheck)
+    checkArgument('locate', locate, is.function)
     this.#meanings = [...meanings]
     this.#locate = locate
   }

@@ -1,15 +1,17 @@
-import { concatBytes } from '@stratakv/core'
+import { checkArgument, checkBytes, concatBytes, is } from '@stratakv/core'
 import { Profile } from 'pprof-format'
 import { partOf, slices } from './profile-builder.ts'
 
 /** Reads a message of pprof's profile.proto, gzipped or not. @throws when the gzip data are damaged */
 export async function decodeProfile(bytes: Uint8Array): Promise<Profile> {
+  checkBytes('bytes', bytes)
   const isGzip = bytes[0] === 0x1f && bytes[1] === 0x8b
   return Profile.decode(isGzip ? await through(new DecompressionStream('gzip'), [bytes]) : bytes)
 }
 
 /** Writes a gzipped message of pprof's profile.proto, which `go tool pprof` and others read. */
-export function encodeProfile(profile: Profile): Promise<Uint8Array> {
+export async function encodeProfile(profile: Profile): Promise<Uint8Array> {
+  checkArgument('profile', profile, is.anyObject)
   return encodeParts(partsOf(profile))
 }
 
@@ -17,7 +19,8 @@ export function encodeProfile(profile: Profile): Promise<Uint8Array> {
  * Writes a profile that comes in parts, such as those of {@link ProfileBuilder.parts}. Other work of the thread goes on between the parts, so a
  * large profile causes no long pause.
  */
-export function encodeParts(parts: Iterable<Profile>): Promise<Uint8Array> {
+export async function encodeParts(parts: Iterable<Profile>): Promise<Uint8Array> {
+  checkArgument('parts', parts, is.iterable)
   return through(new CompressionStream('gzip'), encoded(parts))
 }
 

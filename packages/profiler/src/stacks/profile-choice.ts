@@ -1,3 +1,5 @@
+import { checkArgument, is } from '@stratakv/core'
+
 /** What a choice among stored profiles needs to know of each. */
 export interface ChoosableProfile {
   readonly thread: string
@@ -19,6 +21,15 @@ const hourMs = 3_600_000
 /** Profiles of one process that are added up at most. Of a longer time, single intervals are left out. */
 export const intervalsMax = 180
 
+const choosableProfileCheck = is.having<ChoosableProfile>({
+  thread: is.string,
+  unixMs: is.anyNumber,
+  durationMs: is.anyNumber,
+  state: is.oneOf('finished', 'failed', 'skipped'),
+})
+const entriesCheck = is.arrayOf(choosableProfileCheck)
+const profileRangeCheck = is.object<ProfileRange>({ fromMs: is.anyNumber, toMs: is.anyNumber })
+
 /**
  * Chooses the stored profiles that cover a stretch of time, each moment once. An hour's sum stands for its profiles when the whole hour is
  * wanted, or when they are no longer there. Pure.
@@ -27,8 +38,11 @@ export const intervalsMax = 180
  */
 export function coveringProfiles<Entry extends ChoosableProfile>(
   entries: readonly Entry[],
-  { fromMs, toMs }: ProfileRange,
+  range: ProfileRange,
 ): Entry[] {
+  checkArgument('entries', entries, entriesCheck)
+  checkArgument('range', range, profileRangeCheck)
+  const { fromMs, toMs } = range
   const found = entries.filter(({ state }) => state === 'finished')
   const overlapping = found.filter(({ unixMs, durationMs }) => unixMs < toMs && unixMs + durationMs > fromMs)
   const isHour = ({ durationMs }: Entry) => durationMs === hourMs
@@ -49,8 +63,11 @@ export function coveringProfiles<Entry extends ChoosableProfile>(
  */
 export function momentProfiles<Entry extends ChoosableProfile>(
   entries: readonly Entry[],
-  { fromMs, toMs }: ProfileRange,
+  range: ProfileRange,
 ): Entry[] {
+  checkArgument('entries', entries, entriesCheck)
+  checkArgument('range', range, profileRangeCheck)
+  const { fromMs, toMs } = range
   const earlier = entries.filter(({ state, unixMs }) => state === 'finished' && unixMs < toMs)
   const within = earlier.filter(({ unixMs }) => unixMs >= fromMs)
   if (within.length > 0) return thinned(within)

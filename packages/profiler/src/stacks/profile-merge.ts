@@ -1,4 +1,4 @@
-import { assert } from '@stratakv/core'
+import { assert, checkArgument, is } from '@stratakv/core'
 import type { Label, Profile } from 'pprof-format'
 import {
   type Frame,
@@ -22,6 +22,7 @@ type Numeric = number | bigint
  * @param profiles at least one. They are not changed
  */
 export function mergeProfiles(profiles: Iterable<Profile>): Profile {
+  checkArgument('profiles', profiles, is.iterable)
   const merge = new ProfileMerge()
   for (const profile of profiles) merge.add(profile)
   return merge.result()
@@ -34,10 +35,12 @@ export class ProfileMerge {
   #period: { of: ValueMeaning; amount: number } | undefined
 
   constructor(locate?: LocateFrame) {
+    if (locate !== undefined) checkArgument('locate', locate, is.function)
     this.#builder = new ProfileBuilder([], locate)
   }
 
   add(profile: Profile): void {
+    checkArgument('profile', profile, is.anyObject)
     const { strings } = profile.stringTable
     const meaningOf = (given?: { readonly type: Numeric; readonly unit: Numeric }) => ({
       type: strings[Number(given?.type ?? 0)]!,
@@ -69,13 +72,20 @@ export class ProfileMerge {
 
   /** The same as {@link ProfileMerge.result} in parts, for {@link encodeParts}. @param divisor all values are divided by it */
   parts(divisor = 1): Iterable<Profile> {
+    checkArgument('divisor', divisor, is.anyNumber)
     assert(this.#period !== undefined, 'there is something to merge')
     return this.#builder.parts(coveredTimes(this.#times), this.#period, divisor)
   }
 }
 
 /** The functions at each location, by its id. There are several where the compiler put one into another; the outermost comes first. */
-export function framesOf({ location, function: functions, stringTable: { strings } }: Profile): Map<number, Frame[]> {
+export function framesOf(profile: Profile): Map<number, Frame[]> {
+  checkArgument('profile', profile, is.anyObject)
+  const {
+    location,
+    function: functions,
+    stringTable: { strings },
+  } = profile
   const byId = new Map(functions.map((known) => [Number(known.id), known]))
   return new Map(
     location.map(({ id, line: lines, address }) => {
@@ -100,7 +110,9 @@ function labelsOf(labels: readonly Label[], strings: readonly string[]): Labels 
   return Object.fromEntries(labels.map((label) => [strings[Number(label.key)]!, textOf(label)]))
 }
 
-export function timesOf({ timeNanos, durationNanos }: Profile): ProfileTimes {
+export function timesOf(profile: Profile): ProfileTimes {
+  checkArgument('profile', profile, is.anyObject)
+  const { timeNanos, durationNanos } = profile
   return { unixMs: Number(BigInt(timeNanos) / nanosInMs), durationMs: Number(durationNanos) / 1e6 }
 }
 

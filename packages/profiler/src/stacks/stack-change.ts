@@ -1,5 +1,6 @@
+import { checkArgument, is } from '@stratakv/core'
 import { type FunctionTotal, functionTotals } from './function-totals.ts'
-import { functionKey, type StackNode, type StackTree } from './stack-tree.ts'
+import { functionKey, type StackNode, type StackTree, stackTreeCheck } from './stack-tree.ts'
 
 /** How much something changed between two profiles. */
 export interface Change {
@@ -31,6 +32,10 @@ const deviations = 3
  * @param now value in a profile in which a sample adds `sampleNow`
  */
 export function isNoise(now: number, sampleNow: number, before: number, sampleBefore: number): boolean {
+  checkArgument('now', now, is.anyNumber)
+  checkArgument('sampleNow', sampleNow, is.anyNumber)
+  checkArgument('before', before, is.anyNumber)
+  checkArgument('sampleBefore', sampleBefore, is.anyNumber)
   return Math.abs(now - before) <= deviations * Math.sqrt(now * sampleNow + before * sampleBefore)
 }
 
@@ -39,6 +44,8 @@ export function isNoise(now: number, sampleNow: number, before: number, sampleBe
  * `before` has are not in the result: {@link changedFunctions} has them.
  */
 export function changedStacks(now: StackTree, before: StackTree): ChangedNode {
+  checkArgument('now', now, stackTreeCheck)
+  checkArgument('before', before, stackTreeCheck)
   const change = (node: StackNode, earlier: StackNode | undefined): ChangedNode => {
     const totalBefore = earlier?.total ?? 0
     return {
@@ -53,6 +60,8 @@ export function changedStacks(now: StackTree, before: StackTree): ChangedNode {
 
 /** All functions of two profiles, the largest growth of `self` first. */
 export function changedFunctions(now: StackTree, before: StackTree): ChangedFunction[] {
+  checkArgument('now', now, stackTreeCheck)
+  checkArgument('before', before, stackTreeCheck)
   const earlier = new Map(functionTotals(before).map((sum) => [functionKey(sum), sum]))
   const change = (sum: FunctionTotal, selfBefore: number, totalBefore: number): ChangedFunction => ({
     ...sum,

@@ -1,3 +1,4 @@
+import { checkArgument, is } from '@stratakv/core'
 import type { Profile } from 'pprof-format'
 import { type CodeFunction, functionOf } from './frame-kind.ts'
 import { framesOf } from './profile-merge.ts'
@@ -26,8 +27,12 @@ interface GrowingNode extends CodeFunction {
   readonly callees: Map<string, GrowingNode>
 }
 
+export const stackTreeCheck = is.having<StackTree>({ root: is.anyObject, sampleValue: is.anyNumber })
+
 /** Name and file, without a line. So a function is the same after lines above it were added. */
-export function functionKey({ name, file }: Pick<CodeFunction, 'name' | 'file'>): string {
+export function functionKey(codeFunction: Pick<CodeFunction, 'name' | 'file'>): string {
+  checkArgument('codeFunction', codeFunction, is.anyObject)
+  const { name, file } = codeFunction
   return `${name}\n${file}`
 }
 
@@ -38,6 +43,9 @@ export function functionKey({ name, file }: Pick<CodeFunction, 'name' | 'file'>)
  * @param divisor all values are divided by it. With the duration of the profile in nanoseconds, 1 is a processor that is busy all the time
  */
 export function stackTree(profile: Profile, type: string, divisor = 1): StackTree {
+  checkArgument('profile', profile, is.anyObject)
+  checkArgument('type', type, is.string)
+  checkArgument('divisor', divisor, is.anyNumber)
   const { strings } = profile.stringTable
   const root: GrowingNode = { name: '', file: '', kind: 'native', self: 0, total: 0, callees: new Map() }
   const tree = { root, sampleValue: Number(profile.period) / divisor }
@@ -74,7 +82,9 @@ export function stackTree(profile: Profile, type: string, divisor = 1): StackTre
 }
 
 /** One line for each stack, `outermost;...;innermost VALUE`, as flamegraph.pl and speedscope read it. Values are rounded. */
-export function collapsedStacks({ root }: StackTree): string {
+export function collapsedStacks(tree: StackTree): string {
+  checkArgument('tree', tree, stackTreeCheck)
+  const { root } = tree
   const lines: string[] = []
   const visit = (node: StackNode, callers: string) => {
     for (const callee of node.callees.values()) {

@@ -1,3 +1,5 @@
+import { checkArgument, checkBytes, is } from '@stratakv/core'
+
 /** Version 1 is what TiKV 6.1 writes. In version 2 each batch is signed with the sequence of its file, so that files can be recycled. */
 export type FormatVersion = 1 | 2
 
@@ -32,7 +34,10 @@ export function fileHeaderBytes(version: FormatVersion): number {
   return lengthBytes[version]
 }
 
+export const formatVersionCheck = is.oneOf(2, 1)
+
 export function encodeFileHeader(version: FormatVersion): Uint8Array {
+  checkArgument('version', version, formatVersionCheck)
   const header = new Uint8Array(lengthBytes[version])
   header.set(magic)
   // The version is big-endian, unlike the checksums. In version 2 an alignment of 0 follows.
@@ -42,6 +47,7 @@ export function encodeFileHeader(version: FormatVersion): Uint8Array {
 
 /** Decodes the first {@link fileHeaderBytesMax} bytes of a file, or all of it if it is shorter. Bytes after the header are ignored. */
 export function decodeFileHeader(bytes: Uint8Array): FileHeader | HeaderFault {
+  checkBytes('bytes', bytes)
   for (let at = 0; at < Math.min(bytes.length, magic.length); at++) {
     if (bytes[at] !== magic[at]) return { fault: 'magic', detail: `byte ${at} differs from a log file's` }
   }

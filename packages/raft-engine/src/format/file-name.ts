@@ -1,4 +1,4 @@
-import { assert } from '@stratakv/core'
+import { assert, checkArgument, is } from '@stratakv/core'
 
 /**
  * Files of the `append` queue have what callers wrote. Files of the `rewrite` queue have copies of what older files held and is
@@ -17,12 +17,17 @@ const suffixes = { append: '.raftlog', rewrite: '.rewrite', reserved: '.raftlog.
 const pattern = /^(\d{16})\.(raftlog|rewrite|raftlog\.reserved)$/
 const kinds = { raftlog: 'append', rewrite: 'rewrite', 'raftlog.reserved': 'reserved' } as const
 
+export const logQueueCheck = is.keyOf<LogQueue>({ append: true, rewrite: true })
+
 /** The name of a log file. Each queue numbers its files from 1, without gaps. */
 export function logFileName(queue: LogQueue, seq: number): string {
+  checkArgument('queue', queue, logQueueCheck)
+  checkArgument('seq', seq, is.anyNumber)
   return nameOf(queue, seq)
 }
 
 export function reservedFileName(seq: number): string {
+  checkArgument('seq', seq, is.anyNumber)
   return nameOf('reserved', seq)
 }
 
@@ -32,6 +37,7 @@ export function reservedFileName(seq: number): string {
  * the whole name must fit.)
  */
 export function parseFileName(name: string): LogFileName | undefined {
+  checkArgument('name', name, is.string)
   const match = pattern.exec(name)
   if (match === null) return undefined
   const seq = Number(match[1])

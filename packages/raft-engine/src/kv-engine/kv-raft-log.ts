@@ -1,10 +1,13 @@
 import {
   ClosedError,
   chain,
+  checkArgument,
+  checkBytes,
   compareBytes,
   EngineCorruptionError,
   EnginePoisonedError,
   type EngineReader,
+  is,
   type KvEngine,
   type LogIndex,
   type MaybePromise,
@@ -21,6 +24,10 @@ import {
   type RaftLogValueRange,
   type RaftLogWriteOptions,
   type RegionId,
+  raftLogChangeCheck,
+  raftLogReadOptionsCheck,
+  raftLogValueRangeCheck,
+  raftLogWriteOptionsCheck,
   toHex,
 } from '@stratakv/core'
 import { entryKey, entryKeyBytes, raftKeysEnd, raftKeysStart } from './raft-keys.ts'
@@ -57,13 +64,20 @@ export interface KvRaftLogOptions {
   readonly inlineDropCountMax?: number
 }
 
+const kvRaftLogDepsCheck = is.object<KvRaftLogDeps>({ engine: is.kvEngine })
+const kvRaftLogOptionsCheck = is.options<KvRaftLogOptions>({ name: is.string, inlineDropCountMax: is.nonNegative })
+const changesCheck = is.arrayOf(raftLogChangeCheck)
+
 /**
  * Opens a {@link RaftLogEngine} on any `KvEngine`. The logs of all regions are keys of one ordered store, as in the second
  * RocksDB that TiKV used before it had raft-engine.
  *
  * @throws RaftLogCorruptionError, and errors of the engine's reads
  */
-export async function openKvRaftLog({ engine }: KvRaftLogDeps, options: KvRaftLogOptions = {}): Promise<RaftLogEngine> {
+export async function openKvRaftLog(deps: KvRaftLogDeps, options: KvRaftLogOptions = {}): Promise<RaftLogEngine> {
+  checkArgument('deps', deps, kvRaftLogDepsCheck)
+  checkArgument('options', options, kvRaftLogOptionsCheck)
+  const { engine } = deps
   const { name = 'Raft log', inlineDropCountMax = 4096 } = options
   const regions = await recoverRegions(engine, name)
   const usedBytes = await engine.approximateSizeBytes('raft', raftKeysStart, raftKeysEnd)
@@ -107,6 +121,12 @@ class KvRaftLog implements RaftLogEngine {
   }
 
   write(changes: readonly RaftLogChange[], options: RaftLogWriteOptions): Promise<number> {
+    try {
+      checkArgument('changes', changes, changesCheck)
+      checkArgument('options', options, raftLogWriteOptionsCheck)
+    } catch (error) {
+      return Promise.reject(error)
+    }
     if (this.#closing !== undefined) return Promise.reject(new ClosedError('Raft log'))
     const settled = new Promise<number>((resolve, reject) => {
       this.#waiting.push({ changes, sync: options.sync, resolve, reject })
@@ -121,11 +141,16 @@ class KvRaftLog implements RaftLogEngine {
   }
 
   get(regionId: RegionId, key: Uint8Array): Uint8Array | undefined {
+    checkArgument('regionId', regionId, is.unsigned)
+    checkBytes('key', key)
     this.#checkOpen()
     return this.#regions.get(regionId)?.values.get(toHex(key))?.[1]
   }
 
-  values(regionId: RegionId, { start, end, reverse }: RaftLogValueRange = {}): readonly RaftLogValue[] {
+  values(regionId: RegionId, range: RaftLogValueRange = {}): readonly RaftLogValue[] {
+    checkArgument('regionId', regionId, is.unsigned)
+    checkArgument('range', range, raftLogValueRangeCheck)
+    const { start, end, reverse } = range
     this.#checkOpen()
     const found = [...(this.#regions.get(regionId)?.values.values() ?? [])]
       .filter(
@@ -137,6 +162,8 @@ class KvRaftLog implements RaftLogEngine {
   }
 
   entry(regionId: RegionId, index: LogIndex): MaybePromise<Uint8Array | undefined> {
+    checkArgument('regionId', regionId, is.unsigned)
+    checkArgument('index', index, is.anyNumber)
     this.#checkOpen()
     const log = this.#regions.get(regionId)
     if (log === undefined || index < log.firstIndex || index >= log.endIndex) return undefined
@@ -147,8 +174,13 @@ class KvRaftLog implements RaftLogEngine {
     regionId: RegionId,
     from: LogIndex,
     to: LogIndex,
-    { bytesMax }: RaftLogReadOptions = {},
+    options: RaftLogReadOptions = {},
   ): MaybePromise<readonly Uint8Array[]> {
+    checkArgument('regionId', regionId, is.unsigned)
+    checkArgument('from', from, is.anyNumber)
+    checkArgument('to', to, is.anyNumber)
+    checkArgument('options', options, raftLogReadOptionsCheck)
+    const { bytesMax } = options
     this.#checkOpen()
     if (from >= to) return []
     const log = this.#regions.get(regionId)
@@ -162,12 +194,14 @@ class KvRaftLog implements RaftLogEngine {
   }
 
   firstIndex(regionId: RegionId): LogIndex | undefined {
+    checkArgument('regionId', regionId, is.unsigned)
     this.#checkOpen()
     const log = this.#regions.get(regionId)
     return entryCountOf(log) === 0 ? undefined : log!.firstIndex
   }
 
   lastIndex(regionId: RegionId): LogIndex | undefined {
+    checkArgument('regionId', regionId, is.unsigned)
     this.#checkOpen()
     const log = this.#regions.get(regionId)
     return entryCountOf(log) === 0 ? undefined : log!.endIndex - 1

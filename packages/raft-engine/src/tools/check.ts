@@ -1,11 +1,18 @@
-import type { LogIndex, RegionId } from '@stratakv/core'
+import { checkArgument, is, type LogIndex, type RegionId } from '@stratakv/core'
 import type { LogQueue } from '../format/file-name.ts'
 import { examineTail } from './file-tail.ts'
 import { ItemList } from './item-list.ts'
 import { LogFileScan, type ScannedBatch, type ScanStop } from './log-file-scan.ts'
 import { type LogFile, listLog } from './log-folder.ts'
 import { RegionSpans } from './region-spans.ts'
-import { type LogToolDeps, type LogToolOptions, type LogToolParts, partsOf } from './tool-deps.ts'
+import {
+  type LogToolDeps,
+  type LogToolOptions,
+  type LogToolParts,
+  logToolDepsCheck,
+  logToolOptionsCheck,
+  partsOf,
+} from './tool-deps.ts'
 import { ToolProgress } from './tool-progress.ts'
 
 /**
@@ -59,6 +66,14 @@ export interface LogCheckReport {
   readonly holes: readonly LogHole[]
 }
 
+export const logHoleCheck = is.having<LogHole>({
+  regionId: is.unsigned,
+  lastGoodIndex: is.anyNumber,
+  nextIndex: is.anyNumber,
+  path: is.string,
+  offset: is.unsigned,
+})
+
 /**
  * Reads a whole log and reports what is wrong with it: wrong checksums, unexpected bytes after the last batch of a file, and
  * missing entries of regions. Changes nothing and takes no lock.
@@ -68,6 +83,8 @@ export interface LogCheckReport {
  * @throws RaftLogNotFoundError, FileNotFoundError, FileIoError
  */
 export async function checkLog(deps: LogToolDeps, options: LogToolOptions): Promise<LogCheckReport> {
+  checkArgument('deps', deps, logToolDepsCheck)
+  checkArgument('options', options, logToolOptionsCheck)
   const parts = partsOf(deps)
   const folder = await listLog(parts.fs, options.paths)
   const check = new LogCheck(parts, new ToolProgress(options, folder.totalBytes))

@@ -1,6 +1,6 @@
-import { FileExistsError, FileIoError, type FileLock, RaftLogCorruptionError } from '@stratakv/core'
+import { checkArgument, FileExistsError, FileIoError, type FileLock, is, RaftLogCorruptionError } from '@stratakv/core'
 import { batchSignature } from '../format/batch-writer.ts'
-import { encodeFileHeader, type FormatVersion } from '../format/file-header.ts'
+import { encodeFileHeader, type FormatVersion, formatVersionCheck } from '../format/file-header.ts'
 import { logFileName } from '../format/file-name.ts'
 import { batchPlace, groupMarkOf, incompleteGroupBatches } from './atomic-groups.ts'
 import { BatchRewriter } from './batch-rewriter.ts'
@@ -10,7 +10,7 @@ import { LogDigest, rawOrThrow } from './log-digest.ts'
 import { LogFileOutput } from './log-file-output.ts'
 import { LogFileScan } from './log-file-scan.ts'
 import { folderOf, type LogFile, listLog } from './log-folder.ts'
-import { type LogToolDeps, type LogToolOptions, type LogToolParts, partsOf } from './tool-deps.ts'
+import { type LogToolDeps, type LogToolOptions, type LogToolParts, logToolDepsCheck, partsOf } from './tool-deps.ts'
 import { RaftLogConversionError } from './tool-errors.ts'
 import { ToolProgress } from './tool-progress.ts'
 
@@ -29,6 +29,14 @@ export interface ConvertReport {
   readonly leftOutCount: number
 }
 
+const convertOptionsCheck = is.object<ConvertOptions>({
+  target: is.string,
+  version: formatVersionCheck,
+  paths: is.arrayOf(is.string),
+  onProgress: is.optional(is.function),
+  signal: is.optional(is.abortSignal),
+})
+
 /**
  * Copies a log into another folder with files of the given format version, then reads both and compares all items. No engine may
  * have the log open. The source is not changed. Files of a spill folder are copied too; reserved files and bytes after the last
@@ -42,6 +50,8 @@ export interface ConvertReport {
  * RaftLogConversionError, RaftLogNotFoundError, FileNotFoundError, FileIoError, NoSpaceError
  */
 export async function convertLog(deps: LogToolDeps, options: ConvertOptions): Promise<ConvertReport> {
+  checkArgument('deps', deps, logToolDepsCheck)
+  checkArgument('options', options, convertOptionsCheck)
   const parts = partsOf(deps)
   const locks: FileLock[] = []
   try {

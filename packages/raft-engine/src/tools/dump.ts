@@ -1,4 +1,4 @@
-import type { LogIndex, RegionId } from '@stratakv/core'
+import { checkArgument, is, type LogIndex, type RegionId } from '@stratakv/core'
 import type { BatchCompression } from '../format/batch-header.ts'
 import type { FormatVersion } from '../format/file-header.ts'
 import type { LogQueue } from '../format/file-name.ts'
@@ -6,7 +6,7 @@ import type { GroupPart } from '../group-marks.ts'
 import { groupPartOfItem, ItemList, type LogItem, payloadsOf } from './item-list.ts'
 import { LogFileScan, type ScannedBatch } from './log-file-scan.ts'
 import { type LogFile, listLog } from './log-folder.ts'
-import { type LogToolDeps, type LogToolOptions, type LogToolParts, partsOf } from './tool-deps.ts'
+import { type LogToolDeps, type LogToolOptions, type LogToolParts, logToolDepsCheck, partsOf } from './tool-deps.ts'
 import { ToolProgress } from './tool-progress.ts'
 
 /** Where an item of the log is stored. */
@@ -57,6 +57,14 @@ export interface DumpOptions extends LogToolOptions {
   readonly payloads?: boolean
 }
 
+const dumpOptionsCheck = is.object<DumpOptions>({
+  regions: is.optional(is.arrayOf(is.nonNegative)),
+  payloads: is.optional(is.boolean),
+  paths: is.arrayOf(is.string),
+  onProgress: is.optional(is.function),
+  signal: is.optional(is.abortSignal),
+})
+
 /**
  * Returns the contents of a log in the order in which recovery reads them: first the rewrite files, then the append files.
  * Changes nothing. If two items contradict each other, the later one is valid.
@@ -64,6 +72,8 @@ export interface DumpOptions extends LogToolOptions {
  * @throws RaftLogNotFoundError, FileNotFoundError, FileIoError
  */
 export async function* dumpLog(deps: LogToolDeps, options: DumpOptions): AsyncGenerator<DumpRecord> {
+  checkArgument('deps', deps, logToolDepsCheck)
+  checkArgument('options', options, dumpOptionsCheck)
   const parts = partsOf(deps)
   const { files, totalBytes } = await listLog(parts.fs, options.paths)
   const progress = new ToolProgress(options, totalBytes)

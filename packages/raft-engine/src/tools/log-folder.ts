@@ -1,5 +1,5 @@
-import type { FileSystem } from '@stratakv/core'
-import { type LogQueue, parseFileName } from '../format/file-name.ts'
+import { type FileSystem, is } from '@stratakv/core'
+import { type LogQueue, logQueueCheck, parseFileName } from '../format/file-name.ts'
 import { RaftLogNotFoundError } from './tool-errors.ts'
 
 /** A log file, as its name describes it. */
@@ -69,3 +69,10 @@ function lastRun(files: readonly LogFile[]): { run: readonly LogFile[]; before: 
   while (start > 0 && files[start - 1]!.seq + 1 === files[start]!.seq) start--
   return { run: files.slice(start), before: files.slice(0, start) }
 }
+
+export const logFileCheck = is.having<LogFile>({
+  path: is.string,
+  queue: logQueueCheck,
+  seq: is.anyNumber,
+  sizeBytes: is.anyNumber,
+})

@@ -1,14 +1,14 @@
-import { RaftLogCorruptionError, type RegionId } from '@stratakv/core'
-import type { FormatVersion } from '../format/file-header.ts'
+import { checkArgument, is, RaftLogCorruptionError, type RegionId } from '@stratakv/core'
+import { type FormatVersion, formatVersionCheck } from '../format/file-header.ts'
 import type { LogQueue } from '../format/file-name.ts'
-import type { LogHole } from './check.ts'
+import { type LogHole, logHoleCheck } from './check.ts'
 import { examineTail } from './file-tail.ts'
 import { ItemList, type LogItem } from './item-list.ts'
 import { LogFileScan } from './log-file-scan.ts'
-import { type LogFile, listLog } from './log-folder.ts'
+import { type LogFile, listLog, logFileCheck } from './log-folder.ts'
 import { RegionSpans } from './region-spans.ts'
-import { assertRepairRule, type RepairRule, verdictOn } from './repair-rule.ts'
-import { type LogToolDeps, type LogToolOptions, type LogToolParts, partsOf } from './tool-deps.ts'
+import { assertRepairRule, type RepairRule, repairRuleCheck, verdictOn } from './repair-rule.ts'
+import { type LogToolDeps, type LogToolOptions, type LogToolParts, logToolDepsCheck, partsOf } from './tool-deps.ts'
 import { ToolProgress } from './tool-progress.ts'
 
 /**
@@ -53,6 +53,32 @@ export interface RepairPlanOptions extends LogToolOptions {
   readonly damage?: 'cut' | 'skip'
 }
 
+const repairActionCheck = is.variant<RepairAction['kind']>('kind', {
+  cut: { offset: is.unsigned, detail: is.string, lengthBytes: is.unsigned },
+  empty: { offset: is.unsigned, detail: is.string, lengthBytes: is.unsigned },
+  skip: { offset: is.unsigned, detail: is.string, lengthBytes: is.unsigned },
+  'drop-batch': { offset: is.unsigned, detail: is.string, lengthBytes: is.unsigned },
+  'drop-existing': { offset: is.unsigned, detail: is.string, item: is.anyNumber, regionId: is.unsigned },
+  'drop-item': { offset: is.unsigned, detail: is.string, item: is.anyNumber, regionId: is.unsigned },
+})
+const fileRepairCheck = is.having<FileRepair>({
+  file: logFileCheck,
+  version: formatVersionCheck,
+  actions: is.arrayOf(repairActionCheck),
+})
+export const repairPlanCheck = is.having<RepairPlan>({
+  files: is.arrayOf(fileRepairCheck),
+  setAside: is.arrayOf(logFileCheck),
+  unresolved: is.arrayOf(logHoleCheck),
+})
+const repairPlanOptionsCheck = is.object<RepairPlanOptions>({
+  rules: is.optional(is.arrayOf(repairRuleCheck)),
+  damage: is.optional(is.oneOf('cut', 'skip')),
+  paths: is.arrayOf(is.string),
+  onProgress: is.optional(is.function),
+  signal: is.optional(is.abortSignal),
+})
+
 /**
  * Plans the changes after which recovery will accept the log. Changes nothing.
  *
@@ -62,6 +88,8 @@ export interface RepairPlanOptions extends LogToolOptions {
  * readable header, as with an encrypted log, or when a file has an unknown format version. Such files must not be emptied
  */
 export async function planRepair(deps: LogToolDeps, options: RepairPlanOptions): Promise<RepairPlan> {
+  checkArgument('deps', deps, logToolDepsCheck)
+  checkArgument('options', options, repairPlanOptionsCheck)
   const rules = options.rules ?? []
   for (const rule of rules) assertRepairRule(rule)
   const parts = partsOf(deps)

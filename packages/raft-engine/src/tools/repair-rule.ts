@@ -1,5 +1,5 @@
-import type { RegionId } from '@stratakv/core'
-import type { LogQueue } from '../format/file-name.ts'
+import { checkArgument, is, type RegionId } from '@stratakv/core'
+import { type LogQueue, logQueueCheck } from '../format/file-name.ts'
 import type { LogItem } from './item-list.ts'
 import type { EntriesFit } from './region-spans.ts'
 import { RaftLogRepairRuleError } from './tool-errors.ts'
@@ -32,6 +32,22 @@ const cases: readonly RepairCase[] = ['hole', 'overlap', 'below-first', 'entries
 const verdicts: readonly RepairVerdict[] = ['keep', 'drop-incoming', 'drop-existing']
 const queues: readonly LogQueue[] = ['append', 'rewrite']
 
+const repairCaseCheck = is.keyOf<RepairCase>({
+  entries: true,
+  compact: true,
+  clean: true,
+  overlap: true,
+  hole: true,
+  'below-first': true,
+})
+const repairVerdictCheck = is.keyOf<RepairVerdict>({ keep: true, 'drop-incoming': true, 'drop-existing': true })
+export const repairRuleCheck = is.having<RepairRule>({
+  on: repairCaseCheck,
+  verdict: repairVerdictCheck,
+  queue: is.optional(logQueueCheck),
+  regions: is.optional(is.arrayOf(is.anyNumber)),
+})
+
 /**
  * Parses a rule such as `hole:drop-incoming queue=append regions=1,2,3`: a case and a verdict, then optional limits, separated by
  * blanks.
@@ -39,6 +55,7 @@ const queues: readonly LogQueue[] = ['append', 'rewrite']
  * @throws RaftLogRepairRuleError
  */
 export function parseRepairRule(text: string): RepairRule {
+  checkArgument('text', text, is.string)
   const fail = (detail: string): never => {
     throw new RaftLogRepairRuleError(JSON.stringify(text), detail)
   }

@@ -1,4 +1,4 @@
-import { assert, type FileLock, type FileSystem, type LogIndex } from '@stratakv/core'
+import { assert, checkArgument, type FileLock, type FileSystem, is, type LogIndex } from '@stratakv/core'
 import { encodeFileHeader } from '../format/file-header.ts'
 import { BatchRewriter } from './batch-rewriter.ts'
 import { ItemList, type LogItem } from './item-list.ts'
@@ -6,8 +6,8 @@ import { rawOrThrow } from './log-digest.ts'
 import { LogFileOutput } from './log-file-output.ts'
 import { LogFileScan, type ScannedBatch } from './log-file-scan.ts'
 import { folderOf } from './log-folder.ts'
-import type { FileRepair, RepairAction, RepairPlan } from './repair-plan.ts'
-import { type LogToolDeps, type LogToolOptions, type LogToolParts, partsOf } from './tool-deps.ts'
+import { type FileRepair, type RepairAction, type RepairPlan, repairPlanCheck } from './repair-plan.ts'
+import { type LogToolDeps, type LogToolOptions, type LogToolParts, logToolDepsCheck, partsOf } from './tool-deps.ts'
 import { RaftLogChangedError, RaftLogRepairUnresolvedError } from './tool-errors.ts'
 import { ToolProgress } from './tool-progress.ts'
 
@@ -18,6 +18,8 @@ export interface RepairReport {
   /** The files that were changed or renamed, and where each original file is now. */
   readonly changed: readonly { readonly path: string; readonly backup: string }[]
 }
+
+const optionsCheck = is.having({ signal: is.optional(is.abortSignal), onProgress: is.optional(is.function) })
 
 /**
  * Applies a repair plan. Holds the engine's lock on the log's folders meanwhile.
@@ -36,6 +38,9 @@ export async function applyRepair(
   plan: RepairPlan,
   options: Pick<LogToolOptions, 'onProgress' | 'signal'> = {},
 ): Promise<RepairReport> {
+  checkArgument('deps', deps, logToolDepsCheck)
+  checkArgument('plan', plan, repairPlanCheck)
+  checkArgument('options', options, optionsCheck)
   const [hole] = plan.unresolved
   if (hole !== undefined) {
     const text = `region ${hole.regionId} has no entries between ${hole.lastGoodIndex} and ${hole.nextIndex}`

@@ -1,4 +1,4 @@
-import { below, type Random } from '@stratakv/core'
+import { below, is, type Random } from '@stratakv/core'
 
 export type StressPayloads = 'unique' | 'repeated'
 
@@ -30,3 +30,5 @@ function noise(random: Random, lengthBytes: number): Uint8Array {
   const words = Uint32Array.from({ length: Math.ceil(lengthBytes / 4) }, () => random.uint32())
   return new Uint8Array(words.buffer, 0, lengthBytes)
 }
+
+export const stressPayloadsCheck = is.keyOf<StressPayloads>({ unique: true, repeated: true })

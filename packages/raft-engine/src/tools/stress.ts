@@ -1,16 +1,19 @@
 import {
   below,
   type Clock,
+  checkArgument,
   type Instant,
+  is,
   type RaftLogChange,
   type RaftLogEngine,
   type Random,
   type RegionId,
   StrataError,
   sleep,
+  withDefaults,
 } from '@stratakv/core'
 import { Latencies, type LatencySummary } from './latencies.ts'
-import { type StressPayloads, stressPayloads } from './stress-payloads.ts'
+import { type StressPayloads, stressPayloads, stressPayloadsCheck } from './stress-payloads.ts'
 
 /** Options of the stress test. The defaults are those of the Rust engine's `stress` program. */
 export interface StressOptions {
@@ -121,6 +124,27 @@ const busyMsMax = 1
 /** Time between two progress reports. */
 const progressIntervalMs = 100
 
+const stressOptionsCheck = is.options<StressOptions>({
+  timeMs: is.numeric,
+  batchCountMax: is.numeric,
+  regionCount: is.numeric,
+  writerCount: is.numeric,
+  writeRate: is.numeric,
+  readerCount: is.numeric,
+  readRate: is.numeric,
+  entryBytes: is.numeric,
+  entryCount: is.numeric,
+  batchRegionCount: is.numeric,
+  sync: is.boolean,
+  payloads: stressPayloadsCheck,
+  compactCount: is.numeric,
+  purgeIntervalMs: is.numeric,
+  compactFactor: is.numeric,
+  signal: is.abortSignal,
+  onProgress: is.function,
+})
+const stressDepsCheck = is.object<StressDeps>({ engine: is.raftLogEngine, clock: is.clock, random: is.random })
+
 /**
  * Writes to a log, reads from it and purges it, at full speed or at the given rates, and returns how fast that was. Stops at the
  * first error.
@@ -128,6 +152,8 @@ const progressIntervalMs = 100
  * @throws StressOptionsError, and errors of the engine
  */
 export async function stressRaftLog(deps: StressDeps, options: StressOptions = {}): Promise<StressReport> {
+  checkArgument('deps', deps, stressDepsCheck)
+  checkArgument('options', options, stressOptionsCheck)
   return new Stress(deps, settledOptions(options)).run()
 }
 
@@ -137,11 +163,12 @@ export async function stressRaftLog(deps: StressDeps, options: StressOptions = {
  * @throws StressOptionsError
  */
 export function checkStressOptions(options: StressOptions): void {
+  checkArgument('options', options, stressOptionsCheck)
   settledOptions(options)
 }
 
 function settledOptions(options: StressOptions): Settled {
-  const settled = { ...defaults, ...options }
+  const settled = withDefaults<Settled>(defaults, options)
   assertOptions(settled)
   return settled
 }

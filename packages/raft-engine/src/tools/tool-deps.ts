@@ -1,4 +1,4 @@
-import type { Checksum, Compressor, FileSystem } from '@stratakv/core'
+import { type Checksum, type Compressor, type FileSystem, is } from '@stratakv/core'
 import { createChecksum, createCompressor, createKernels, findNativeChecksum, type Kernels } from '@stratakv/wasm'
 
 /** What a tool needs from its caller. */
@@ -45,3 +45,10 @@ export function partsOf({ fileSystem }: LogToolDeps): LogToolParts {
     createKernels: () => createKernels({ memoryBytesMax: rewriteBytesMax }),
   }
 }
+
+export const logToolDepsCheck = is.object<LogToolDeps>({ fileSystem: is.fileSystem })
+export const logToolOptionsCheck = is.object<LogToolOptions>({
+  paths: is.arrayOf(is.string),
+  onProgress: is.optional(is.function),
+  signal: is.optional(is.abortSignal),
+})

@@ -40,6 +40,6 @@ it.each([
 })
 
 it.each([0, -1, 1.5, Number.NaN, 2 ** 53])('names no file of sequence %d', (seq) => {
-  expect(() => logFileName('append', seq)).toThrow('sequence')
-  expect(() => reservedFileName(seq)).toThrow('sequence')
+  expect(() => logFileName('append', seq)).toThrow(/^seq |sequence/)
+  expect(() => reservedFileName(seq)).toThrow(/^seq |sequence/)
 })

@@ -1,12 +1,14 @@
-import { assert, type LogIndex, type Term } from '@stratakv/core'
-import type { ConfState } from '../conf-state.ts'
-import type { Entry } from '../entry.ts'
+import { assert, checkArgument, checkBytes, is, type LogIndex, type Term } from '@stratakv/core'
+import { type ConfState, confStateCheck } from '../conf-state.ts'
+import { type Entry, entryCheck } from '../entry.ts'
 import { limitEntries } from '../entry-bytes.ts'
-import type { HardState, Snapshot } from '../message.ts'
+import { type HardState, hardStateCheck, type Snapshot, snapshotCheck } from '../message.ts'
 import { RaftCompactedError, type RaftStorage, RaftUnavailableError } from '../storage.ts'
 
 const noConfState: ConfState = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
 const noBytes = new Uint8Array(0)
+
+const entriesCheck = is.arrayOf(entryCheck)
 
 /** A log in memory, for tests and for groups that need no durability. */
 export class MemoryRaftStorage implements RaftStorage {
@@ -19,6 +21,7 @@ export class MemoryRaftStorage implements RaftStorage {
 
   /** The log begins after `snapshot`. Without a snapshot, the log is empty and the group has no members. */
   constructor(snapshot: Snapshot = { index: 0, term: 0, confState: noConfState, data: noBytes }) {
+    checkArgument('snapshot', snapshot, snapshotCheck)
     this.#snapshot = snapshot
     this.#prevIndex = snapshot.index
     this.#prevTerm = snapshot.term
@@ -37,6 +40,7 @@ export class MemoryRaftStorage implements RaftStorage {
   }
 
   term(index: LogIndex): Term {
+    checkArgument('index', index, is.anyNumber)
     if (index < this.#prevIndex) throw new RaftCompactedError(index, this.firstIndex())
     if (index === this.#prevIndex) return this.#prevTerm
     const entry = this.#entries[index - this.#prevIndex - 1]
@@ -45,6 +49,9 @@ export class MemoryRaftStorage implements RaftStorage {
   }
 
   entries(from: LogIndex, to: LogIndex, bytesMax: number): readonly Entry[] {
+    checkArgument('from', from, is.anyNumber)
+    checkArgument('to', to, is.anyNumber)
+    checkArgument('bytesMax', bytesMax, is.anyNumber)
     if (from <= this.#prevIndex) throw new RaftCompactedError(from, this.firstIndex())
     if (to > this.lastIndex() + 1) throw new RaftUnavailableError(to - 1, this.lastIndex())
     return limitEntries(this.#entries.slice(from - this.#prevIndex - 1, to - this.#prevIndex - 1), bytesMax)
@@ -55,11 +62,13 @@ export class MemoryRaftStorage implements RaftStorage {
   }
 
   setHardState(hardState: HardState): void {
+    checkArgument('hardState', hardState, hardStateCheck)
     this.#hardState = hardState
   }
 
   /** Replaces everything from the index of the first given entry on. Entries that were compacted already are ignored. */
   append(entries: readonly Entry[]): void {
+    checkArgument('entries', entries, entriesCheck)
     const kept = entries.filter(({ index }) => index > this.#prevIndex)
     if (kept.length === 0) return
     const at = kept[0]!.index - this.#prevIndex - 1
@@ -72,6 +81,7 @@ export class MemoryRaftStorage implements RaftStorage {
    * snapshot.
    */
   applySnapshot(snapshot: Snapshot): boolean {
+    checkArgument('snapshot', snapshot, snapshotCheck)
     if (snapshot.index <= this.#snapshot.index) return false
     this.#snapshot = snapshot
     this.#prevIndex = snapshot.index
@@ -82,12 +92,16 @@ export class MemoryRaftStorage implements RaftStorage {
 
   /** Sets what `snapshot` returns from now on. `index` must be in the log. No entries are dropped. */
   setSnapshot(index: LogIndex, confState: ConfState, data: Uint8Array): Snapshot {
+    checkArgument('index', index, is.anyNumber)
+    checkArgument('confState', confState, confStateCheck)
+    checkBytes('data', data)
     this.#snapshot = { index, term: this.term(index), confState, data }
     return this.#snapshot
   }
 
   /** Drops the entries up to `index`. @throws RaftCompactedError, RaftUnavailableError */
   compact(index: LogIndex): void {
+    checkArgument('index', index, is.anyNumber)
     const term = this.term(index)
     if (index === this.#prevIndex) throw new RaftCompactedError(index, this.firstIndex())
     this.#entries = this.#entries.slice(index - this.#prevIndex)

@@ -1,10 +1,10 @@
-import { assert, type LogIndex, StrataError } from '@stratakv/core'
-import type { ConfChangeSingle } from '../conf-change.ts'
-import type { ConfState, NodeId } from '../conf-state.ts'
+import { assert, checkArgument, is, type LogIndex, StrataError } from '@stratakv/core'
+import { type ConfChangeSingle, confChangeSingleCheck } from '../conf-change.ts'
+import { type ConfState, confStateCheck, type NodeId } from '../conf-state.ts'
 import { Inflights } from '../progress/inflights.ts'
 import { Progress } from '../progress/progress.ts'
 import { isJoint } from '../quorum/joint.ts'
-import { type Members, noMembership } from './membership.ts'
+import { type Members, membersCheck, noMembership } from './membership.ts'
 
 /** The present membership does not allow this change. */
 export class RaftMembershipError extends StrataError {
@@ -18,6 +18,13 @@ export interface ChangerOptions {
   readonly inflightBytesMax: number
 }
 
+const changerOptionsCheck = is.object<ChangerOptions>({
+  lastIndex: is.nonNegative,
+  inflightCountMax: is.nonNegative,
+  inflightBytesMax: is.nonNegative,
+})
+const changesCheck = is.arrayOf(confChangeSingleCheck)
+
 /**
  * Computes new memberships and leaves the given ones unchanged. Adding or removing a single voter may take effect at once,
  * because old and new majorities always overlap. Any other change of voters needs a joint configuration.
@@ -26,6 +33,7 @@ export class MembershipChanger {
   readonly #options: ChangerOptions
 
   constructor(options: ChangerOptions) {
+    checkArgument('options', options, changerOptionsCheck)
     this.#options = options
   }
 
@@ -34,6 +42,8 @@ export class MembershipChanger {
    * @throws RaftMembershipError when more than one voter would change, or the configuration is joint
    */
   simple(members: Members, changes: readonly ConfChangeSingle[]): Members {
+    checkArgument('members', members, membersCheck)
+    checkArgument('changes', changes, changesCheck)
     if (isJoint(members.membership.voters)) {
       throw new RaftMembershipError("can't apply simple config change in joint config")
     }
@@ -48,6 +58,9 @@ export class MembershipChanger {
 
   /** @throws RaftMembershipError */
   enterJoint(members: Members, changes: readonly ConfChangeSingle[], autoLeave: boolean): Members {
+    checkArgument('members', members, membersCheck)
+    checkArgument('changes', changes, changesCheck)
+    checkArgument('autoLeave', autoLeave, is.boolean)
     if (isJoint(members.membership.voters)) throw new RaftMembershipError('config is already joint')
     if (members.membership.voters.incoming.size === 0) {
       throw new RaftMembershipError("can't make a zero-voter config joint")
@@ -61,6 +74,7 @@ export class MembershipChanger {
 
   /** @throws RaftMembershipError */
   leaveJoint(members: Members): Members {
+    checkArgument('members', members, membersCheck)
     if (!isJoint(members.membership.voters)) throw new RaftMembershipError("can't leave a non-joint config")
     const draft = new Draft(members, this.#options)
     draft.leave()
@@ -69,6 +83,7 @@ export class MembershipChanger {
 
   /** Builds the members from a stored membership. @throws RaftMembershipError */
   restore(state: ConfState): Members {
+    checkArgument('state', state, confStateCheck)
     const add = (nodeId: NodeId): ConfChangeSingle => ({ type: 'add-node', nodeId })
     const learn = (nodeId: NodeId): ConfChangeSingle => ({ type: 'add-learner-node', nodeId })
     const incoming = [...state.voters.map(add), ...[...state.learners, ...state.learnersNext].map(learn)]

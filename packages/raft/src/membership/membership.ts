@@ -1,3 +1,4 @@
+import { checkArgument, is } from '@stratakv/core'
 import type { ConfState, NodeId } from '../conf-state.ts'
 import type { Progress } from '../progress/progress.ts'
 import { isJoint, type JointVoters } from '../quorum/joint.ts'
@@ -24,7 +25,11 @@ export const noMembership: Membership = {
   autoLeave: false,
 }
 
-export function confStateOf({ voters, learners, learnersNext, autoLeave }: Membership): ConfState {
+export const membersCheck = is.having<Members>({ membership: is.anyObject, progress: is.iterable })
+
+export function confStateOf(membership: Membership): ConfState {
+  checkArgument('membership', membership, is.anyObject)
+  const { voters, learners, learnersNext, autoLeave } = membership
   return {
     voters: ascending(voters.incoming),
     learners: ascending(learners),

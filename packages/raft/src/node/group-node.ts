@@ -1,13 +1,13 @@
-import type { LogIndex, Term } from '@stratakv/core'
-import type { ConfChange } from '../conf-change.ts'
+import { checkArgument, checkBytes, is, type LogIndex, type Term } from '@stratakv/core'
+import { type ConfChange, confChangeCheck } from '../conf-change.ts'
 import type { ConfState, NodeId } from '../conf-state.ts'
 import type { Entry } from '../entry.ts'
 import { RaftLocalMessageError, RaftPeerNotFoundError } from '../errors.ts'
 import type { Membership } from '../membership/membership.ts'
-import { appendThread, applyThread, type Message, type MessageType, newLocalMessage } from '../message.ts'
+import { appendThread, applyThread, type Message, type MessageType, messageCheck, newLocalMessage } from '../message.ts'
 import type { Progress } from '../progress/progress.ts'
 import { Raft } from '../raft.ts'
-import type { RaftDeps, RaftOptions } from '../raft-options.ts'
+import { type RaftDeps, type RaftOptions, raftDepsCheck, raftOptionsCheck } from '../raft-options.ts'
 import { sendHeartbeat, tellCommitOf } from '../replication.ts'
 import type { RaftRole } from '../role.ts'
 
@@ -49,11 +49,15 @@ const responses: ReadonlySet<MessageType> = new Set<MessageType>([
   'pre-vote-response',
 ])
 
+const typeCheck = is.oneOf('conf-change', 'conf-change-v2')
+
 /** The calls that all three nodes have in common. The subclasses differ in how the host writes the log. */
 export abstract class GroupNode {
   protected readonly raft: Raft
 
   constructor(deps: RaftDeps, options: RaftOptions) {
+    checkArgument('deps', deps, raftDepsCheck)
+    checkArgument('options', options, raftOptionsCheck)
     this.raft = new Raft(deps, options)
   }
 
@@ -86,6 +90,7 @@ export abstract class GroupNode {
    * campaigns, so that a leader that is there can answer.
    */
   missedTicks(count: number): void {
+    checkArgument('count', count, is.anyNumber)
     const { core } = this.raft
     const { electionTicks, heartbeatTicks } = core.options
     if (core.role !== 'follower') return
@@ -94,6 +99,7 @@ export abstract class GroupNode {
 
   /** Handles a message from another node. @throws RaftLocalMessageError, RaftPeerNotFoundError, RaftProposalDroppedError */
   step(message: Message): void {
+    checkArgument('message', message, messageCheck)
     const { type, from } = message
     const isOfStorage = from === appendThread || from === applyThread
     if (locals.has(type) && !isOfStorage) throw new RaftLocalMessageError(type)
@@ -108,11 +114,14 @@ export abstract class GroupNode {
 
   /** @throws RaftProposalDroppedError */
   propose(data: Uint8Array, context: Uint8Array = noBytes): void {
+    checkBytes('data', data)
+    checkBytes('context', context)
     this.#propose([{ type: 'normal', term: 0, index: 0, data, context }])
   }
 
   /** Proposes one entry for each element, all of them or none. Followers get them in the same append. @throws RaftProposalDroppedError */
   proposeAll(entries: readonly Uint8Array[]): void {
+    checkArgument('entries', entries, is.byteArrays)
     this.#propose(entries.map((data): Entry => ({ type: 'normal', term: 0, index: 0, data, context: noBytes })))
   }
 
@@ -122,11 +131,15 @@ export abstract class GroupNode {
    * @throws RaftProposalDroppedError
    */
   proposeConfChange(type: 'conf-change' | 'conf-change-v2', data: Uint8Array, context: Uint8Array = noBytes): void {
+    checkArgument('type', type, typeCheck)
+    checkBytes('data', data)
+    checkBytes('context', context)
     this.#propose([{ type, term: 0, index: 0, data, context }])
   }
 
   /** The host calls this when it applies a committed membership change. @throws RaftMembershipError */
   applyConfChange(change: ConfChange): ConfState {
+    checkArgument('change', change, confChangeCheck)
     return this.raft.applyConfChange(change)
   }
 
@@ -135,6 +148,7 @@ export abstract class GroupNode {
    * can get lost: then ask again.
    */
   readIndex(context: Uint8Array): void {
+    checkBytes('context', context)
     const entry = { type: 'normal', term: 0, index: 0, data: context, context: noBytes } as const
     this.#local('read-index', { entries: [entry] })
   }
@@ -144,17 +158,20 @@ export abstract class GroupNode {
    * heartbeat. Does nothing if this node does not lead.
    */
   tellCommitOf(index: LogIndex): void {
+    checkArgument('index', index, is.anyNumber)
     if (this.role === 'leader') tellCommitOf(this.raft.core, index)
   }
 
   /** Sends a heartbeat to the node `to`, or to all members, now. Does nothing if this node does not lead. */
   ping(to?: NodeId): void {
+    if (to !== undefined) checkArgument('to', to, is.anyNumber)
     if (this.role !== 'leader') return
     if (to === undefined) this.#local('beat', {})
     else sendHeartbeat(this.raft.core, to)
   }
 
   transferLeader(to: NodeId): void {
+    checkArgument('to', to, is.anyNumber)
     this.raft.step(newLocalMessage('transfer-leader', this.raft.core.id, { from: to }))
   }
 
@@ -173,11 +190,14 @@ export abstract class GroupNode {
 
   /** The host could not deliver messages to the node `id`, so some are probably lost. */
   reportUnreachable(id: NodeId): void {
+    checkArgument('id', id, is.unsigned)
     this.#local('unreachable', { from: id })
   }
 
   /** Tells the leader whether the node `id` has taken the snapshot that was sent to it. */
   reportSnapshot(id: NodeId, isTaken: boolean): void {
+    checkArgument('id', id, is.unsigned)
+    checkArgument('isTaken', isTaken, is.boolean)
     this.#local('snapshot-status', { from: id, reject: !isTaken })
   }
 

@@ -1,4 +1,4 @@
-import { assert, type LogIndex } from '@stratakv/core'
+import { assert, checkArgument, is, type LogIndex } from '@stratakv/core'
 import { entriesBytes, payloadBytes } from '../entry-bytes.ts'
 import { appendThread, type Message, newMessage, type Snapshot } from '../message.ts'
 import type { RaftDeps, RaftOptions } from '../raft-options.ts'
@@ -100,6 +100,7 @@ export class ReadyNumbersNode extends GroupNode {
 
   /** All Readies up to this number are durable. */
   persisted(number: number): void {
+    checkArgument('number', number, is.anyNumber)
     assert(number <= this.#number, 'only a Ready that was handed out can be durable')
     while (this.#unpersisted.length > 0 && this.#unpersisted[0]!.number <= number) {
       for (const message of this.#unpersisted.shift()!.messages) this.raft.step(message)
@@ -108,6 +109,7 @@ export class ReadyNumbersNode extends GroupNode {
 
   /** The host has applied the committed entries up to `index`. It may be in the middle of a Ready. */
   appliedTo(index: LogIndex): void {
+    checkArgument('index', index, is.anyNumber)
     let bytes = 0
     let payload = 0
     while (this.#applying.length > 0 && this.#applying[0]!.lastIndex <= index) {

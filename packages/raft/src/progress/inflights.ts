@@ -1,4 +1,6 @@
-import { assert, type LogIndex } from '@stratakv/core'
+import { assert, checkArgument, is, type LogIndex } from '@stratakv/core'
+
+export const inflightsCheck = is.implementing('Inflights', 'add', 'freeTo')
 
 /**
  * The window of appends to a follower that are sent and not acknowledged, oldest first. It is full at `countMax` appends or once
@@ -13,6 +15,8 @@ export class Inflights {
   #bytes = 0
 
   constructor(countMax: number, bytesMax: number = Number.POSITIVE_INFINITY) {
+    checkArgument('countMax', countMax, is.anyNumber)
+    checkArgument('bytesMax', bytesMax, is.anyNumber)
     this.#countMax = countMax
     this.#bytesMax = bytesMax
   }

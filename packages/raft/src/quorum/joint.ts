@@ -1,4 +1,4 @@
-import type { LogIndex } from '@stratakv/core'
+import { checkArgument, is, type LogIndex } from '@stratakv/core'
 import type { NodeId } from '../conf-state.ts'
 import { majorityCommitted, majorityVote, type VoteResult, type Voters } from './majority.ts'
 
@@ -11,24 +11,35 @@ export interface JointVoters {
   readonly outgoing: Voters
 }
 
-export function isJoint({ outgoing }: JointVoters): boolean {
+export function isJoint(voters: JointVoters): boolean {
+  checkArgument('voters', voters, is.anyObject)
+  const { outgoing } = voters
   return outgoing.size > 0
 }
 
 /** All voters of both sets, ascending. */
-export function votersOf({ incoming, outgoing }: JointVoters): NodeId[] {
+export function votersOf(voters: JointVoters): NodeId[] {
+  checkArgument('voters', voters, is.anyObject)
+  const { incoming, outgoing } = voters
   return [...new Set([...incoming, ...outgoing])].sort((left, right) => left - right)
 }
 
-export function isVoter({ incoming, outgoing }: JointVoters, id: NodeId): boolean {
+export function isVoter(voters: JointVoters, id: NodeId): boolean {
+  checkArgument('voters', voters, is.anyObject)
+  checkArgument('id', id, is.unsigned)
+  const { incoming, outgoing } = voters
   return incoming.has(id) || outgoing.has(id)
 }
 
 export function jointCommitted(voters: JointVoters, acked: (id: NodeId) => LogIndex | undefined): LogIndex {
+  checkArgument('voters', voters, is.anyObject)
+  checkArgument('acked', acked, is.function)
   return Math.min(majorityCommitted(voters.incoming, acked), majorityCommitted(voters.outgoing, acked))
 }
 
 export function jointVote(voters: JointVoters, votes: ReadonlyMap<NodeId, boolean>): VoteResult {
+  checkArgument('voters', voters, is.anyObject)
+  checkArgument('votes', votes, is.anyObject)
   const incoming = majorityVote(voters.incoming, votes)
   const outgoing = majorityVote(voters.outgoing, votes)
   if (incoming === outgoing) return incoming

@@ -1,4 +1,4 @@
-import type { LogIndex } from '@stratakv/core'
+import { checkArgument, is, type LogIndex } from '@stratakv/core'
 import type { NodeId } from '../conf-state.ts'
 
 export type VoteResult = 'pending' | 'lost' | 'won'
@@ -7,6 +7,7 @@ export type VoteResult = 'pending' | 'lost' | 'won'
 export type Voters = ReadonlySet<NodeId>
 
 export function majorityOf(voterCount: number): number {
+  checkArgument('voterCount', voterCount, is.anyNumber)
   return Math.floor(voterCount / 2) + 1
 }
 
@@ -15,6 +16,8 @@ export function majorityOf(voterCount: number): number {
  * Infinity when there are no voters. (Raft paper, section 5.3: an entry is committed once it is on a majority of the servers.)
  */
 export function majorityCommitted(voters: Voters, acked: (id: NodeId) => LogIndex | undefined): LogIndex {
+  checkArgument('voters', voters, is.anyObject)
+  checkArgument('acked', acked, is.function)
   if (voters.size === 0) return Number.POSITIVE_INFINITY
   const indexes: LogIndex[] = []
   for (const id of voters) indexes.push(acked(id) ?? 0)
@@ -24,6 +27,8 @@ export function majorityCommitted(voters: Voters, acked: (id: NodeId) => LogInde
 
 /** `votes` has true or false for each voter that has answered. */
 export function majorityVote(voters: Voters, votes: ReadonlyMap<NodeId, boolean>): VoteResult {
+  checkArgument('voters', voters, is.anyObject)
+  checkArgument('votes', votes, is.anyObject)
   if (voters.size === 0) return 'won'
   let granted = 0
   let missing = 0

@@ -1,17 +1,21 @@
-import type { LogIndex, Term } from '@stratakv/core'
+import { checkArgument, checkBytes, is, type LogIndex, type Term } from '@stratakv/core'
 import * as eraftpb from '@stratakv/proto/eraftpb'
-import type { Entry, EntryType } from '../entry.ts'
+import { type Entry, type EntryType, entryCheck } from '../entry.ts'
 import { RaftRecordError } from './record-error.ts'
 
 const entryTypes: readonly EntryType[] = ['normal', 'conf-change', 'conf-change-v2']
 
-export function entryToMessage({ type, term, index, data, context }: Entry): eraftpb.Entry {
+export function entryToMessage(entry: Entry): eraftpb.Entry {
+  checkArgument('entry', entry, is.anyObject)
+  const { type, term, index, data, context } = entry
   const entryType = entryTypes.indexOf(type) as eraftpb.EntryType
   return eraftpb.Entry.create({ entryType, term, index, data, context })
 }
 
 /** @throws RaftRecordError */
-export function entryFromMessage({ entryType, term, index, data, context }: eraftpb.Entry): Entry {
+export function entryFromMessage(entry: eraftpb.Entry): Entry {
+  checkArgument('entry', entry, is.anyObject)
+  const { entryType, term, index, data, context } = entry
   const type = entryTypes[entryType]
   if (type === undefined) throw new RaftRecordError(`entry of type ${entryType}`)
   return { type, term, index, data, context }
@@ -28,11 +32,15 @@ export const entryHeadBytesMax = 24
  * here (see {@link putEntryHead}) or has come in a message. Then the result is a view of these bytes, and nothing is copied.
  */
 export function encodeEntry(entry: Entry): Uint8Array {
+  checkArgument('entry', entry, entryCheck)
   return recordAround(entry) ?? eraftpb.Entry.encode(entryToMessage(entry))
 }
 
 /** Writes the head of a normal entry in front of its data. {@link entryHeadBytesMax} bytes there must be free for this. */
 export function putEntryHead(data: Uint8Array, term: Term, index: LogIndex): void {
+  checkBytes('data', data)
+  checkArgument('term', term, is.anyNumber)
+  checkArgument('index', index, is.anyNumber)
   const head = headOf(term, index, data.length)
   const room = new Uint8Array(data.buffer, data.byteOffset - head.length, head.length)
   for (let at = 0; at < head.length; at++) room[at] = head[at]!
@@ -66,6 +74,7 @@ function pushField(head: number[], tag: number, value: number): void {
 
 /** `data` and `context` are views of the record. @throws RaftRecordError */
 export function decodeEntry(record: Uint8Array): Entry {
+  checkBytes('record', record)
   let entry: eraftpb.Entry
   try {
     entry = eraftpb.Entry.decode(record)

@@ -1,6 +1,6 @@
-import { FieldBudget } from '@stratakv/core'
+import { checkArgument, checkBytes, FieldBudget, is } from '@stratakv/core'
 import * as eraftpb from '@stratakv/proto/eraftpb'
-import { type Message, newMessage, type PeerMessageType, type Snapshot } from '../message.ts'
+import { type Message, messageCheck, newMessage, type PeerMessageType, type Snapshot } from '../message.ts'
 import { entryFromMessage, entryToMessage } from './entry-record.ts'
 import { RaftRecordError } from './record-error.ts'
 
@@ -27,6 +27,7 @@ const typeOf = new Map(Object.entries(numberOf).map(([type, number]) => [number,
 
 /** A message between nodes as eraftpb.Message. @throws RaftRecordError for messages that a node only sends to itself */
 export function messageToRecord(message: Message): eraftpb.Message {
+  checkArgument('message', message, is.anyObject)
   const { type, to, from, term, logTerm, index, entries, commit, snapshot, reject, rejectHint, context } = message
   const msgType = numberOf[type as PeerMessageType]
   if (msgType === undefined) throw new RaftRecordError(`messages of type ${type} stay on their node`)
@@ -48,6 +49,7 @@ export function messageToRecord(message: Message): eraftpb.Message {
 
 /** @throws RaftRecordError for messages that no node sends */
 export function messageFromRecord(message: eraftpb.Message): Message {
+  checkArgument('message', message, is.anyObject)
   const { msgType, to, from, term, logTerm, index, entries, commit, snapshot, reject, rejectHint, context } = message
   const type = typeOf.get(msgType)
   if (type === undefined) throw new RaftRecordError(`a message has the type ${msgType}`)
@@ -68,11 +70,13 @@ export function messageFromRecord(message: eraftpb.Message): Message {
 }
 
 export function encodeMessage(message: Message): Uint8Array {
+  checkArgument('message', message, messageCheck)
   return eraftpb.Message.encode(messageToRecord(message))
 }
 
 /** Entries are views of the record. @throws RaftRecordError */
 export function decodeMessage(record: Uint8Array): Message {
+  checkBytes('record', record)
   try {
     return messageFromRecord(eraftpb.Message.decode(record, new FieldBudget()))
   } catch (cause) {

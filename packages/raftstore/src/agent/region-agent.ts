@@ -1,7 +1,9 @@
 import {
   type Clock,
+  checkArgument,
   compareBytes,
   equalBytes,
+  is,
   KeyNotInRegionError,
   keyInRange,
   type PeerChange,
@@ -26,10 +28,16 @@ import type { PeerConfChange } from '../command/region-command.ts'
 import { isMajority, isSoleVoter } from '../region-voters.ts'
 import type { Replica } from '../replica/replica.ts'
 import { isCloseBehind } from '../store/leader-handover.ts'
-import type { RaftStore } from '../store/raft-store.ts'
+import { type RaftStore, raftStoreCheck } from '../store/raft-store.ts'
 import { RegionFigures } from './region-figures.ts'
-import { estimateSizeBytes, middleKey, type SplitScanOptions, scanForSplit } from './split-scan.ts'
-import { StalePeers, type StalePeersOptions } from './stale-peers.ts'
+import {
+  estimateSizeBytes,
+  middleKey,
+  type SplitScanOptions,
+  scanForSplit,
+  splitScanOptionsCheck,
+} from './split-scan.ts'
+import { StalePeers, type StalePeersOptions, stalePeersOptionsCheck } from './stale-peers.ts'
 
 export interface RegionAgentDeps {
   readonly store: RaftStore
@@ -64,6 +72,21 @@ const catchUpLookMs = 10
 /** A voter counts for the quorum after a conf change if it has responded within this time. */
 const responsiveMs = 5000
 
+const regionAgentDepsCheck = is.object<RegionAgentDeps>({
+  store: raftStoreCheck,
+  placementDriver: is.placementDriver,
+  clock: is.clock,
+  onError: is.optional(is.function),
+})
+const regionAgentOptionsCheck = is.object<RegionAgentOptions>({
+  heartbeatMs: is.nonNegative,
+  peerDownMs: is.nonNegative,
+  splitCheckMs: is.nonNegative,
+  splitCheckDiffBytes: is.nonNegative,
+  split: splitScanOptionsCheck,
+  stalePeers: stalePeersOptionsCheck,
+})
+
 /**
  * Speaks with the placement driver for the regions that are led on this store. It reports each region regularly and after every change,
  * carries out orders, and splits regions that have grown too large.
@@ -85,6 +108,8 @@ export class RegionAgent {
   #splitCheck: Promise<void> = Promise.resolve()
 
   constructor(deps: RegionAgentDeps, options: RegionAgentOptions) {
+    checkArgument('deps', deps, regionAgentDepsCheck)
+    checkArgument('options', options, regionAgentOptionsCheck)
     this.#deps = deps
     this.#options = options
     const { store, placementDriver } = deps

@@ -1,4 +1,4 @@
-import { compareBytes, type EngineReader, type KvEngine, type Region } from '@stratakv/core'
+import { compareBytes, type EngineReader, is, type KvEngine, type Region } from '@stratakv/core'
 import { dataEndKey, dataKey, logicalKey } from '../keys.ts'
 import { snapshotFamilies } from '../snapshot/snapshot-format.ts'
 
@@ -135,3 +135,11 @@ export function boundaryOf(key: Uint8Array): Uint8Array {
   }
   return key
 }
+
+export const splitScanOptionsCheck = is.object<SplitScanOptions>({
+  splitBytes: is.nonNegative,
+  maxBytes: is.nonNegative,
+  splitKeys: is.nonNegative,
+  maxKeys: is.nonNegative,
+  keysMax: is.nonNegative,
+})

@@ -1,4 +1,4 @@
-import type { Clock, Instant, PlacementDriver, RegionId, Timer } from '@stratakv/core'
+import { type Clock, type Instant, is, type PlacementDriver, type RegionId, type Timer } from '@stratakv/core'
 import type { RaftStore } from '../store/raft-store.ts'
 
 export interface StalePeersDeps {
@@ -74,3 +74,8 @@ export class StalePeers {
     if (route !== undefined) store.removeIfStale(route.region)
   }
 }
+
+export const stalePeersOptionsCheck = is.object<StalePeersOptions>({
+  checkMs: is.nonNegative,
+  leaderMissingMsMax: is.nonNegative,
+})

@@ -1,4 +1,4 @@
-import type { Clock, LogIndex, RaftLogChange, Random, ReplicaReadGuard } from '@stratakv/core'
+import { type Clock, is, type LogIndex, type RaftLogChange, type Random, type ReplicaReadGuard } from '@stratakv/core'
 import type { ConfChangeCodec, Entry, Snapshot } from '@stratakv/raft'
 import type { AppliedEntry } from '../apply/apply-entry.ts'
 import type { PeerMessage } from '../peer-message.ts'
@@ -80,3 +80,8 @@ export interface ReplicaOptions {
   readonly applyingBytesMax: number
   readonly hibernation: HibernationOptions
 }
+
+export const hibernationOptionsCheck = is.object<HibernationOptions>({
+  isOn: is.boolean,
+  staleCheckTicks: is.nonNegative,
+})

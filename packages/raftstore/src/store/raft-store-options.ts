@@ -2,6 +2,7 @@ import {
   type Checksum,
   type Clock,
   type FileSystem,
+  is,
   KiB,
   type KvEngine,
   MiB,
@@ -10,10 +11,10 @@ import {
   type Region,
   type StoreId,
 } from '@stratakv/core'
-import type { PeerTransport } from '../peer-message.ts'
+import { type PeerTransport, peerTransportCheck } from '../peer-message.ts'
 import type { LogGcOptions } from '../replica/log-gc.ts'
 import type { MergeLimits } from '../replica/merge-readiness.ts'
-import type { ReplicaOptions } from '../replica/replica-options.ts'
+import { hibernationOptionsCheck, type ReplicaOptions } from '../replica/replica-options.ts'
 
 export interface RaftStoreDeps {
   readonly engine: KvEngine
@@ -92,3 +93,42 @@ export const defaultRaftStoreOptions: Omit<RaftStoreOptions, 'storeId' | 'snapsh
   merge: { checkMs: 2000, logGapMax: 10, entryBytesMax: MiB(8) },
   snapshotChunkBytes: KiB(512),
 }
+
+export const raftStoreDepsCheck = is.object<RaftStoreDeps>({
+  engine: is.kvEngine,
+  logEngine: is.raftLogEngine,
+  transport: peerTransportCheck,
+  clock: is.clock,
+  random: is.random,
+  checksum: is.checksum,
+  fileSystem: is.fileSystem,
+  mayAnswerEarly: is.optional(is.function),
+  schedule: is.optional(is.function),
+})
+export const raftStoreOptionsCheck = is.object<RaftStoreOptions>({
+  logGc: is.object({
+    threshold: is.nonNegative,
+    countMax: is.nonNegative,
+    bytesMax: is.nonNegative,
+    reserveRoundsMax: is.nonNegative,
+    intervalMs: is.nonNegative,
+  }),
+  merge: is.object({ logGapMax: is.nonNegative, entryBytesMax: is.nonNegative, checkMs: is.nonNegative }),
+  storeId: is.nonNegative,
+  baseTickMs: is.number(1),
+  storeIoPoolSize: is.nonNegative,
+  applyBatchBytesMax: is.number(1),
+  applyDelayMs: is.nonNegative,
+  consistencyCheckMs: is.nonNegative,
+  logCompactSyncMs: is.nonNegative,
+  logPurgeMs: is.nonNegative,
+  snapshotDirectory: is.string,
+  snapshotChunkBytes: is.number(1),
+  electionTicks: is.nonNegative,
+  heartbeatTicks: is.nonNegative,
+  leaseMs: is.nonNegative,
+  messageBytesMax: is.nonNegative,
+  inflightCountMax: is.nonNegative,
+  applyingBytesMax: is.nonNegative,
+  hibernation: hibernationOptionsCheck,
+})

@@ -1,5 +1,7 @@
 import {
   type Clock,
+  checkArgument,
+  is,
   type KvEngine,
   type Peer,
   type Region,
@@ -7,6 +9,8 @@ import {
   type RegionObserver,
   type RegionReads,
   type ReplicaReadGuard,
+  regionCheck,
+  regionObserverCheck,
   type StoreId,
   StoreStoppedError,
 } from '@stratakv/core'
@@ -34,7 +38,13 @@ import { claimLog } from './log-owner.ts'
 import { LogPurger } from './log-purger.ts'
 import { LogWriter } from './log-writer.ts'
 import { MergeDriver } from './merge-driver.ts'
-import type { RaftStoreDeps, RaftStoreOptions, RegionView } from './raft-store-options.ts'
+import {
+  type RaftStoreDeps,
+  type RaftStoreOptions,
+  type RegionView,
+  raftStoreDepsCheck,
+  raftStoreOptionsCheck,
+} from './raft-store-options.ts'
 import { RegionObservers } from './region-observers.ts'
 import { ReplicaLives } from './replica-lives.ts'
 import { finishInterrupted } from './replica-removal.ts'
@@ -43,6 +53,9 @@ import { snapshotObstacles } from './snapshot-obstacles.ts'
 import { SpaceReclaimer } from './space-reclaimer.ts'
 import { Ticks } from './ticks.ts'
 import { Turns } from './turns.ts'
+
+export const raftStoreCheck = is.implementing('RaftStore', 'views', 'view')
+const guardCheck = is.implementing('ReplicaReadGuard', 'check', 'errorOf')
 
 /**
  * Runs the replicas of one store on one event loop.
@@ -217,6 +230,8 @@ export class RaftStore {
    * being applied
    */
   static async open(deps: RaftStoreDeps, options: RaftStoreOptions): Promise<RaftStore> {
+    checkArgument('deps', deps, raftStoreDepsCheck)
+    checkArgument('options', options, raftStoreOptionsCheck)
     await claimLog(deps.engine, deps.logEngine)
     const spool = await SnapshotSpool.open(deps.fileSystem, options.snapshotDirectory, deps.checksum)
     const records = await loadRegionRecords(deps.engine)
@@ -238,12 +253,14 @@ export class RaftStore {
   }
 
   view(regionId: RegionId): RegionView | undefined {
+    checkArgument('regionId', regionId, is.unsigned)
     const replica = this.replicas.get(regionId)
     return replica?.isInitialized ? { region: replica.region, isLeader: replica.isLeader } : undefined
   }
 
   /** What the replica here knows about its region and leader; `undefined` when it is missing or has no data yet. Wakes no sleeping region. */
   replicaView(regionId: RegionId): ReplicaView | undefined {
+    checkArgument('regionId', regionId, is.unsigned)
     const replica = this.replicas.get(regionId)
     return replica?.hasData ? replicaView(replica, this.clock.now()) : undefined
   }
@@ -256,6 +273,7 @@ export class RaftStore {
 
   /** Tells `observer` which regions are led here, and from now on what happens to all regions. Returns a function that ends this. */
   observe(observer: RegionObserver): () => void {
+    checkArgument('observer', observer, regionObserverCheck)
     for (const { leadingTerm, region } of this.replicas.values()) {
       if (leadingTerm !== undefined) observer.onBeginLeading?.(region, leadingTerm, false)
     }
@@ -267,6 +285,7 @@ export class RaftStore {
    * Reads without transactions need no guard.
    */
   guardReads(guard: ReplicaReadGuard): void {
+    checkArgument('guard', guard, guardCheck)
     this.#readGuard = guard
   }
 
@@ -315,6 +334,7 @@ export class RaftStore {
 
   /** Takes a message from another store. It is handled in the next turn. */
   receive(message: PeerMessage): void {
+    checkArgument('message', message, is.anyObject)
     if (this.#isStopped) return
     this.#inbox.add(message)
     this.#turns.schedule()
@@ -326,6 +346,8 @@ export class RaftStore {
    * @throws SnapshotRefusedError, SnapshotCorruptionError, NoSpaceError, FileIoError
    */
   async receiveSnapshot(message: PeerMessage, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    checkArgument('message', message, is.anyObject)
+    checkArgument('chunks', chunks, is.anyObject)
     const { regionId, to } = message
     const replica = this.replicas.get(regionId)
     if (this.#isStopped) throw new SnapshotRefusedError(regionId, 'the store is stopped')
@@ -339,6 +361,7 @@ export class RaftStore {
 
   /** To be called when messages to another store are being lost. Leaders here send less to their members there, until these answer. */
   reportUnreachable(storeId: StoreId): void {
+    checkArgument('storeId', storeId, is.unsigned)
     if (this.#isStopped) return
     this.#orFail(() => {
       for (const replica of this.replicas.values()) replica.unreachable(storeId)
@@ -350,7 +373,9 @@ export class RaftStore {
    * themselves: the target takes over the region, or the merge is rolled back when that is impossible.
    * @throws MergeError, RegionNotFoundError, NotLeaderError, MergingModeError
    */
-  mergeInto(regionId: RegionId, target: Region): Promise<void> {
+  async mergeInto(regionId: RegionId, target: Region): Promise<void> {
+    checkArgument('regionId', regionId, is.unsigned)
+    checkArgument('target', target, regionCheck)
     return this.#merges.begin(regionId, target)
   }
 
@@ -358,6 +383,7 @@ export class RaftStore {
    * Removes this store's replica of a region if `region`, as the placement driver knows it, has a newer epoch and no longer has the peer.
    */
   removeIfStale(region: Region): void {
+    checkArgument('region', region, regionCheck)
     if (!this.#isStopped) this.#lives.destroyIfStale(region)
   }
 
@@ -375,7 +401,8 @@ export class RaftStore {
   }
 
   /** Offers the leadership of every region that is led here to other stores. The store goes on working. */
-  handOverLeaders(timeoutMs: number): Promise<void> {
+  async handOverLeaders(timeoutMs: number): Promise<void> {
+    checkArgument('timeoutMs', timeoutMs, is.anyNumber)
     return handOverLeaders(this, timeoutMs)
   }
 

@@ -1,8 +1,8 @@
-import type { LogIndex, PeerId, RegionId } from '@stratakv/core'
+import { checkArgument, is, type LogIndex, type PeerId, type RegionId } from '@stratakv/core'
 import type { HardState, ProgressState, RaftRole } from '@stratakv/raft'
 import type { ApplyProgress, MergeState } from '../region-state.ts'
 import { type ReplicaView, replicaView } from '../replica/replica-view.ts'
-import type { RaftStore } from './raft-store.ts'
+import { type RaftStore, raftStoreCheck } from './raft-store.ts'
 
 /** Everything about a replica that helps to find out why its region does not go on. This is a copy, which does not change later. */
 export interface ReplicaStatus extends ReplicaView {
@@ -32,7 +32,10 @@ export interface MemberStatus {
 }
 
 /** `undefined` when the store has no replica of the region, or one without data. Wakes no sleeping region. */
-export function replicaStatus({ replicas, clock }: RaftStore, regionId: RegionId): ReplicaStatus | undefined {
+export function replicaStatus(store: RaftStore, regionId: RegionId): ReplicaStatus | undefined {
+  checkArgument('store', store, raftStoreCheck)
+  checkArgument('regionId', regionId, is.unsigned)
+  const { replicas, clock } = store
   const replica = replicas.get(regionId)
   if (replica === undefined || !replica.hasData) return undefined
   const { isAsleep, merging, hardState, progress, node, isLeader } = replica

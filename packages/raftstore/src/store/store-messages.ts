@@ -1,4 +1,4 @@
-import type { StoreId, Transport, TransportReceiver } from '@stratakv/core'
+import { checkArgument, is, type StoreId, type Transport, type TransportReceiver } from '@stratakv/core'
 import { ForeignSenderError } from '../errors.ts'
 import type { PeerMessage, PeerTransport } from '../peer-message.ts'
 import { decodePeerMessage, encodePeerMessage } from '../wire/peer-message-record.ts'
@@ -8,6 +8,9 @@ export interface StoreMessagesEvents {
   /** A message or snapshot from the store `from` was refused. The sender is told of a refused snapshot, and Raft repeats a message. */
   readonly onRefused?: (from: StoreId, error: Error) => void
 }
+
+const transportCheck = is.implementing('Transport', 'start', 'send')
+const storeMessagesEventsCheck = is.having<StoreMessagesEvents>({ onRefused: is.optional(is.function) })
 
 /**
  * Sends and receives the messages of a store's replicas, as bytes over any {@link Transport}. The caller closes the transport.
@@ -22,6 +25,8 @@ export class StoreMessages implements PeerTransport {
   readonly #events: StoreMessagesEvents
 
   constructor(transport: Transport, events: StoreMessagesEvents = {}) {
+    checkArgument('transport', transport, transportCheck)
+    checkArgument('events', events, storeMessagesEventsCheck)
     this.#transport = transport
     this.#events = events
   }

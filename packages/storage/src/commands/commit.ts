@@ -1,7 +1,7 @@
-import type { Timestamp } from '@stratakv/core'
+import { checkArgument, is, type Timestamp } from '@stratakv/core'
 import { commitKey, encodeKey, InvalidTxnTsoError, MvccTxn, TxnLockNotFoundError } from '@stratakv/mvcc'
 import type { WriteCommand } from '../command.ts'
-import type { RequestContext } from '../request.ts'
+import { type RequestContext, requestContextCheck } from '../request.ts'
 import { CommandPace } from './command-pace.ts'
 import { releasing, txnCommand } from './txn-command.ts'
 
@@ -17,8 +17,16 @@ export interface CommitResponse {
   readonly commitTs: Timestamp
 }
 
+const commitRequestCheck = is.object<CommitRequest>({
+  context: requestContextCheck,
+  keys: is.byteArrays,
+  startTs: is.uint64,
+  commitTs: is.uint64,
+})
+
 /** Command of KvCommit: commits all keys or none. Throws InvalidTxnTsoError, CommitTsExpiredError, TxnLockNotFoundError. */
 export function commitCommand(request: CommitRequest): WriteCommand<CommitResponse> {
+  checkArgument('request', request, commitRequestCheck)
   const { startTs, commitTs } = request
   const keys = request.keys.map(encodeKey)
   return txnCommand({

@@ -1,4 +1,4 @@
-import { compareBytes, emptyBytes, type LockedInMemory, type LockWaitEnd, type Timestamp } from '@stratakv/core'
+import { compareBytes, emptyBytes, is, type LockedInMemory, type LockWaitEnd, type Timestamp } from '@stratakv/core'
 import {
   acquirePessimisticLock,
   DeadlockError,
@@ -8,6 +8,7 @@ import {
   KeyTooLargeError,
   type LockQuestion,
   lockFromMemory,
+  lockQuestionCheck,
   type MvccError,
   type MvccReader,
   MvccTxn,
@@ -18,7 +19,7 @@ import {
 import type { CommandEnv, WriteCommand } from '../command.ts'
 import { ReplyTooLargeError } from '../errors.ts'
 import { commandReplyBytesMax } from '../reply-budget.ts'
-import type { RequestContext } from '../request.ts'
+import { type RequestContext, requestContextCheck } from '../request.ts'
 import { CommandPace } from './command-pace.ts'
 import { done, txnCommand } from './txn-command.ts'
 
@@ -209,3 +210,24 @@ function beginWait(
   })
   return { type: 'waiting', blocker, wait }
 }
+
+export const pessimisticLockOptionsCheck = is.object<PessimisticLockOptions>({
+  pipelined: is.boolean,
+  inMemory: is.boolean,
+  waitMsMax: is.nonNegative,
+})
+const keyToLockCheck = is.having<KeyToLock>({ key: is.bytes, mustNotExist: is.optional(is.boolean) })
+export const pessimisticLockRequestCheck = is.object<PessimisticLockRequest>({
+  context: requestContextCheck,
+  keys: is.arrayOf(keyToLockCheck),
+  primary: is.bytes,
+  startTs: is.uint64,
+  lockTtlMs: is.anyNumber,
+  forUpdateTs: is.uint64,
+  minCommitTs: is.optional(is.uint64),
+  question: is.optional(lockQuestionCheck),
+  locksOnlyIfExists: is.optional(is.boolean),
+  isFirstLock: is.optional(is.boolean),
+  waitTimeoutMs: is.optional(is.anyNumber),
+  tag: is.optional(is.bytes),
+})

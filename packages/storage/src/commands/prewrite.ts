@@ -1,8 +1,9 @@
-import { compareBytes, equalBytes, MaxTimestampNotSyncedError, type Timestamp } from '@stratakv/core'
+import { checkArgument, compareBytes, equalBytes, is, MaxTimestampNotSyncedError, type Timestamp } from '@stratakv/core'
 import {
   AssertionFailedError,
   type AssertionLevel,
   appendTs,
+  assertionLevelCheck,
   type CommitKind,
   type CommitTimestamps,
   CommitTsTooLargeError,
@@ -16,6 +17,8 @@ import {
   type MutationKind,
   type MvccReader,
   MvccTxn,
+  mutationAssertionCheck,
+  mutationKindCheck,
   PessimisticLockNotFoundError,
   type PrewriteProperties,
   prewriteKey,
@@ -26,7 +29,7 @@ import {
 import type { CommandEnv, WriteCommand, WriteResult } from '../command.ts'
 import type { KeyGuard } from '../concurrency-manager.ts'
 import { commandReplyBytesMax, lockInfoBytes } from '../reply-budget.ts'
-import type { RequestContext } from '../request.ts'
+import { type RequestContext, requestContextCheck } from '../request.ts'
 import { CommandPace } from './command-pace.ts'
 import { txnCommand } from './txn-command.ts'
 
@@ -94,6 +97,32 @@ export interface PrewriteResponse {
  */
 export const bulkCheckMutationCountMin = 13
 
+const mutationCheck = is.having<Mutation>({
+  kind: mutationKindCheck,
+  key: is.bytes,
+  value: is.optional(is.bytes),
+  assertion: is.optional(mutationAssertionCheck),
+  isPessimisticLock: is.optional(is.boolean),
+  checksConstraints: is.optional(is.boolean),
+  expectedForUpdateTs: is.optional(is.bigint),
+})
+const prewriteRequestCheck = is.object<PrewriteRequest>({
+  context: requestContextCheck,
+  mutations: is.arrayOf(mutationCheck),
+  primary: is.bytes,
+  startTs: is.uint64,
+  lockTtlMs: is.anyNumber,
+  txnSize: is.optional(is.anyNumber),
+  minCommitTs: is.optional(is.uint64),
+  forUpdateTs: is.optional(is.uint64),
+  skipConstraintCheck: is.optional(is.boolean),
+  isRetryRequest: is.optional(is.boolean),
+  assertionLevel: is.optional(assertionLevelCheck),
+  asyncCommitSecondaries: is.optional(is.byteArrays),
+  tryOnePhase: is.optional(is.boolean),
+  maxCommitTs: is.optional(is.uint64),
+})
+
 /**
  * Command of KvPrewrite, for optimistic and pessimistic transactions. Locks of other transactions are part of the
  * response; every other failure is thrown: WriteConflictError, AlreadyExistError, PessimisticLockNotFoundError,
@@ -101,6 +130,7 @@ export const bulkCheckMutationCountMin = 13
  * async or one-phase commit and `max_ts` cannot be relied on, throws MaxTimestampNotSyncedError.
  */
 export function prewriteCommand(request: PrewriteRequest): WriteCommand<PrewriteResponse> {
+  checkArgument('request', request, prewriteRequestCheck)
   const mutations = request.mutations.map(
     ({
       kind,

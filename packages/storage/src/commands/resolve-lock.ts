@@ -1,4 +1,4 @@
-import type { Timestamp } from '@stratakv/core'
+import { checkArgument, is, type Timestamp } from '@stratakv/core'
 import {
   cleanupKey,
   commitKey,
@@ -9,7 +9,7 @@ import {
   TxnLockNotFoundError,
 } from '@stratakv/mvcc'
 import type { WriteCommand } from '../command.ts'
-import type { RequestContext } from '../request.ts'
+import { type RequestContext, requestContextCheck } from '../request.ts'
 import { CommandPace } from './command-pace.ts'
 import { lockSweepCommand } from './lock-sweep.ts'
 import { releasing, txnCommand } from './txn-command.ts'
@@ -23,8 +23,17 @@ export interface ResolveLockLiteRequest {
   readonly commitTs: Timestamp
 }
 
+const resolveLockRequestCheck = is.object<ResolveLockRequest>({ context: requestContextCheck, txns: is.iterable })
+const resolveLockLiteRequestCheck = is.object<ResolveLockLiteRequest>({
+  context: requestContextCheck,
+  keys: is.byteArrays,
+  startTs: is.uint64,
+  commitTs: is.uint64,
+})
+
 /** Command of KvResolveLock for given keys. Throws the errors of commit and rollback, and then nothing is written. */
 export function resolveLockLiteCommand(request: ResolveLockLiteRequest): WriteCommand<void> {
+  checkArgument('request', request, resolveLockLiteRequestCheck)
   const { startTs, commitTs } = request
   const keys = request.keys.map(encodeKey)
   return txnCommand({
@@ -58,7 +67,9 @@ export interface ResolveLockRequest {
  * Command of KvResolveLock for all locks of some transactions in the region. Throws the errors of commit and rollback; locks that were
  * resolved in earlier rounds stay resolved.
  */
-export function resolveLockCommand({ context, txns }: ResolveLockRequest): WriteCommand<void> {
+export function resolveLockCommand(request: ResolveLockRequest): WriteCommand<void> {
+  checkArgument('request', request, resolveLockRequestCheck)
+  const { context, txns } = request
   const commitTsOf = (startTs: Timestamp) => txns.get(startTs)!
   return lockSweepCommand({
     name: 'resolve_lock',

@@ -1,7 +1,7 @@
-import type { Timestamp } from '@stratakv/core'
+import { checkArgument, is, type Timestamp } from '@stratakv/core'
 import { CommittedError, cleanupKey, encodeKey, MvccTxn, rollbackPessimisticLock } from '@stratakv/mvcc'
 import type { WriteCommand } from '../command.ts'
-import type { RequestContext } from '../request.ts'
+import { type RequestContext, requestContextCheck } from '../request.ts'
 import { CommandPace } from './command-pace.ts'
 import { lockSweepCommand } from './lock-sweep.ts'
 import { done, releasing, txnCommand } from './txn-command.ts'
@@ -13,8 +13,27 @@ export interface BatchRollbackRequest {
   readonly startTs: Timestamp
 }
 
+const batchRollbackRequestCheck = is.object<BatchRollbackRequest>({
+  context: requestContextCheck,
+  keys: is.byteArrays,
+  startTs: is.uint64,
+})
+const cleanupRequestCheck = is.object<CleanupRequest>({
+  context: requestContextCheck,
+  key: is.bytes,
+  startTs: is.uint64,
+  currentTs: is.uint64,
+})
+const pessimisticRollbackRequestCheck = is.object<PessimisticRollbackRequest>({
+  context: requestContextCheck,
+  keys: is.byteArrays,
+  startTs: is.uint64,
+  forUpdateTs: is.uint64,
+})
+
 /** Command of KvBatchRollback: the client gives up its own transaction. Throws CommittedError, and then nothing is written. */
 export function batchRollbackCommand(request: BatchRollbackRequest): WriteCommand<void> {
+  checkArgument('request', request, batchRollbackRequestCheck)
   const keys = request.keys.map(encodeKey)
   return txnCommand({
     name: 'rollback',
@@ -52,6 +71,7 @@ export interface CleanupResponse {
  * KeyIsLockedError while the lock's time to live is not over.
  */
 export function cleanupCommand(request: CleanupRequest): WriteCommand<CleanupResponse> {
+  checkArgument('request', request, cleanupRequestCheck)
   const key = encodeKey(request.key)
   return txnCommand({
     name: 'cleanup',
@@ -85,6 +105,7 @@ export interface PessimisticRollbackRequest {
 
 /** Command of KVPessimisticRollback: removes pessimistic locks of the transaction. Anything else that it finds on the keys is no error. */
 export function pessimisticRollbackCommand(request: PessimisticRollbackRequest): WriteCommand<void> {
+  checkArgument('request', request, pessimisticRollbackRequestCheck)
   if (request.keys.length === 0) return regionPessimisticRollback(request)
   const keys = request.keys.map(encodeKey)
   return txnCommand({

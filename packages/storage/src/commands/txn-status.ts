@@ -1,4 +1,4 @@
-import { maxTimestamp, type Timestamp } from '@stratakv/core'
+import { checkArgument, is, maxTimestamp, type Timestamp } from '@stratakv/core'
 import {
   checkSecondaryLock,
   checkTxnStatus,
@@ -12,7 +12,7 @@ import {
 import type { WriteCommand } from '../command.ts'
 import { ReplyTooLargeError } from '../errors.ts'
 import { commandReplyBytesMax, lockInfoBytes } from '../reply-budget.ts'
-import type { RequestContext } from '../request.ts'
+import { type RequestContext, requestContextCheck } from '../request.ts'
 import { CommandPace } from './command-pace.ts'
 import { done, releasing, txnCommand } from './txn-command.ts'
 
@@ -34,8 +34,32 @@ export interface CheckTxnStatusRequest {
   readonly verifyIsPrimary?: boolean
 }
 
+const checkSecondaryLocksRequestCheck = is.object<CheckSecondaryLocksRequest>({
+  context: requestContextCheck,
+  keys: is.byteArrays,
+  startTs: is.uint64,
+})
+const checkTxnStatusRequestCheck = is.object<CheckTxnStatusRequest>({
+  context: requestContextCheck,
+  primary: is.bytes,
+  lockTs: is.uint64,
+  callerStartTs: is.uint64,
+  currentTs: is.uint64,
+  rollbackIfNotExist: is.boolean,
+  forceSyncCommit: is.boolean,
+  resolvingPessimisticLock: is.boolean,
+  verifyIsPrimary: is.optional(is.boolean),
+})
+const txnHeartbeatRequestCheck = is.object<TxnHeartbeatRequest>({
+  context: requestContextCheck,
+  primary: is.bytes,
+  startTs: is.uint64,
+  adviseLockTtlMs: is.anyNumber,
+})
+
 /** Command of KvCheckTxnStatus. Throws TxnNotFoundError if there is no trace of the transaction and `rollbackIfNotExist` is false. */
 export function checkTxnStatusCommand(request: CheckTxnStatusRequest): WriteCommand<TxnStatus> {
+  checkArgument('request', request, checkTxnStatusRequestCheck)
   const key = encodeKey(request.primary)
   const { lockTs, callerStartTs, currentTs } = request
   return txnCommand<TxnStatus>({
@@ -77,6 +101,7 @@ export type CheckSecondaryLocksResponse =
 export function checkSecondaryLocksCommand(
   request: CheckSecondaryLocksRequest,
 ): WriteCommand<CheckSecondaryLocksResponse> {
+  checkArgument('request', request, checkSecondaryLocksRequestCheck)
   const keys = request.keys.map(encodeKey)
   return txnCommand<CheckSecondaryLocksResponse>({
     name: 'check_secondary_locks',
@@ -117,6 +142,7 @@ export interface TxnHeartbeatResponse {
 
 /** Command of KvTxnHeartBeat. Throws TxnNotFoundError when the lock is gone. */
 export function txnHeartbeatCommand(request: TxnHeartbeatRequest): WriteCommand<TxnHeartbeatResponse> {
+  checkArgument('request', request, txnHeartbeatRequestCheck)
   const key = encodeKey(request.primary)
   return txnCommand({
     name: 'txn_heart_beat',

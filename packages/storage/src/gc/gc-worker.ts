@@ -1,9 +1,11 @@
 import {
   type ApiVersion,
   assert,
+  checkArgument,
   compareBytes,
   emptyBytes,
   type Gauge,
+  is,
   type PlacementDriver,
   type Timer,
   type Timestamp,
@@ -51,6 +53,23 @@ export const defaultGcWorkerOptions: GcWorkerOptions = {
   pollIntervalMs: 10_000,
 }
 
+const gcWorkerDepsCheck = is.object<GcWorkerDeps>({
+  placementDriver: is.implementing('PlacementDriver', 'gcSafePoint'),
+  apiVersion: is.optional(is.implementing('ApiVersion', 'checkKeys', 'checkRanges')),
+  onEvent: is.function,
+  storage: is.implementing('Storage', 'execute'),
+  kv: is.implementing('Kv', 'snapshot', 'write'),
+  clock: is.clock,
+  telemetry: is.telemetry,
+  ledRegions: is.function,
+})
+const gcWorkerOptionsCheck = is.object<GcWorkerOptions>({
+  pollIntervalMs: is.nonNegative,
+  batchKeyCount: is.number(1),
+  writeBytesMax: is.nonNegative,
+  sliceMs: is.nonNegative,
+})
+
 /**
  * Removes old versions that nobody can read any more from the regions that this store leads. The placement
  * driver's safe point tells which versions these are; whoever moves it has to resolve all locks below it
@@ -76,6 +95,8 @@ export class GcWorker {
   #sweeping: Promise<void> | undefined
 
   constructor(deps: GcWorkerDeps, options: GcWorkerOptions = defaultGcWorkerOptions) {
+    checkArgument('deps', deps, gcWorkerDepsCheck)
+    checkArgument('options', options, gcWorkerOptionsCheck)
     assert(options.pollIntervalMs >= safePointAgeMsMax, 'pollIntervalMs is shorter than safePointAgeMsMax')
     assert(options.batchKeyCount > 0 && options.writeBytesMax > 0, 'batchKeyCount and writeBytesMax have to be above 0')
     this.#deps = deps

@@ -1,6 +1,8 @@
 import {
   type Clock,
+  checkArgument,
   type Instant,
+  is,
   type PlacementDriver,
   physicalMs,
   ServerIsBusyError,
@@ -14,6 +16,11 @@ export interface SafePointGuardDeps {
   readonly clock: Clock
   readonly placementDriver: Pick<PlacementDriver, 'gcSafePoint'>
 }
+
+const safePointGuardDepsCheck = is.object<SafePointGuardDeps>({
+  clock: is.clock,
+  placementDriver: is.implementing('PlacementDriver', 'gcSafePoint'),
+})
 
 /**
  * Rejects timestamps below the GC safe point. Every GC worker waits {@link safePointAgeMsMax} before it acts on a safe point, so a value that
@@ -29,6 +36,8 @@ export class SafePointGuard {
 
   /** @param lifeTimeMs `gc.life-time`. While PD is unreachable, timestamps younger than this are assumed to be above the safe point */
   constructor(deps: SafePointGuardDeps, lifeTimeMs: number) {
+    checkArgument('deps', deps, safePointGuardDepsCheck)
+    checkArgument('lifeTimeMs', lifeTimeMs, is.anyNumber)
     this.#deps = deps
     this.#lifeTimeMs = lifeTimeMs
   }
@@ -53,6 +62,7 @@ export class SafePointGuard {
    * @throws BelowSafePointError; ServerIsBusyError for an old timestamp while the safe point is out of date
    */
   check(timestamp: Timestamp): void {
+    checkArgument('timestamp', timestamp, is.bigint)
     if (timestamp < this.#safePoint) throw new BelowSafePointError(timestamp, this.#safePoint)
     const { clock } = this.#deps
     if (clock.now() >= this.#validUntil && physicalMs(timestamp) < clock.unixMs() - this.#lifeTimeMs) {

@@ -1,4 +1,13 @@
-import { type ApiVersion, assert, type Counter, emptyBytes, type Instant, type Timer } from '@stratakv/core'
+import {
+  type ApiVersion,
+  assert,
+  type Counter,
+  checkArgument,
+  emptyBytes,
+  type Instant,
+  is,
+  type Timer,
+} from '@stratakv/core'
 import { expiredValues } from './expired-values.ts'
 import { defaultGarbageCollectorOptions, GarbageCollector, type GarbageCollectorDeps } from './garbage-collector.ts'
 
@@ -17,6 +26,16 @@ export type TtlSweepEvent =
 /** The first sweep comes this soon after the start, because a store may be started anew more often than it sweeps. */
 const firstSweepMsMax = 10 * 60 * 1000
 
+const ttlSweeperDepsCheck = is.object<TtlSweeperDeps>({
+  apiVersion: is.implementing('ApiVersion', 'checkKeys', 'checkRanges'),
+  onEvent: is.function,
+  storage: is.implementing('Storage', 'execute'),
+  kv: is.implementing('Kv', 'snapshot', 'write'),
+  clock: is.clock,
+  telemetry: is.telemetry,
+  ledRegions: is.function,
+})
+
 /**
  * Deletes the raw values that have expired from the regions that this store leads. With versions of raw keys, {@link GcWorker} does this.
  * (TiKV `src/server/ttl/ttl_checker.rs` has the engine rewrite files with expired values instead.)
@@ -34,6 +53,8 @@ export class TtlSweeper {
 
   /** @param intervalMs `storage.ttl-check-poll-interval`: time from the end of one sweep to the next */
   constructor(deps: TtlSweeperDeps, intervalMs: number) {
+    checkArgument('deps', deps, ttlSweeperDepsCheck)
+    checkArgument('intervalMs', intervalMs, is.anyNumber)
     assert(deps.apiVersion.hasTtl && deps.apiVersion.rawVersions === undefined, 'values expire and have no versions')
     this.#deps = deps
     this.#intervalMs = intervalMs
@@ -50,6 +71,7 @@ export class TtlSweeper {
 
   /** Changes the interval. This counts for the sweep that is waited for, too. */
   changeInterval(intervalMs: number): void {
+    checkArgument('intervalMs', intervalMs, is.anyNumber)
     if (intervalMs === this.#intervalMs) return
     this.#intervalMs = intervalMs
     if (this.#timer === undefined) return
