@@ -68,7 +68,9 @@ describe.each(implementations)('LZ4 blocks by %s', (_name, create) => {
     }
     const target = new Uint8Array(lz4CompressBound(20) + 3)
     for (const wrong of [4, -1, Number.NaN]) {
-      expect(() => compressor.compressInto(new Uint8Array(20), target, wrong)).toThrow('offset must be')
+      expect(() => compressor.compressInto(new Uint8Array(20), target, wrong)).toThrow(
+        wrong > 0 ? AssertionError : 'offset must be',
+      )
     }
     expect(target.every((byte) => byte === 0)).toBe(true)
   })
