@@ -24,7 +24,13 @@ export class Nemesis {
       )
       return keys.length > 0 ? keys : [borderKey(cluster.apiVersion, 'txn', 't/m')]
     }
-    this.context = { cluster, random, splitKeys, count: (event) => increment(this.events, event) }
+    this.context = {
+      cluster,
+      random,
+      splitKeys,
+      heal: () => this.heal(),
+      count: (event) => increment(this.events, event),
+    }
   }
 
   /** Injects a fault and lets time pass. One round in three leaves the fault in place for the next. */

@@ -305,6 +305,53 @@ export const plantedBugs: readonly PlantedBug[] = [
     hunt: { features: ['ledger', 'leader-churn'], only: true },
   },
   {
+    name: 'unvalidated-pd-record',
+    summary: 'PD replicates a record that its members cannot apply or load',
+    file: 'pd-scheduler/src/member/member-node.ts',
+    find: 'validateChanges(changes)',
+    replacement: '',
+    more: [
+      {
+        file: 'pd-scheduler/src/member/group-changes.ts',
+        find: "checkArgument('member', info, isMemberInfo)",
+        replacement: '',
+      },
+    ],
+    hunt: { features: ['pd-membership'], only: true, fault: 'malformed PD request' },
+  },
+  {
+    name: 'two-pd-clusters',
+    summary: 'a standalone PD node assumes that the members that do not respond are empty',
+    file: 'pd-scheduler/src/member/group-search.ts',
+    find: 'if (silent.length > 0)',
+    replacement: 'if (silent.length > 0 && ownCluster === undefined)',
+    hunt: { features: ['pd-formation'], only: true },
+  },
+  {
+    name: 'foreign-pd-ends-search',
+    summary: 'one response from another cluster ends the search for the PD leader',
+    file: 'grpc/src/pd-members.ts',
+    find: '++foreignCount < this.addresses.length',
+    replacement: 'false',
+    hunt: { features: ['pd-membership'], only: true, fault: "foreign PD at a member's address" },
+  },
+  {
+    name: 'stale-pd-members',
+    summary: 'the list of PD members is refreshed only after a failure',
+    file: 'grpc/src/pd-members.ts',
+    find: 'if (this.#isClosed) return',
+    replacement: 'return;',
+    hunt: { features: ['pd-membership'], only: true, fault: 'all PD members replaced' },
+  },
+  {
+    name: 'startup-gives-up-on-pd',
+    summary: 'only the first PD call of a starting store is retried without limit',
+    file: 'server/src/pd-connection.ts',
+    find: 'startup === undefined || startup.isCancelled()',
+    replacement: 'true',
+    hunt: { features: ['pd-pause-at-startup'], only: true },
+  },
+  {
     name: 'deposed-timestamps',
     summary:
       'a member of the placement driver that takes itself for the leader gives out timestamps, although another may lead',

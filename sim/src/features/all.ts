@@ -6,6 +6,8 @@ import type { Feature } from './feature.ts'
 import { gcFeature } from './gc.ts'
 import { learnersFeature } from './learners.ts'
 import { pdFaultFeatures } from './pd-faults.ts'
+import { pdFormationFeature } from './pd-formation.ts'
+import { pdMembershipFeature } from './pd-membership.ts'
 import { schedulingFeatures } from './scheduling.ts'
 import { storeFaultFeatures } from './store-faults.ts'
 import { workloadFeatures } from './workloads.ts'
@@ -22,4 +24,6 @@ export const allFeatures: readonly Feature[] = [
   diskSpaceFeature,
   ...storeFaultFeatures,
   ...pdFaultFeatures,
+  pdMembershipFeature,
+  pdFormationFeature,
 ]

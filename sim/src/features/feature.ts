@@ -15,6 +15,8 @@ export interface FeatureContext {
   readonly random: SeededRandom
   /** Region boundaries among the keys of this seed's workloads. */
   readonly splitKeys: () => Uint8Array[]
+  /** Ends all faults, for a procedure that needs a healthy cluster to begin with. */
+  readonly heal: () => void
   /** Counts an event for the report, such as a requested split. Faults are counted without this. */
   readonly count: (event: string) => void
 }

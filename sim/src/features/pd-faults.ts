@@ -12,7 +12,26 @@ export const pdFaultFeatures: readonly Feature[] = [
     requires: ['pd-group', 'timestamps'],
     create: () => ({ faults: memberFaults }),
   },
+  {
+    name: 'pd-pause-at-startup',
+    kind: 'faults',
+    chance: 0.05,
+    create: () => ({
+      faults: (context) => [fault('PD paused while a store starts', () => pauseDuringStartup(context))],
+    }),
+  },
 ]
+
+/** PD stops at a random step of the startup, for longer than the retry budget of a call. */
+async function pauseDuringStartup({ cluster, random }: FeatureContext): Promise<void> {
+  const store = pick(random, cluster.machines)
+  store.crash()
+  store.start()
+  await cluster.clock.advance(below(random, 25))
+  for (const { clock } of cluster.pdMachines) clock.pause()
+  await cluster.clock.advance(14_000)
+  for (const { clock } of cluster.pdMachines) clock.resume()
+}
 
 /** Mostly the leader is hit. */
 function memberFaults(context: FeatureContext): Fault[] {

@@ -28,6 +28,7 @@ export interface PdMachineOptions {
 
 interface PdProcess {
   readonly current: () => EmbeddedPlacementDriver | undefined
+  readonly member?: PlacementDriverMember
   readonly stopServing: () => void
 }
 
@@ -42,6 +43,10 @@ export class PdMachine {
   #clock: ProcessClock
   #running: PdProcess | undefined
   #startCount = 0
+  #wipeCount = 0
+  #isRetired = false
+  /** The join list for the next start. `undefined`: standalone. */
+  group: readonly Host[] | undefined
   /** Why the process did not start, or stopped by itself. */
   readonly failures: Error[] = []
 
@@ -49,6 +54,7 @@ export class PdMachine {
     this.host = options.host
     this.#deps = deps
     this.#options = options
+    this.group = options.group
     this.disk = new MachineDisk(deps.world, deps.random.fork(`${options.host} disk`))
     this.#clock = new ProcessClock(deps.world, options.clock)
     this.#clock.kill()
@@ -63,13 +69,29 @@ export class PdMachine {
     return this.#running?.current()
   }
 
+  get member(): PlacementDriverMember | undefined {
+    return this.#running?.member
+  }
+
+  /** Ends the process. The next one starts with an empty data directory. */
+  wipe(): void {
+    this.crash()
+    this.#wipeCount++
+  }
+
+  /** Ends the process for good. */
+  retire(): void {
+    this.end()
+    this.#isRetired = true
+  }
+
   /** Does nothing when the machine is up. Never rejects: see `failures`. */
   async start(): Promise<void> {
-    if (!this.#clock.isKilled) return
+    if (!this.#clock.isKilled || this.#isRetired) return
     const clock = new ProcessClock(this.#deps.world, this.#options.clock)
     this.#clock = clock
     try {
-      const running = await (this.#options.group === undefined ? this.#openAlone(clock) : this.#openMember(clock))
+      const running = await (this.group === undefined ? this.#openAlone(clock) : this.#openMember(clock))
       if (clock.isKilled) running.stopServing()
       else this.#running = running
     } catch (error) {
@@ -113,15 +135,16 @@ export class PdMachine {
     const rpc = this.#deps.servers.from(this.host, clock)
     const logEngine = await openRaftEngine(
       { fileSystem: deps.fs, clock },
-      { directory: '/pd-raft', targetFileSize: 64 * 1024, purgeThreshold: 256 * 1024 },
+      { directory: `/pd-raft-${this.#wipeCount}`, targetFileSize: 64 * 1024, purgeThreshold: 256 * 1024 },
     )
     const member = await PlacementDriverMember.open(
       { ...deps, rpc, logEngine },
-      { ...this.#driverOptions, name: this.host, join: this.#options.group!.map(pdAddressOf) },
+      { ...this.#driverOptions, name: this.host, join: this.group!.map(pdAddressOf) },
     )
     void member.failed.then((error) => this.#failed(clock, error))
     const stopServing = this.#serve(clock, memberServices(member, { ...deps, rpc }))
     return {
+      member,
       current: () => member.current,
       stopServing() {
         stopServing()
@@ -132,7 +155,7 @@ export class PdMachine {
 
   get #driverOptions() {
     const clientUrls = [`http://${pdAddressOf(this.host)}`]
-    return { directory: '/pd', clientUrls, placement: this.#deps.placement }
+    return { directory: `/pd-${this.#wipeCount}`, clientUrls, placement: this.#deps.placement }
   }
 
   #serve(process: ProcessClock, methods: ReturnType<typeof pdServices>): () => void {

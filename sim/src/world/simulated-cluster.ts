@@ -60,13 +60,14 @@ export class SimulatedCluster {
   readonly wire = new WireWatch(this.checksum)
   readonly machines: readonly StoreMachine[]
   readonly clients: ClientProcess[] = []
-  readonly pdMachines: readonly PdMachine[]
+  readonly pdMachines: PdMachine[]
   readonly timestamps = new TimestampWatch()
   /** What the stores are set to, and the clients speak. */
   readonly apiVersion: ApiVersionName
   readonly #random: SeededRandom
   readonly #options: SimulatedClusterOptions
-  readonly #pdEndpoints: readonly string[]
+  /** What stores and clients are configured with when they start. */
+  readonly #pdEndpoints: string[]
   #lastPd: EmbeddedPlacementDriver | undefined
 
   constructor(random: SeededRandom, options: SimulatedClusterOptions) {
@@ -95,6 +96,25 @@ export class SimulatedCluster {
     if (pdCount === 1) return [new PdMachine(deps, { host: 'pd', clock: { rate: 1, wallOffsetMs: 0 } })]
     const group = Array.from({ length: pdCount }, (_, at) => `pd-${at + 1}`)
     return group.map((host) => new PdMachine(deps, { host, group, clock: this.#clockOf(random.fork(`${host} clock`)) }))
+  }
+
+  /** A PD machine on this network that is neither started nor part of the cluster. */
+  newPdMachine(host: Host): PdMachine {
+    const random = this.#random.fork(`${host} at ${this.clock.now()}`)
+    const deps = { world: this.clock, random, servers: this.servers, placement: this.#options.placement }
+    return new PdMachine(deps, { host, clock: this.#clockOf(random.fork('clock')) })
+  }
+
+  /** Retires a PD machine and starts an empty one in its place. Running processes keep their old configuration. */
+  replacePdMachine(old: PdMachine, host: Host): void {
+    const at = this.pdMachines.indexOf(old)
+    const machine = this.newPdMachine(host)
+    old.retire()
+    machine.failures.push(...old.failures)
+    this.pdMachines[at] = machine
+    this.#pdEndpoints[at] = pdAddressOf(host)
+    machine.group = this.pdHosts
+    void machine.start()
   }
 
   /** The placement driver; it is always started first. While none of its members leads, this is the one that led last. */
@@ -139,6 +159,8 @@ export class SimulatedCluster {
     const rpc = this.servers.from(host, clock)
     const deps = { rpc, clock, random, telemetry: noTelemetry() }
     const placementDriver = this.timestamps.client(deps, { endpoints: this.#pdEndpoints })
+    // As `connect` does. If PD is unavailable now, the first request tries again.
+    placementDriver.clusterId().catch(() => {})
     const process = {
       host,
       clock,

@@ -1,13 +1,15 @@
 import {
   type Checksum,
   type Clock,
+  type ClusterId,
   fraction,
   type KvEngine,
+  type Rpc,
   type SeededRandom,
   type StoreId,
   sleep,
 } from '@stratakv/core'
-import { PdClient } from '@stratakv/grpc/pd-client'
+import { type PdClient, PdUnavailableError } from '@stratakv/grpc/pd-client'
 import { openRaftEngine, type RaftEngineOptions } from '@stratakv/raft-engine'
 import {
   awaitPlacementDriver,
@@ -15,6 +17,7 @@ import {
   type Config,
   composeNode,
   type Logger,
+  PdConnection,
   storeMethods,
 } from '@stratakv/server'
 import { EngineDebt } from './engine-debt.ts'
@@ -66,6 +69,8 @@ export class StoreMachine {
   #clock: ProcessClock
   #running: StoreProcess | undefined
   #startCount = 0
+  /** A real node has this in the marker of its data directory. */
+  #clusterId: ClusterId | undefined
   #isClosing = false
   #unlink: (() => void)[] = []
   storeId: StoreId | undefined
@@ -98,17 +103,26 @@ export class StoreMachine {
   }
 
   async #open(clock: ProcessClock): Promise<void> {
-    const { servers, links, checksum, logger, config } = this.#deps
+    const { servers, logger } = this.#deps
     const random = this.#deps.random.fork(`start ${++this.#startCount}`)
-    const fileSystem = this.disk.openedBy(clock)
     const rpc = servers.from(this.host, clock)
     this.#unlink.push(() => void rpc.close())
-    await awaitPlacementDriver({ rpc, clock, random, logger }, [...this.#deps.pdEndpoints]).catch((error: unknown) => {
+    const deps = { rpc, clock, random, logger }
+    const endpoints = [...this.#deps.pdEndpoints]
+    try {
+      this.#clusterId = await awaitPlacementDriver(deps, endpoints, undefined, this.#clusterId)
+      const connection = new PdConnection(deps, { endpoints, clusterId: this.#clusterId })
+      this.#unlink.push(() => connection.client.close())
+      await connection.duringStartup(() => this.#compose(clock, random, rpc, connection.client))
+    } catch (error) {
       // Without a cause: no fault excuses this.
-      throw new Error(`a store gave up waiting for the placement driver: ${error}`)
-    })
-    const placementDriver = new PdClient({ rpc, clock, random }, { endpoints: this.#deps.pdEndpoints })
-    this.#unlink.push(() => placementDriver.close())
+      throw error instanceof PdUnavailableError ? new Error(`a store gave up waiting for PD: ${error}`) : error
+    }
+  }
+
+  async #compose(clock: ProcessClock, random: SeededRandom, rpc: Rpc, placementDriver: PdClient): Promise<void> {
+    const { servers, links, checksum, logger, config } = this.#deps
+    const fileSystem = this.disk.openedBy(clock)
     const engine = await openLoggedEngine(
       {
         fileSystem,

@@ -1,0 +1,55 @@
+import { below, type ClusterId } from '@stratakv/core'
+import { JoinListError } from '@stratakv/pd-scheduler'
+import { pick } from '../pick.ts'
+import type { Feature, FeatureContext } from './feature.ts'
+
+/** Three more PD nodes, some with standalone data, start with one join list under partitions and power cuts. */
+export const pdFormationFeature: Feature = {
+  name: 'pd-formation',
+  kind: 'setup',
+  chance: 0.05,
+  create: () => ({ prepare: formCluster }),
+}
+
+async function formCluster({ cluster, random, count }: FeatureContext): Promise<void> {
+  const { clock, network } = cluster
+  const hosts = ['forming-1', 'forming-2', 'forming-3']
+  const machines = hosts.map((host) => cluster.newPdMachine(host))
+  const standalone: ClusterId[] = []
+  for (const machine of machines) {
+    if (below(random, 2) === 0) {
+      await clock.settle(machine.start(), 10_000)
+      standalone.push(machine.current!.id)
+      machine.crash()
+    }
+    machine.group = hosts
+  }
+  count(`PD formation with ${standalone.length} standalone nodes`)
+  const run = async (ms: number) => {
+    for (const machine of machines) void machine.start()
+    await clock.advance(ms)
+    for (const { current, host, failures } of machines) {
+      if (current !== undefined && standalone.some((id) => id !== current.id)) {
+        throw new Error(`${host} serves cluster ${current.id}, but its join list has data of ${standalone.join(', ')}`)
+      }
+      const failure = failures.find((error) => standalone.length < 2 || !(error instanceof JoinListError))
+      if (failure !== undefined) throw failure
+    }
+  }
+  for (let step = 0; step < 4; step++) {
+    network.cut([pick(random, hosts)], below(random, 2) === 0 ? hosts : [pick(random, hosts)])
+    await run(below(random, 2000))
+    if (below(random, 2) === 0) pick(random, machines).crash()
+    network.heal()
+    await run(below(random, 400))
+  }
+  const isFormed = () => {
+    const id = machines.find(({ current }) => current !== undefined)?.current?.id
+    return machines.every(({ member }) => member?.members.length === 3 && member.clusterId === id)
+  }
+  for (let waitedMs = 0; standalone.length < 2 && !isFormed(); waitedMs += 200) {
+    if (waitedMs > 30_000) throw new Error('three PD nodes with one join list do not form one cluster')
+    await run(200)
+  }
+  for (const machine of machines) machine.retire()
+}

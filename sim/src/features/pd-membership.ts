@@ -1,0 +1,136 @@
+import { below, type MessageCodec, StrataError } from '@stratakv/core'
+import { pick } from '../pick.ts'
+import { type PdMachine, pdAddressOf } from '../world/pd-machine.ts'
+import type { ClientProcess } from '../world/simulated-cluster.ts'
+import { cutPower } from './fault-actions.ts'
+import { type Feature, type FeatureContext, fault } from './feature.ts'
+
+/** Operators replace PD members and make mistakes. Each procedure starts from three healthy voters, so a majority always keeps its data. */
+export const pdMembershipFeature: Feature = {
+  name: 'pd-membership',
+  kind: 'faults',
+  chance: 0.08,
+  requires: ['pd-group', 'timestamps'],
+  create: () => ({
+    faults: (context) => [
+      fault('malformed PD request', () => sendMalformedRequest(context)),
+      fault('PD member wiped', () => wipeMember(context)),
+      fault("foreign PD at a member's address", () => startForeignPd(context)),
+      fault('all PD members replaced', () => replaceAllMembers(context)),
+    ],
+    async finish(context) {
+      await healthyLeader(context)
+    },
+  }),
+}
+
+const json: MessageCodec<unknown> = {
+  encode: (message) => new TextEncoder().encode(JSON.stringify(message)),
+  decode: (bytes) => JSON.parse(new TextDecoder().decode(bytes)),
+}
+const joinMethod = { path: '/stratakv.PdMember/Join', kind: 'unary', request: json, response: json } as const
+
+async function sendMalformedRequest(context: FeatureContext): Promise<void> {
+  const { cluster, random } = context
+  const { host } = await healthyLeader(context)
+  const { rpc, placementDriver } = cluster.addClient().deps
+  const wrong = pick<object>(random, [{ name: undefined }, { id: -1 }, { clientUrls: [7] }, { clientUrls: [] }])
+  const info = { id: 7, name: 'new', clientUrls: ['http://new:2379'], ...wrong }
+  const send = async () =>
+    below(random, 2) === 0
+      ? rpc.unary(pdAddressOf(host), joinMethod, info, { timeoutMs: 3000 })
+      : placementDriver.records.replace('k'.repeat(11_000), 0, '')
+  await cluster.clock.settle(send(), 30_000).catch(ignoreRejection)
+}
+
+/** The empty member catches up during the faults that follow. */
+async function wipeMember(context: FeatureContext): Promise<void> {
+  const { cluster, random } = context
+  const leader = await healthyLeader(context)
+  const victim = pick(random, cluster.pdMachines)
+  victim.wipe()
+  victim.group = cluster.pdHosts
+  void victim.start()
+  await cluster.clock.advance(below(random, 100))
+  if (below(random, 2) === 0) cutPower(context, leader)
+}
+
+async function startForeignPd(context: FeatureContext): Promise<void> {
+  const { cluster, random } = context
+  await healthyLeader(context)
+  const connected = cluster.addClient()
+  await expectService(context, connected)
+  const victim = pick(random, cluster.pdMachines)
+  const foreign = cluster.newPdMachine(victim.host)
+  victim.retire()
+  await cluster.clock.settle(foreign.start(), 10_000)
+  for (const machine of [pick(random, cluster.pdMachines), pick(random, cluster.machines)]) cutPower(context, machine)
+  await expectService(context, connected)
+  await until(context, 'two of three PD members elect no leader', () => cluster.leadingPd !== undefined)
+  await expectService(context, cluster.addClient())
+  foreign.retire()
+  cluster.replacePdMachine(victim, victim.host)
+}
+
+/** The leader goes last, so no failed request makes a client look at the member list before then. */
+async function replaceAllMembers(context: FeatureContext): Promise<void> {
+  const { cluster } = context
+  const leader = await healthyLeader(context)
+  const idle = cluster.addClient()
+  await expectService(context, idle)
+  for (const old of [...cluster.pdMachines.filter((machine) => machine !== leader), leader]) {
+    // Longer than the interval at which clients refresh the member list.
+    if (old === leader) await cluster.clock.advance(7000)
+    const { id } = old.member!.self
+    cluster.replacePdMachine(old, `${old.host}n`)
+    await until(context, `${old.host} cannot be removed`, () => {
+      const member = cluster.leadingPd?.member
+      member?.removeMember(id).catch(ignoreRejection)
+      return member?.members.every((each) => each.id !== id) === true
+    })
+    await healthyLeader(context)
+  }
+  await expectService(context, idle)
+}
+
+async function expectService({ cluster }: FeatureContext, { deps, host }: ClientProcess): Promise<void> {
+  // A restart and an election with a split vote can outlast the retry budget of one call.
+  const request = () => deps.placementDriver.timestamps(1)
+  await cluster.clock.settle(request().catch(request), 30_000)
+  const id = await cluster.clock.settle(deps.placementDriver.clusterId(), 30_000)
+  if (id !== cluster.pd.id) throw new Error(`${host} uses the foreign cluster ${id}`)
+}
+
+/** Heals all faults and waits until every PD machine knows that exactly these machines vote. */
+async function healthyLeader(context: FeatureContext): Promise<PdMachine> {
+  const { cluster } = context
+  await until(context, 'the PD membership does not converge', () => {
+    context.heal()
+    const expected = cluster.pdMachines
+      .map(({ member }) => member?.self.id)
+      .sort()
+      .join()
+    const votersOf = ({ member }: PdMachine) =>
+      member?.members
+        .filter(({ isVoter }) => isVoter)
+        .map(({ id }) => id)
+        .sort()
+        .join()
+    return (
+      cluster.leadingPd !== undefined &&
+      cluster.pdMachines.every((machine) => votersOf(machine) === expected && machine.member!.members.length === 3)
+    )
+  })
+  return cluster.leadingPd!
+}
+
+async function until({ cluster }: FeatureContext, problem: string, isDone: () => boolean): Promise<void> {
+  for (let waitedMs = 0; !isDone(); waitedMs += 200) {
+    if (waitedMs > 30_000) throw new Error(`${problem} within 30 s`)
+    await cluster.clock.advance(200)
+  }
+}
+
+function ignoreRejection(error: unknown): void {
+  if (!(error instanceof StrataError)) throw error
+}
