@@ -249,6 +249,7 @@ export class PdClient implements PlacementDriver {
       // again.
       const given = Math.max(1, reply.count)
       const firstGiven = reply.id - given + 1
+      if (firstGiven < 1) throw new PdProtocolError(`PD allocated the invalid id ${firstGiven}`)
       if (firstGiven !== first + runCount || runCount === 0) {
         first = firstGiven
         runCount = 0
@@ -271,7 +272,11 @@ export class PdClient implements PlacementDriver {
       return store && storeFromMessage(store)
     } catch (error) {
       // PD answers UNKNOWN for an unknown store, but also for other errors. The list of stores tells which it was.
-      if (!(error instanceof RpcStatusError) || error.status !== rpcStatus.unknown) throw error
+      // Since PD 6.1.7 the error is in the response header instead of the status.
+      const isUnknown =
+        (error instanceof RpcStatusError && error.status === rpcStatus.unknown) ||
+        (error instanceof PdRefusedError && error.type === ErrorType.UNKNOWN)
+      if (!isUnknown) throw error
       const all = await this.stores({ includeTombstones: true, ...options })
       const found = all.find((store) => store.id === id)
       if (found !== undefined) throw error

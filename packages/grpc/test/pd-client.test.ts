@@ -1,8 +1,15 @@
 import { getEventListeners } from 'node:events'
 import { ClosedError, RpcStatusError, rpcStatus } from '@stratakv/core'
-import { PdClusterMismatchError, PdCountError, PdProtocolError, PdUnavailableError } from '@stratakv/grpc/pd-client'
+import {
+  PdClusterMismatchError,
+  PdCountError,
+  PdProtocolError,
+  PdRefusedError,
+  PdUnavailableError,
+} from '@stratakv/grpc/pd-client'
 import { settled } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
+import { stats } from '../../pd-scheduler/test/sample-driver.ts'
 import { addresses, scriptedPds, timestampAt } from './scripted-pd.ts'
 
 const failureOf = (call: Promise<unknown>) => call.then(() => undefined).catch((error) => error)
@@ -88,6 +95,36 @@ describe('placement driver client', () => {
     expect(await theirs).not.toBe(first)
     expect(pds.nextId).toBe(first + 4)
     expect(pds.idCalls).toBeGreaterThan(5)
+  })
+
+  it('rejects an allocated id of zero', async () => {
+    const pds = scriptedPds()
+    pds.nextId = -1
+    await expect(pds.client().allocateIds(1)).rejects.toThrow(PdProtocolError)
+  })
+
+  it('recognises an unknown store that is reported in the response header', async () => {
+    expect(await scriptedPds().client().store(9)).toBeUndefined()
+  })
+
+  it('does not look for another leader after an error in the response header', async () => {
+    const pds = scriptedPds()
+    const pd = pds.client()
+    await expect(pd.storeHeartbeat(stats(9))).rejects.toThrow(PdRefusedError)
+    await failureOf(pd.store(9))
+    await pd.allocateIds(1)
+    expect(pds.memberCalls).toBe(1)
+  })
+
+  it('waits while members report a cluster id of zero', async () => {
+    const pds = scriptedPds()
+    const pd = pds.client()
+    await pd.clusterId()
+    pds.clusterId = 0n
+    const members = pd.members()
+    await pds.clock.advance(500)
+    pds.clusterId = 7n
+    expect(await pds.clock.settle(members, 500)).toHaveLength(3)
   })
 
   it('refuses counts that are none', async () => {

@@ -12,7 +12,16 @@ import {
 } from '@stratakv/core'
 import { PdClient, type PdClientOptions } from '@stratakv/grpc/pd-client'
 import { pdMethods } from '@stratakv/proto'
-import { AllocIDResponse, GetMembersResponse, Member, type TsoRequest } from '@stratakv/proto/pdpb'
+import {
+  AllocIDResponse,
+  ErrorType,
+  GetAllStoresResponse,
+  GetMembersResponse,
+  GetStoreResponse,
+  Member,
+  StoreHeartbeatResponse,
+  type TsoRequest,
+} from '@stratakv/proto/pdpb'
 import { type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
 
 /** A scripted cluster of placement drivers. Some of them run, and all share this state. */
@@ -72,6 +81,15 @@ export function scriptedPds(): ScriptedPds {
     streaming(pdMethods.regionHeartbeat, () => {
       pds.reportStreams.push(address)
     }),
+    unary(pdMethods.getAllStores, () => GetAllStoresResponse.create({ header: header() })),
+    unary(pdMethods.getStore, () =>
+      GetStoreResponse.create({ header: { ...header(), error: { type: ErrorType.UNKNOWN, message: 'not found' } } }),
+    ),
+    unary(pdMethods.storeHeartbeat, () =>
+      StoreHeartbeatResponse.create({
+        header: { ...header(), error: { type: ErrorType.STORE_TOMBSTONE, message: 'removed' } },
+      }),
+    ),
     unary(pdMethods.allocID, ({ count }) => {
       demandLeader(address)
       pds.idCalls++

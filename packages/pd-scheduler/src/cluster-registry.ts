@@ -23,7 +23,15 @@ import type { ReportedRegions } from './reported-regions.ts'
 import { labelValue } from './schedule/placement/placement-rule.ts'
 import type { PlacementConfig } from './schedule/placement-config.ts'
 import { compareVersions, formatVersion, parseVersion, type SemanticVersion } from './semantic-version.ts'
-import { isLabelKey, isLabelValue, mergeLabels, StoreBook, type StoreRecord, type StoreSettings } from './stores.ts'
+import {
+  canHoldVoters,
+  isLabelKey,
+  isLabelValue,
+  mergeLabels,
+  StoreBook,
+  type StoreRecord,
+  type StoreSettings,
+} from './stores.ts'
 
 export interface ClusterRegistryDeps {
   readonly metadata: Metadata
@@ -116,9 +124,11 @@ export class ClusterRegistry {
     const record = this.liveStore(id)
     const { meta } = record
     if (record.isDestroyed && !options.force) throw new StoreDestroyedError(id)
-    const upCount = this.stores.all({ includeTombstones: false }).filter((store) => store.meta.state === 'up').length
+    const upCount = this.stores
+      .all({ includeTombstones: false })
+      .filter((store) => store.meta.state === 'up' && canHoldVoters(store.meta)).length
     const { maxReplicas } = this.#deps.placement()
-    if (meta.state === 'up' && !options.force && upCount - 1 < maxReplicas) {
+    if (meta.state === 'up' && canHoldVoters(meta) && !options.force && upCount - 1 < maxReplicas) {
       throw new InvalidStoreError(id, `only ${upCount - 1} stores would be up, a region has ${maxReplicas} replicas`)
     }
     const offline: StoreMeta = { ...meta, state: 'offline' }
@@ -212,7 +222,7 @@ export class ClusterRegistry {
     if (missing !== undefined) {
       throw new InvalidStoreError(id, `label configuration is incorrect, need to specify the key: ${missing}`)
     }
-    const unknown = labels.find(({ key }) => !locationLabels.includes(key))
+    const unknown = labels.find(({ key }) => ![...locationLabels, 'engine', 'engine_role'].includes(key))
     if (unknown === undefined) return
     throw new InvalidStoreError(id, `key matching the label was not found in the PD, store label key: ${unknown.key}`)
   }

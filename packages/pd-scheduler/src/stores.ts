@@ -101,9 +101,9 @@ export class StoreBook {
     }
     for (const { meta, isDestroyed } of this.#records.values()) {
       if (isDestroyed || meta.state === 'tombstone') continue
-      if (meta.id !== incoming.id && meta.address === incoming.address) {
-        throw new DuplicateStoreAddressError(incoming.id, meta.id, incoming.address)
-      }
+      const shared = addressesOf(incoming).find((address) => addressesOf(meta).includes(address))
+      if (meta.id !== incoming.id && shared !== undefined)
+        throw new DuplicateStoreAddressError(incoming.id, meta.id, shared)
     }
     return {
       ...incoming,
@@ -123,6 +123,15 @@ export class StoreBook {
     for (const { meta } of this.#records.values()) if (meta.id !== changed.id) consider(meta)
     return lowest
   }
+}
+
+function addressesOf({ address, peerAddress }: StoreMeta): string[] {
+  return peerAddress === '' ? [address] : [address, peerAddress]
+}
+
+/** TiFlash nodes hold only learners. */
+export function canHoldVoters({ labels }: StoreMeta): boolean {
+  return !labels.some(({ key, value }) => key === 'engine' && value.startsWith('tiflash'))
 }
 
 /**

@@ -10,7 +10,7 @@ import {
 } from '@stratakv/core'
 import { etcdClusterMethods, pdMethods } from '@stratakv/proto'
 import { Member as EtcdMember, MemberListResponse } from '@stratakv/proto/etcdserverpb'
-import { GetClusterInfoResponse, GetMembersResponse, Member, ServiceMode } from '@stratakv/proto/pdpb'
+import { ErrorType, GetClusterInfoResponse, GetMembersResponse, Member, ServiceMode } from '@stratakv/proto/pdpb'
 import type { MemberInfo } from '../member/member-info.ts'
 import type { PlacementDriverMember } from '../member/placement-driver-member.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
@@ -189,8 +189,14 @@ function getMembers(member: PlacementDriverMember): MethodBinding {
     const isServing = leader !== undefined && (leader.id !== self.id || current !== undefined)
     const leading = isServing ? pdMember(leader) : undefined
     return GetMembersResponse.create({
-      // A member without a cluster has the id 0 here. Clients then ask another one.
-      header: { clusterId: clusterId ?? 0n, error: undefined },
+      // Without the error, a client could adopt 0 as the cluster id.
+      header: {
+        clusterId: clusterId ?? 0n,
+        error:
+          clusterId === undefined
+            ? { type: ErrorType.NOT_BOOTSTRAPPED, message: 'this member has no cluster yet' }
+            : undefined,
+      },
       members: members.map(pdMember),
       leader: leading,
       etcdLeader: leading,
