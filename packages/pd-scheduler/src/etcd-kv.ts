@@ -1,4 +1,5 @@
-import { compareBytes, fromHex, toHex } from '@stratakv/core'
+import { checkArgument, compareBytes, fromHex, is, toHex } from '@stratakv/core'
+import { isEtcdRange, isEtcdTransaction, isSigned } from './argument-checks.ts'
 import { InvalidEtcdRequestError, PdLimitError } from './errors.ts'
 import type { Metadata, MetadataChange } from './metadata.ts'
 import { encodeDecimal, encodeJson, isCount, metadataKeys, type PersistedValues } from './persisted-values.ts'
@@ -89,16 +90,21 @@ export class EtcdKv {
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
+    checkArgument('key', key, is.bytes)
     return this.#entries.get(toHex(key))?.value
   }
 
   /** @param limitCount 0 = all */
   range(range: EtcdRange, limitCount: number): EtcdRangeAnswer {
+    checkArgument('range', range, isEtcdRange)
+    checkArgument('limitCount', limitCount, isSigned)
     return rangeOf(this.#matching(range, new Map()), limitCount)
   }
 
   /** @throws PdLimitError, and what the metadata store throws */
   async put(key: Uint8Array, value: Uint8Array): Promise<EtcdKeyValue | undefined> {
+    checkArgument('key', key, is.bytes)
+    checkArgument('value', value, is.bytes)
     const { answers } = await this.transact({ comparisons: [], success: [{ kind: 'put', key, value }], failure: [] })
     const answer = answers[0]
     return answer?.kind === 'put' ? answer.previous : undefined
@@ -106,15 +112,17 @@ export class EtcdKv {
 
   /** Deletes the keys of a range. Resolves to the entries that were deleted. */
   async delete(range: EtcdRange): Promise<readonly EtcdKeyValue[]> {
+    checkArgument('range', range, isEtcdRange)
     const { answers } = await this.transact({ comparisons: [], success: [{ kind: 'delete', range }], failure: [] })
     const answer = answers[0]
     return answer?.kind === 'delete' ? answer.previous : []
   }
 
   /** Compares and acts in one atomic, durable step. @throws PdLimitError, InvalidEtcdRequestError, and what the metadata store throws */
-  transact(
+  async transact(
     transaction: EtcdTransaction,
   ): Promise<{ succeeded: boolean; answers: readonly EtcdAnswer[]; revision: number }> {
+    checkArgument('transaction', transaction, isEtcdTransaction)
     return this.#queue.run(() => this.commitInQueue(transaction))
   }
 

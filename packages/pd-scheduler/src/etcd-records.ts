@@ -1,4 +1,5 @@
-import type { ClusterRecords } from '@stratakv/core'
+import { type ClusterRecords, checkArgument, is } from '@stratakv/core'
+import { isId } from './argument-checks.ts'
 import type { EtcdKv, EtcdOperation } from './etcd-kv.ts'
 
 const encoder = new TextEncoder()
@@ -7,8 +8,10 @@ const noBytes = new Uint8Array(0)
 
 /** {@link ClusterRecords} of a placement driver in this process. They are the same as those that `PdClient.records` finds in its etcd. */
 export function etcdRecords(etcd: EtcdKv): ClusterRecords {
+  checkArgument('etcd', etcd, is.implementing('EtcdKv', 'range', 'transact'))
   return {
     async read(prefix) {
+      checkArgument('prefix', prefix, is.string)
       const key = prefix === '' ? Uint8Array.of(0) : encoder.encode(prefix)
       const { entries } = etcd.range({ key, rangeEnd: Uint8Array.of(0) }, 0)
       const records = entries.map(({ key, value, modRevision }) => ({
@@ -20,6 +23,9 @@ export function etcdRecords(etcd: EtcdKv): ClusterRecords {
     },
 
     async replace(name, revision, text) {
+      checkArgument('name', name, is.string)
+      checkArgument('revision', revision, isId)
+      checkArgument('text', text, is.optional(is.string))
       const key = encoder.encode(name)
       const change: EtcdOperation =
         text === undefined

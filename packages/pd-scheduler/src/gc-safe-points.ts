@@ -1,4 +1,5 @@
-import { builtInGcCaller, emptyBytes, externalGcRecord, type Timestamp } from '@stratakv/core'
+import { builtInGcCaller, checkArgument, emptyBytes, externalGcRecord, is, type Timestamp } from '@stratakv/core'
+import { isBigint } from './argument-checks.ts'
 import { InvalidSafePointError, InvalidServiceError, PdLimitError } from './errors.ts'
 import type { EtcdKv } from './etcd-kv.ts'
 import type { Metadata, MetadataChange } from './metadata.ts'
@@ -102,12 +103,15 @@ export class GcSafePoints {
   }
 
   /** Hands the safe point to the application, or back to built-in GC. Resolves when that is durable. */
-  setExternal(isExternal: boolean): Promise<void> {
+  async setExternal(isExternal: boolean): Promise<void> {
+    checkArgument('isExternal', isExternal, is.boolean)
     return this.#deps.queue.run(() => this.#saveExternal(isExternal))
   }
 
   /** Resolves to the safe point in force. See `PlacementDriver.updateGcSafePoint` for `caller`. */
-  updateGcSafePoint(asked: Timestamp, caller?: string): Promise<Timestamp> {
+  async updateGcSafePoint(asked: Timestamp, caller?: string): Promise<Timestamp> {
+    checkArgument('asked', asked, is.uint64)
+    checkArgument('caller', caller, is.optional(is.string))
     return this.#deps.queue.run(async () => {
       if (caller === builtInGcCaller && this.isExternal) return this.#gcSafePoint
       // A request below the safe point counts too: that application wants more history than built-in GC keeps.
@@ -131,11 +135,14 @@ export class GcSafePoints {
    * @returns the lowest safe point in force after the call, and its remaining time
    * @throws InvalidServiceError, PdLimitError
    */
-  updateService(
+  async updateService(
     serviceId: string,
     safePoint: Timestamp,
     ttlSeconds: bigint,
   ): Promise<{ lowest: ServiceSafePointRecord; ttlSeconds: bigint }> {
+    checkArgument('serviceId', serviceId, is.string)
+    checkArgument('safePoint', safePoint, is.uint64)
+    checkArgument('ttlSeconds', ttlSeconds, isBigint)
     return this.#deps.queue.run(async () => {
       checkServiceId(serviceId)
       const now = this.#unixSeconds()
@@ -169,7 +176,8 @@ export class GcSafePoints {
    * Moves the transaction safe point to `target`, or as far as the barriers let it.
    * @throws InvalidSafePointError when `target` is below the present one
    */
-  advanceTxnSafePoint(target: Timestamp): Promise<TxnSafePointAdvance> {
+  async advanceTxnSafePoint(target: Timestamp): Promise<TxnSafePointAdvance> {
+    checkArgument('target', target, is.uint64)
     return this.#deps.queue.run(async () => {
       const oldTxnSafePoint = this.txnSafePoint
       if (target < oldTxnSafePoint)
@@ -195,7 +203,8 @@ export class GcSafePoints {
    * As `updateGcSafePoint`, in the form of the newer calls.
    * @throws InvalidSafePointError when `target` is below the present safe point, or above the transaction safe point
    */
-  advanceGcSafePoint(target: Timestamp): Promise<{ oldGcSafePoint: Timestamp; newGcSafePoint: Timestamp }> {
+  async advanceGcSafePoint(target: Timestamp): Promise<{ oldGcSafePoint: Timestamp; newGcSafePoint: Timestamp }> {
+    checkArgument('target', target, is.uint64)
     return this.#deps.queue.run(async () => {
       if (target > 0n) await this.#saveExternal(true)
       const oldGcSafePoint = this.#gcSafePoint
@@ -214,7 +223,10 @@ export class GcSafePoints {
   }
 
   /** @throws InvalidSafePointError when `timestamp` is below the transaction safe point; InvalidServiceError, PdLimitError */
-  setBarrier(id: string, timestamp: Timestamp, ttlSeconds: bigint): Promise<GcBarrier> {
+  async setBarrier(id: string, timestamp: Timestamp, ttlSeconds: bigint): Promise<GcBarrier> {
+    checkArgument('id', id, is.string)
+    checkArgument('timestamp', timestamp, is.uint64)
+    checkArgument('ttlSeconds', ttlSeconds, isBigint)
     return this.#deps.queue.run(async () => {
       checkBarrierId(id)
       if (ttlSeconds <= 0n) throw new InvalidServiceError(id, 'its time to live must be positive')
@@ -235,7 +247,8 @@ export class GcSafePoints {
   }
 
   /** Deletes a barrier. Resolves to the deleted barrier, if there was one. @throws InvalidServiceError */
-  deleteBarrier(id: string): Promise<GcBarrier | undefined> {
+  async deleteBarrier(id: string): Promise<GcBarrier | undefined> {
+    checkArgument('id', id, is.string)
     return this.#deps.queue.run(async () => {
       checkBarrierId(id)
       const barrier = this.#barriers().find((known) => known.id === id)

@@ -1,4 +1,5 @@
-import type { Clock } from '@stratakv/core'
+import { type Clock, checkArgument, is } from '@stratakv/core'
+import { isExactly, isNumber } from './argument-checks.ts'
 import { PdLimitError } from './errors.ts'
 import { keyspaceIdMax, keyspaceLabelRule, keyspaceLabelRuleId } from './keyspace-borders.ts'
 import {
@@ -14,6 +15,17 @@ import type { MetadataChange } from './metadata.ts'
 import { encodeJson, metadataKeys, type PersistedValues } from './persisted-values.ts'
 import type { RegionLabelBook } from './schedule/placement/region-label-book.ts'
 import type { SerialQueue } from './serial-queue.ts'
+
+const isConfig = is.satisfying(
+  'an object of strings',
+  (config) =>
+    is.record(config) === undefined && Object.values(config as object).every((value) => typeof value === 'string'),
+)
+const isConfigChange = is.satisfying(
+  'a Map from strings to strings or undefined',
+  (map) =>
+    map instanceof Map && [...map].every(([key, value = '']) => typeof key === 'string' && typeof value === 'string'),
+)
 
 /** The id that stands for "no keyspace" in requests about safe points: API V1 and TiDB without keyspaces. */
 export const nullKeyspaceId = 0xffff_ffff
@@ -90,11 +102,13 @@ export class Keyspaces {
   }
 
   byName(name: string): Keyspace | undefined {
+    checkArgument('name', name, is.string)
     const id = this.#idOfName.get(name)
     return id === undefined ? undefined : this.byId(id)
   }
 
   byId(id: number): Keyspace | undefined {
+    checkArgument('id', id, isNumber)
     return id === defaultId ? this.#default() : this.#byId.get(id)
   }
 
@@ -108,7 +122,13 @@ export class Keyspaces {
   }
 
   /** @throws InvalidKeyspaceError, KeyspaceExistsError, PdLimitError */
-  create({ name, id, config = {} }: NewKeyspace): Promise<Keyspace> {
+  async create(keyspace: NewKeyspace): Promise<Keyspace> {
+    checkArgument(
+      'keyspace',
+      keyspace,
+      isExactly({ name: is.string, id: is.optional(isNumber), config: is.optional(isConfig) }),
+    )
+    const { name, id, config = {} } = keyspace
     return this.#deps.queue.run(async () => {
       checkName(name)
       checkConfig(config)
@@ -133,7 +153,8 @@ export class Keyspaces {
    * nothing. The borders of a tombstone are given up.
    * @throws KeyspaceNotFoundError, KeyspaceStateError, DefaultKeyspaceError
    */
-  setState(id: number, state: KeyspaceState): Promise<Keyspace> {
+  async setState(id: number, state: KeyspaceState): Promise<Keyspace> {
+    checkArgument('state', state, is.oneOf(...Object.keys(nextStates)))
     return this.#deps.queue.run(async () => {
       if (id === defaultId) throw new DefaultKeyspaceError()
       const old = this.#demand(id)
@@ -150,11 +171,13 @@ export class Keyspaces {
    * @param expected entries that must have these values before; `undefined`: that must be absent. Else nothing is changed
    * @throws KeyspaceNotFoundError, KeyspaceStateError, KeyspaceConfigConflictError, InvalidKeyspaceError
    */
-  changeConfig(
+  async changeConfig(
     id: number,
     changes: KeyspaceConfigChange,
     expected: KeyspaceConfigChange = new Map(),
   ): Promise<Keyspace> {
+    checkArgument('changes', changes, isConfigChange)
+    checkArgument('expected', expected, isConfigChange)
     return this.#deps.queue.run(async () => {
       const old = this.#demand(id)
       if (old.state !== 'enabled' && old.state !== 'disabled')
@@ -176,6 +199,7 @@ export class Keyspaces {
 
   /** Calls `listen` with each keyspace that was created or changed, when that is durable. Returns a function that ends this. */
   follow(listen: (changed: Keyspace) => void): () => void {
+    checkArgument('listen', listen, is.function)
     this.#followers.add(listen)
     return () => this.#followers.delete(listen)
   }

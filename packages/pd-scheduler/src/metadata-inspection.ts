@@ -1,4 +1,13 @@
-import type { ClusterId, FileSystem, Region, StoreMeta, Timestamp } from '@stratakv/core'
+import {
+  type ClusterId,
+  checkArgument,
+  type FileSystem,
+  is,
+  type Region,
+  type StoreMeta,
+  type Timestamp,
+} from '@stratakv/core'
+import { isFileSystem } from './argument-checks.ts'
 import { isMemberStore } from './member/member-folder.ts'
 import { recoverMetadata } from './metadata-format.ts'
 import { metadataFileName } from './metadata-store.ts'
@@ -25,6 +34,8 @@ export async function readPlacementDriverRecords(
   fs: FileSystem,
   directory: string,
 ): Promise<PlacementDriverRecords | undefined> {
+  checkArgument('fs', fs, isFileSystem)
+  checkArgument('directory', directory, is.nonEmptyString)
   const path = `${directory}/${metadataFileName}`
   if ((await fs.stat(path)) === undefined) return undefined
   const file = await fs.open(path, 'read')

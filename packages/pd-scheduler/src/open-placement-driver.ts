@@ -1,9 +1,12 @@
+import { checkArgument, is } from '@stratakv/core'
+import { isExactly } from './argument-checks.ts'
 import { createClusterId, createMemberId } from './cluster.ts'
 import { createDurableDirectory } from './durable-directory.ts'
 import { groupKeys } from './member/group-records.ts'
 import { GroupFolderError } from './member/member-errors.ts'
 import { MetadataStore } from './metadata-store.ts'
 import { validating } from './metadata-validation.ts'
+import { driverDeps, driverOptions } from './open-arguments.ts'
 import { encodeDecimal, metadataKeys } from './persisted-values.ts'
 import {
   EmbeddedPlacementDriver,
@@ -11,19 +14,23 @@ import {
   type PlacementDriverOptions,
   rewriteAfterBytesDefault,
 } from './placement-driver.ts'
+import { placementConfig } from './schedule/placement-config.ts'
 
 /**
  * Opens the placement driver in `directory`, or makes a new cluster there. Resolves when all calls can be answered, timestamps without a
  * wait.
  * @throws FileLockedError when another process has it open
  * @throws GroupFolderError when the folder belongs to a member of a group
- * @throws InvalidPlacementConfigError
+ * @throws InvalidArgumentError, InvalidPlacementConfigError before anything is written
  * @throws MetadataCorruptionError, MetadataValueError, MetadataVersionError when the metadata file cannot be trusted
  */
 export async function openPlacementDriver(
   deps: PlacementDriverDeps,
   options: PlacementDriverOptions,
 ): Promise<EmbeddedPlacementDriver> {
+  checkArgument('deps', deps, is.having(driverDeps))
+  checkArgument('options', options, isExactly(driverOptions))
+  placementConfig(options.placement)
   const { fs, clock, random } = deps
   const { directory, rewriteAfterBytes = rewriteAfterBytesDefault } = options
   await createDurableDirectory(fs, directory)

@@ -4,7 +4,9 @@ import {
   ClosedError,
   type ClusterId,
   type Counter,
+  checkArgument,
   type FileSystem,
+  is,
   type KeyspaceInfo,
   type PlacementDriver,
   physicalMs,
@@ -24,6 +26,21 @@ import {
   type Telemetry,
   type Timestamp,
 } from '@stratakv/core'
+import {
+  isAmount,
+  isExactly,
+  isId,
+  isIds,
+  isLabels,
+  isNumber,
+  isRegion,
+  isRegionHeartbeat,
+  isSigned,
+  isStoreFlow,
+  isStoreMeta,
+  isStoreStats,
+  isStrings,
+} from './argument-checks.ts'
 import { ClusterRegistry } from './cluster-registry.ts'
 import { ClusterResolvedTs } from './cluster-resolved-ts.ts'
 import {
@@ -65,6 +82,8 @@ import {
 } from './stores.ts'
 import { defaultTsoOptions, TsoAllocator } from './tso.ts'
 import { TsoService } from './tso-service.ts'
+
+const isStoreFilter = isExactly({ includeTombstones: is.boolean })
 
 export interface PlacementDriverDeps {
   readonly fs: FileSystem
@@ -254,6 +273,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
 
   /** Replaces the URLs in the member list. For a server that learns its port only when it listens. */
   announce(clientUrls: readonly string[]): void {
+    checkArgument('clientUrls', clientUrls, isStrings)
     this.#clientUrls = [...clientUrls]
   }
 
@@ -269,6 +289,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * @throws InvalidVersionError
    */
   async setClusterVersion(text: string): Promise<void> {
+    checkArgument('text', text, is.string)
     const version = parseVersion(text)
     if (version === undefined) throw new InvalidVersionError(text)
     await this.#change(() => this.#cluster.setVersion(version))
@@ -294,18 +315,22 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   /** @throws InvalidBootstrapError, InvalidStoreError */
-  bootstrap(store: StoreMeta, region: Region): Promise<BootstrapOutcome> {
+  async bootstrap(store: StoreMeta, region: Region): Promise<BootstrapOutcome> {
+    checkArgument('store', store, isStoreMeta)
+    checkArgument('region', region, isRegion)
     return this.#change(() => this.#cluster.bootstrap(store, region))
   }
 
   /** @throws InvalidCountError */
   async allocateIds(count: number): Promise<number> {
+    checkArgument('count', count, isNumber)
     this.#checkOpen()
     return this.#ids.take(count)
   }
 
   /** @throws NotBootstrappedError, InvalidStoreError, DuplicateStoreAddressError, StoreTombstoneError */
-  putStore(store: StoreMeta): Promise<void> {
+  async putStore(store: StoreMeta): Promise<void> {
+    checkArgument('store', store, isStoreMeta)
     return this.#change(() => this.#cluster.putStore(store))
   }
 
@@ -316,7 +341,9 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * revived, and a new store may have its address.
    * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, StoreDestroyedError, InvalidStoreError
    */
-  removeStore(id: StoreId, options: { readonly force: boolean }): Promise<void> {
+  async removeStore(id: StoreId, options: { readonly force: boolean }): Promise<void> {
+    checkArgument('id', id, isId)
+    checkArgument('options', options, isExactly({ force: is.boolean }))
     return this.#change(() => this.#cluster.removeStore(id, options))
   }
 
@@ -325,7 +352,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * that is up stays so.
    * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, StoreDestroyedError
    */
-  reviveStore(id: StoreId): Promise<void> {
+  async reviveStore(id: StoreId): Promise<void> {
+    checkArgument('id', id, isId)
     return this.#change(() => this.#cluster.reviveStore(id))
   }
 
@@ -334,12 +362,21 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * @param options.replace also removes all labels that are not named
    * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, InvalidStoreError
    */
-  setStoreLabels(id: StoreId, labels: readonly StoreLabel[], options: { readonly replace: boolean }): Promise<void> {
+  async setStoreLabels(
+    id: StoreId,
+    labels: readonly StoreLabel[],
+    options: { readonly replace: boolean },
+  ): Promise<void> {
+    checkArgument('id', id, isId)
+    checkArgument('labels', labels, isLabels)
+    checkArgument('options', options, isExactly({ replace: is.boolean }))
     return this.#change(() => this.#cluster.setStoreLabels(id, labels, options))
   }
 
   /** Sets the share of leaders and replicas that a store should have. @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError */
-  setStoreWeights(id: StoreId, weights: StoreWeights): Promise<void> {
+  async setStoreWeights(id: StoreId, weights: StoreWeights): Promise<void> {
+    checkArgument('id', id, isId)
+    checkArgument('weights', weights, isExactly({ leader: isAmount, region: isAmount }))
     return this.#change(() => this.#cluster.configureStores([id], (old) => ({ ...old, weights })))
   }
 
@@ -349,6 +386,9 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, InvalidPlacementConfigError
    */
   async setStoreLimit(stores: readonly StoreId[] | 'all', flow: StoreFlow, perMinute: number): Promise<void> {
+    if (stores !== 'all') checkArgument('stores', stores, isIds)
+    checkArgument('flow', flow, isStoreFlow)
+    checkArgument('perMinute', perMinute, isAmount)
     if (stores === 'all')
       await this.settings.change(
         flow === 'add-peer' ? { addPeerPerMinute: perMinute } : { removePeerPerMinute: perMinute },
@@ -361,6 +401,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
 
   /** Large replicas per minute that may be added to a store, or removed from it. @throws StoreNotFoundError */
   storeLimit(id: StoreId, flow: StoreFlow): number {
+    checkArgument('flow', flow, isStoreFlow)
     const record = this.storeRecord(id)
     if (record === undefined) throw new StoreNotFoundError(id)
     return storeLimit(record, flow, this.placement)
@@ -372,6 +413,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   async store(id: StoreId): Promise<StoreMeta | undefined> {
+    checkArgument('id', id, isId)
     this.#checkOpen()
     return this.#cluster.stores.get(id)?.meta
   }
@@ -382,11 +424,13 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   storeRecord(id: StoreId): StoreRecord | undefined {
+    checkArgument('id', id, isId)
     return this.#cluster.stores.get(id)
   }
 
   /** In order of their ids. */
   storeRecords(options: { readonly includeTombstones: boolean }): readonly StoreRecord[] {
+    checkArgument('options', options, isStoreFilter)
     return this.#cluster.stores.all(options)
   }
 
@@ -400,6 +444,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
 
   /** @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError */
   async reportStore(report: StoreReport): Promise<void> {
+    checkArgument('report', report, isStoreStats)
     this.#checkOpen()
     this.checkBootstrapped()
     this.#cluster.liveStore(report.storeId)
@@ -410,6 +455,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
 
   /** @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError */
   async reportResolvedTs(storeId: StoreId, timestamp: Timestamp): Promise<void> {
+    checkArgument('storeId', storeId, isId)
+    checkArgument('timestamp', timestamp, is.uint64)
     this.#checkOpen()
     this.checkBootstrapped()
     this.#cluster.liveStore(storeId)
@@ -427,6 +474,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   openRegionHeartbeats(storeId: StoreId, onOperator: (operator: RegionOperator) => void): RegionHeartbeats {
+    checkArgument('storeId', storeId, isId)
+    checkArgument('onOperator', onOperator, is.function)
     this.#checkOpen()
     return localHeartbeats(this.scheduler.streams, storeId, onOperator, (heartbeat) => this.regionHeartbeat(heartbeat))
   }
@@ -436,6 +485,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * @throws NotBootstrappedError, InvalidRegionError, StoreNotFoundError, StoreTombstoneError, StaleRegionError
    */
   reportRegion(report: RegionHeartbeat): AcceptedReport {
+    checkArgument('report', report, isRegionHeartbeat)
     this.#checkOpen()
     this.checkBootstrapped()
     const storeId = report.leader.storeId.toString()
@@ -460,11 +510,14 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * @returns false when the region is unknown
    */
   forgetRegion(id: RegionId): boolean {
+    checkArgument('id', id, isId)
     return this.#regions.forget(id)
   }
 
   /** @returns false when the region is unknown or has newer buckets */
   reportBuckets(regionId: RegionId, buckets: RegionBuckets): boolean {
+    checkArgument('regionId', regionId, isId)
+    checkArgument('buckets', buckets, isExactly({ version: isId, keys: is.arrayOf(is.bytes) }))
     return this.#regions.reportBuckets(regionId, buckets)
   }
 
@@ -477,21 +530,27 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   async regionByKey(key: Uint8Array): Promise<RegionWithLeader | undefined> {
+    checkArgument('key', key, is.bytes)
     this.#checkOpen()
     return withLeader(this.routes.byKey(key))
   }
 
   async regionBefore(key: Uint8Array): Promise<RegionWithLeader | undefined> {
+    checkArgument('key', key, is.bytes)
     this.#checkOpen()
     return withLeader(this.routes.previousByKey(key))
   }
 
   async regionById(id: RegionId): Promise<RegionWithLeader | undefined> {
+    checkArgument('id', id, isId)
     this.#checkOpen()
     return withLeader(this.routes.byId(id))
   }
 
   async regionsInRange(start: Uint8Array, end: Uint8Array, limitCount: number): Promise<readonly RegionWithLeader[]> {
+    checkArgument('start', start, is.bytes)
+    checkArgument('end', end, is.bytes)
+    checkArgument('limitCount', limitCount, isId)
     this.#checkOpen()
     return this.routes.scan(start, end, limitCount).map(({ region, leader }) => ({ region, leader }))
   }
@@ -502,6 +561,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * @throws UnknownRegionError, StaleRegionError when the region is unknown, or known in a newer form than the caller's
    */
   async askSplit(region: Region, count: number): Promise<SplitIds[]> {
+    checkArgument('region', region, isRegion)
+    checkArgument('count', count, isNumber)
     this.#checkOpen()
     this.checkBootstrapped()
     if (!Number.isInteger(count) || count < 1 || count > splitCountMax) {
@@ -547,6 +608,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * @throws InvalidTimestampError when timestamps are already greater, or when it is more than `pd-server.max-gap-reset-ts` ahead
    */
   async skipTimestamps(timestamp: Timestamp): Promise<void> {
+    checkArgument('timestamp', timestamp, is.uint64)
     this.#checkOpen()
     const aheadMs = physicalMs(timestamp) - this.#tso.unixMs()
     if (aheadMs < 0) throw new InvalidTimestampError(timestamp, 'they are already greater')
@@ -557,6 +619,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   async advanceTxnSafePoint(target: Timestamp): Promise<Timestamp> {
+    checkArgument('target', target, is.uint64)
     this.#checkOpen()
     if (target > this.gc.txnSafePoint) await this.gc.advanceTxnSafePoint(target)
     return this.gc.txnSafePoint
@@ -574,6 +637,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
 
   /** @throws InvalidServiceError, PdLimitError */
   async updateServiceSafePoint(serviceId: string, safePoint: Timestamp, ttlSeconds: number): Promise<ServiceSafePoint> {
+    checkArgument('ttlSeconds', ttlSeconds, isSigned)
     this.#checkOpen()
     const { lowest, ttlSeconds: left } = await this.gc.updateService(
       serviceId,

@@ -2,12 +2,14 @@ import {
   type Clock,
   ClosedError,
   type Counter,
+  checkArgument,
   type Gauge,
   logicalCount,
   sleep,
   type Telemetry,
   type Timestamp,
 } from '@stratakv/core'
+import { isNumber } from './argument-checks.ts'
 import { InvalidCountError, PdBusyError } from './errors.ts'
 import type { TsoAllocator, TsoVerdict } from './tso.ts'
 
@@ -159,6 +161,7 @@ export class TsoService {
 }
 
 function checkCount(count: number): void {
+  checkArgument('count', count, isNumber)
   if (!Number.isInteger(count) || count < 1 || count > logicalCount)
     throw new InvalidCountError('tso', count, logicalCount)
 }

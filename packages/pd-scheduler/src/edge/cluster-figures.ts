@@ -1,4 +1,5 @@
-import { emptyBytes, sleep, type Telemetry } from '@stratakv/core'
+import { checkArgument, emptyBytes, is, sleep, type Telemetry } from '@stratakv/core'
+import { isDriver } from '../argument-checks.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { regionScore } from '../region-score.ts'
 import type { StoreRecord, StoreStateName } from '../stores.ts'
@@ -21,6 +22,8 @@ const countOfState: Readonly<Record<StoreStateName, string>> = {
  * asks for the metrics, and not more often. Timestamps and heartbeats are answered meanwhile.
  */
 export async function clusterFigures(pd: EmbeddedPlacementDriver, telemetry: Telemetry): Promise<void> {
+  checkArgument('pd', pd, isDriver)
+  checkArgument('telemetry', telemetry, is.telemetry)
   const gauge = (name: string, help: string, ...labels: string[]) => telemetry.gauge({ name, help, labels })
   const cluster = gauge('pd_cluster_status', 'Stores by state, regions, leaders and space', 'type')
   const regions = gauge('pd_regions_status', 'Regions that lack something, or have a size to look at', 'type')

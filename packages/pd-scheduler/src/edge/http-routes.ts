@@ -47,14 +47,14 @@ export function routed(prefix: string, routes: readonly Route[]): HttpHandler {
       return json(200, await found.route.answer({ query, body, bytes, parameter }))
     } catch (error) {
       if (error instanceof HttpError) return json(error.status, error.message)
-      if (isInvalidRequest(error)) return json(400, error.message)
+      if (isInvalidRequest(error)) return json(400, (error as Error).message)
       throw error
     }
   }
 }
 
 /** True for the validation errors that any route may throw. */
-export function isInvalidRequest(error: unknown): error is Error {
+export function isInvalidRequest(error: unknown): boolean {
   return [InvalidArgumentError, InvalidMetadataError, PdLimitError].some((type) => error instanceof type)
 }
 

@@ -1,4 +1,5 @@
-import type { HttpHandler } from '@stratakv/core'
+import { checkArgument, type HttpHandler } from '@stratakv/core'
+import { isDriver } from '../argument-checks.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { adminRoutes } from './admin-routes.ts'
 import { checkerRoutes } from './checker-routes.ts'
@@ -20,6 +21,7 @@ import { trendRoutes } from './trend-routes.ts'
 
 /** PD's HTTP paths, as pd-ctl, dashboards and tools for backups use them. */
 export function pdHttp(pd: EmbeddedPlacementDriver): HttpHandler {
+  checkArgument('pd', pd, isDriver)
   return routed('/pd', pdRoutes(pd))
 }
 

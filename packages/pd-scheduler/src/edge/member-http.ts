@@ -1,4 +1,14 @@
-import { type HttpAnswer, type HttpHandler, type HttpRequest, type Rpc, StrataError, textAnswer } from '@stratakv/core'
+import {
+  checkArgument,
+  type HttpAnswer,
+  type HttpHandler,
+  type HttpRequest,
+  is,
+  type Rpc,
+  StrataError,
+  textAnswer,
+} from '@stratakv/core'
+import { isMember } from '../argument-checks.ts'
 import { MemberNotFoundError } from '../member/member-errors.ts'
 import { addressOfMember, type GroupMember, type MemberId } from '../member/member-info.ts'
 import { memberMethods } from '../member/member-methods.ts'
@@ -30,6 +40,8 @@ const memberPath = /^\/pd(\/api\/v1)?\/(members|leader|health|ping)(\/|$)/
  * them. A request is passed on once: when the member that gets it does not lead either, it is refused.
  */
 export function memberHttp(member: PlacementDriverMember, deps: MemberHttpDeps): HttpHandler {
+  checkArgument('member', member, isMember)
+  checkArgument('deps', deps, is.having({ rpc: is.rpc, forward: is.function }))
   const aboutMembers = routed('/pd', memberRoutes(member, deps))
   let led: { readonly driver: EmbeddedPlacementDriver; readonly handle: HttpHandler } | undefined
   return (request) => {

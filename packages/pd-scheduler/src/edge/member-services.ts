@@ -1,4 +1,6 @@
 import {
+  checkArgument,
+  is,
   type MethodBinding,
   type Rpc,
   RpcStatusError,
@@ -11,11 +13,12 @@ import {
 import { etcdClusterMethods, pdMethods } from '@stratakv/proto'
 import { Member as EtcdMember, MemberListResponse } from '@stratakv/proto/etcdserverpb'
 import { ErrorType, GetClusterInfoResponse, GetMembersResponse, Member, ServiceMode } from '@stratakv/proto/pdpb'
+import { isMember } from '../argument-checks.ts'
 import type { MemberInfo } from '../member/member-info.ts'
 import type { PlacementDriverMember } from '../member/placement-driver-member.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { forwardToLeader, isForwarded } from './etcd-forwarding.ts'
-import { type PdServicesDeps, pdServices } from './services.ts'
+import { type PdServicesDeps, pdBindings, pdServices } from './services.ts'
 
 export interface MemberServicesDeps extends PdServicesDeps {
   /** Reaches the other members. */
@@ -30,11 +33,13 @@ export interface MemberServicesDeps extends PdServicesDeps {
  * same way when the leader is deposed.
  */
 export function memberServices(member: PlacementDriverMember, deps: MemberServicesDeps): MethodBinding[] {
+  checkArgument('member', member, isMember)
+  checkArgument('deps', deps, is.having({ clock: is.clock, telemetry: is.telemetry, rpc: is.rpc }))
   const tenures = new Tenures(member, deps)
   const everywhere = [getMembers(member), getClusterInfo(member), memberList(member)]
   const paths = new Set(everywhere.map(({ method }) => method.path))
   // The list of methods does not depend on the placement driver. So it can be made without one.
-  const led = pdServices(noDriver, deps).filter(({ method }) => !paths.has(method.path))
+  const led = pdBindings(noDriver, deps).filter(({ method }) => !paths.has(method.path))
   return [...member.methods, ...everywhere, ...led.map((binding) => tenures.bind(binding))]
 }
 

@@ -1,4 +1,5 @@
-import type { Clock, MethodBinding, Telemetry } from '@stratakv/core'
+import { type Clock, checkArgument, is, type MethodBinding, type Telemetry } from '@stratakv/core'
+import { isDriver } from '../argument-checks.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { clusterBindings } from './cluster-methods.ts'
 import { etcdBindings } from './etcd-methods.ts'
@@ -22,6 +23,13 @@ export interface PdServicesDeps {
  * Requests and replies can be large: the server should accept messages of at least 150 MiB, as PD does.
  */
 export function pdServices(pd: EmbeddedPlacementDriver, deps: PdServicesDeps): MethodBinding[] {
+  checkArgument('pd', pd, isDriver)
+  checkArgument('deps', deps, is.having({ clock: is.clock, telemetry: is.telemetry }))
+  return pdBindings(pd, deps)
+}
+
+/** {@link pdServices} without the argument checks. */
+export function pdBindings(pd: EmbeddedPlacementDriver, deps: PdServicesDeps): MethodBinding[] {
   return [
     ...clusterBindings(pd),
     ...regionBindings(pd),

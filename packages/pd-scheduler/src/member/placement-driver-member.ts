@@ -1,6 +1,8 @@
 import {
   type ClusterId,
+  checkArgument,
   InvalidArgumentError,
+  is,
   type MethodBinding,
   NoSpaceError,
   type RaftLogEngine,
@@ -12,6 +14,8 @@ import {
   type Timer,
   unary,
 } from '@stratakv/core'
+import { isId } from '../argument-checks.ts'
+import { driverDeps, driverOptions } from '../open-arguments.ts'
 import { metadataKeys, PersistedValues } from '../persisted-values.ts'
 import {
   type EmbeddedPlacementDriver,
@@ -19,6 +23,7 @@ import {
   type PlacementDriverOptions,
   rewriteAfterBytesDefault,
 } from '../placement-driver.ts'
+import { placementConfig } from '../schedule/placement-config.ts'
 import { GroupChanges } from './group-changes.ts'
 import { GroupLog } from './group-log.ts'
 import { groupKeys } from './group-records.ts'
@@ -27,12 +32,32 @@ import { selfOf, sortedJoinList } from './join-list.ts'
 import { LeaderHandOver } from './leader-hand-over.ts'
 import { JoinListError, MemberRemovedError } from './member-errors.ts'
 import { beginGroup, type MemberFolder, membersOf, openMemberFolder, progressOf } from './member-folder.ts'
-import { type GroupMember, isSameInfo, type MemberId, type MemberInfo } from './member-info.ts'
+import {
+  type GroupMember,
+  isClientUrls,
+  isMemberName,
+  isSameInfo,
+  type MemberId,
+  type MemberInfo,
+} from './member-info.ts'
 import { type MemberAnswer, memberMethods } from './member-methods.ts'
 import { MemberNode, type MemberNodeOptions } from './member-node.ts'
 import { MemberTraffic } from './member-traffic.ts'
 import { ReplicatedMetadata } from './replicated-metadata.ts'
 import { Tenure, unlessExpected } from './tenure.ts'
+
+const isMemberDeps = is.having<PlacementDriverMemberDeps>({
+  ...driverDeps,
+  rpc: is.rpc,
+  logEngine: is.implementing('RaftLogEngine', 'write', 'entries', 'purge'),
+})
+const isMemberOptions = is.object<PlacementDriverMemberOptions>({
+  ...driverOptions,
+  name: is.optional(isMemberName),
+  clientUrls: isClientUrls,
+  join: is.optional(is.arrayOf(is.nonEmptyString)),
+  tickMs: is.optional(is.number(1, 60_000)),
+})
 
 export interface PlacementDriverMemberDeps extends PlacementDriverDeps {
   /** Reaches the other members. Owned by the caller. */
@@ -156,6 +181,9 @@ export class PlacementDriverMember {
     deps: PlacementDriverMemberDeps,
     options: PlacementDriverMemberOptions,
   ): Promise<PlacementDriverMember> {
+    checkArgument('deps', deps, isMemberDeps)
+    checkArgument('options', options, isMemberOptions)
+    placementConfig(options.placement)
     const { directory, rewriteAfterBytes = rewriteAfterBytesDefault } = options
     const join = sortedJoinList(options)
     const folder = await openMemberFolder(deps, { directory, rewriteAfterBytes })
@@ -227,6 +255,7 @@ export class PlacementDriverMember {
    * @returns a function that ends this
    */
   follow(listener: () => void): () => void {
+    checkArgument('listener', listener, is.function)
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
   }
@@ -246,7 +275,8 @@ export class PlacementDriverMember {
    * @throws MemberChangeError when too few of the others answer to go on without this member
    * @throws PdNotLeaderError, PdBusyError
    */
-  removeMember(id: MemberId): Promise<void> {
+  async removeMember(id: MemberId): Promise<void> {
+    checkArgument('id', id, isId)
     return this.#changes.remove(id)
   }
 
@@ -255,7 +285,8 @@ export class PlacementDriverMember {
    * @throws MemberNotFoundError, PdNotLeaderError
    * @throws MemberChangeError when the member has no vote yet, or does not take over within two election timeouts
    */
-  transferLeader(id: MemberId): Promise<void> {
+  async transferLeader(id: MemberId): Promise<void> {
+    checkArgument('id', id, isId)
     return this.#handOver.to(id)
   }
 

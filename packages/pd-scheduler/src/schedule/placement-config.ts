@@ -1,4 +1,4 @@
-import { StrataError } from '@stratakv/core'
+import { is, StrataError } from '@stratakv/core'
 import { defaultMaxPeerCount } from '../cluster.ts'
 import {
   choice,
@@ -260,6 +260,11 @@ export type PlacementConfig = {
 
 export const placementOptionNames = Object.keys(placementOptions) as readonly PlacementOptionName[]
 
+/** Rejects unknown options. {@link placementConfig} checks the values. */
+export const hasPlacementOptionNames = is.object<Record<string, unknown>>(
+  Object.fromEntries(placementOptionNames.map((name) => [name, () => undefined])),
+)
+
 export const defaultPlacementConfig = Object.fromEntries(
   placementOptionNames.map((name) => [name, placementOptions[name].default]),
 ) as unknown as PlacementConfig
@@ -271,7 +276,9 @@ export class InvalidPlacementConfigError extends StrataError {
   readonly option: string
   readonly value: unknown
   constructor(option: string, value: unknown, takes: string) {
-    super(`${option} takes ${takes}, got ${JSON.stringify(value)}`)
+    super(
+      `${option} takes ${takes}, got ${JSON.stringify(value, (_key, each) => (typeof each === 'bigint' ? `${each}n` : each))}`,
+    )
     this.option = option
     this.value = value
   }

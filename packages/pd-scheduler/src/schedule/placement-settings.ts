@@ -1,9 +1,11 @@
-import type { Clock } from '@stratakv/core'
+import { type Clock, checkArgument } from '@stratakv/core'
+import { isAmount } from '../argument-checks.ts'
 import type { Metadata } from '../metadata.ts'
 import { encodeJson, metadataKeys, type PersistedValues } from '../persisted-values.ts'
 import type { SerialQueue } from '../serial-queue.ts'
 import {
   checkRelatedOptions,
+  hasPlacementOptionNames,
   type PlacementConfig,
   type PlacementOptionName,
   placementConfig,
@@ -110,7 +112,8 @@ export class PlacementSettings {
   }
 
   /** Checks the changes, saves them, and puts them into effect. All or none. @throws InvalidPlacementConfigError */
-  change(changes: Partial<PlacementConfig>): Promise<void> {
+  async change(changes: Partial<PlacementConfig>): Promise<void> {
+    checkArgument('changes', changes, hasPlacementOptionNames)
     return this.#deps.queue.run(async () => {
       const changed = { ...this.#changed, ...changes }
       checkRelatedOptions(placementConfig({ ...this.given, ...changed }))
@@ -123,7 +126,9 @@ export class PlacementSettings {
    * @param durationMs from now on; 0 ends the temporary values of these options
    * @throws InvalidPlacementConfigError
    */
-  changeFor(changes: Partial<PlacementConfig>, durationMs: number): Promise<void> {
+  async changeFor(changes: Partial<PlacementConfig>, durationMs: number): Promise<void> {
+    checkArgument('changes', changes, hasPlacementOptionNames)
+    checkArgument('durationMs', durationMs, isAmount)
     return this.#deps.queue.run(async () => {
       placementConfig({ ...this.given, ...changes })
       const untilMs = this.#deps.clock.unixMs() + durationMs

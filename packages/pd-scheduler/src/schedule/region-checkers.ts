@@ -1,4 +1,4 @@
-import type { Clock, Instant } from '@stratakv/core'
+import { type Clock, checkArgument, type Instant, is } from '@stratakv/core'
 import { CheckerNotFoundError } from '../errors.ts'
 import type { RegionState } from '../region-state.ts'
 import type { ClusterView } from './cluster-view.ts'
@@ -33,6 +33,8 @@ export class RegionCheckers {
 
   /** Pauses a checker; 0 resumes it. A pause is not saved. @throws CheckerNotFoundError */
   pause(name: string, durationMs: number): void {
+    checkArgument('name', name, is.string)
+    checkArgument('durationMs', durationMs, is.number(0))
     this.#pausedUntil.set(checkerNamed(name), this.#clock.now() + durationMs)
   }
 

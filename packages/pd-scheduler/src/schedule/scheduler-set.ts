@@ -1,4 +1,5 @@
-import type { StoreId } from '@stratakv/core'
+import { checkArgument, is, type StoreId } from '@stratakv/core'
+import { isId } from '../argument-checks.ts'
 import {
   InvalidSchedulerError,
   SchedulerExistsError,
@@ -84,7 +85,9 @@ export class SchedulerSet {
    * a store to the one that is there. Resolves to the scheduler's name when that is saved.
    * @throws UnknownSchedulerTypeError, InvalidSchedulerError, SchedulerExistsError, StoreNotFoundError
    */
-  add(typeName: string, request: SchedulerSettings): Promise<string> {
+  async add(typeName: string, request: SchedulerSettings): Promise<string> {
+    checkArgument('typeName', typeName, is.string)
+    checkArgument('request', request, is.record)
     return this.#deps.queue.run(async () => {
       const type = schedulerTypes.find(({ name }) => name === typeName)
       if (missing.includes(typeName)) throw new InvalidSchedulerError(typeName, `StrataKV has no ${typeName}`)
@@ -102,7 +105,9 @@ export class SchedulerSet {
    * Changes the settings of a scheduler that is there. Resolves when that is saved, to false when nothing has changed.
    * @throws SchedulerNotFoundError, InvalidSchedulerError, StoreNotFoundError
    */
-  configure(name: string, request: SchedulerSettings): Promise<boolean> {
+  async configure(name: string, request: SchedulerSettings): Promise<boolean> {
+    checkArgument('name', name, is.string)
+    checkArgument('request', request, is.record)
     return this.#deps.queue.run(async () => {
       const { settings } = this.#existing(name).scheduler
       const scheduler = this.#changed(typeOf(name)!, settings, request)
@@ -117,7 +122,9 @@ export class SchedulerSet {
    * @returns the number of stores that are left, as `last` or `more`
    * @throws SchedulerNotFoundError, SchedulerStoreNotFoundError
    */
-  removeStore(name: string, id: StoreId): Promise<'last' | 'more'> {
+  async removeStore(name: string, id: StoreId): Promise<'last' | 'more'> {
+    checkArgument('name', name, is.string)
+    checkArgument('id', id, isId)
     return this.#deps.queue.run(async () => {
       const { settings } = this.#existing(name).scheduler
       const type = typeOf(name)!
@@ -130,7 +137,8 @@ export class SchedulerSet {
   }
 
   /** Removes a scheduler. Resolves when that is saved. @throws SchedulerNotFoundError */
-  remove(name: string): Promise<void> {
+  async remove(name: string): Promise<void> {
+    checkArgument('name', name, is.string)
     return this.#deps.queue.run(async () => {
       this.#existing(name)
       await this.#drop(name)
@@ -139,6 +147,8 @@ export class SchedulerSet {
 
   /** Stops a scheduler for a while; 0 resumes it. A pause is not saved. @param name `all` means every one @throws SchedulerNotFoundError */
   pause(name: string, durationMs: number): void {
+    checkArgument('name', name, is.string)
+    checkArgument('durationMs', durationMs, is.number(0))
     const turns = name === 'all' ? [...this.#turns.values()] : [this.#existing(name)]
     for (const each of turns) each.pause(durationMs)
   }

@@ -1,4 +1,17 @@
-import type { Clock, Counter, Instant, PeerId, Random, RegionId, StoreId, Telemetry, Timer } from '@stratakv/core'
+import {
+  type Clock,
+  type Counter,
+  checkArgument,
+  type Instant,
+  is,
+  type PeerId,
+  type Random,
+  type RegionId,
+  type StoreId,
+  type Telemetry,
+  type Timer,
+} from '@stratakv/core'
+import { isId, isIds } from '../argument-checks.ts'
 import type { Metadata } from '../metadata.ts'
 import type { PersistedValues } from '../persisted-values.ts'
 import type { RegionState } from '../region-state.ts'
@@ -178,6 +191,7 @@ export class Scheduler {
 
   /** Checks these regions now, and not when they next report. */
   checkNow(ids: readonly RegionId[]): void {
+    checkArgument('ids', ids, isIds)
     this.#view.refresh()
     if (!this.#mayAct()) return
     for (const id of ids) {
@@ -193,6 +207,8 @@ export class Scheduler {
 
   /** Spreads regions evenly over the stores, within `group`. @returns the regions that cannot be moved now */
   scatter(ids: readonly RegionId[], group: string): RegionId[] {
+    checkArgument('ids', ids, isIds)
+    checkArgument('group', group, is.string)
     this.#view.refresh()
     return ids.filter((id) => {
       const state = this.#deps.regions.byId(id)
@@ -205,6 +221,9 @@ export class Scheduler {
 
   /** Asks a region's leader to split it. @returns false when the leader gets no orders, or the region has another operator */
   split(id: RegionId, policy: 'scan' | 'approximate' | 'use-keys', keys: readonly Uint8Array[]): boolean {
+    checkArgument('id', id, isId)
+    checkArgument('policy', policy, is.oneOf('scan', 'approximate', 'use-keys'))
+    checkArgument('keys', keys, is.arrayOf(is.bytes))
     return this.#ask(id, (state) => [
       {
         ...unchanged(state),
@@ -226,6 +245,11 @@ export class Scheduler {
     leader?: StoreId,
     wantedLearners?: readonly StoreId[],
   ): boolean {
+    checkArgument('id', id, isId)
+    checkArgument('reason', reason, is.string)
+    checkArgument('voters', voters, isIds)
+    checkArgument('leader', leader, is.optional(isId))
+    checkArgument('wantedLearners', wantedLearners, is.optional(isIds))
     return this.#ask(id, (state) => {
       const present = unchanged(state).learners?.filter((storeId) => !voters.includes(storeId)) ?? []
       const learners = wantedLearners ?? present
@@ -236,6 +260,8 @@ export class Scheduler {
 
   /** Merges a region into a neighbour. @returns as {@link Scheduler.split} */
   merge(sourceId: RegionId, targetId: RegionId): boolean {
+    checkArgument('sourceId', sourceId, isId)
+    checkArgument('targetId', targetId, isId)
     const target = this.#deps.regions.byId(targetId)
     if (target === undefined || this.#view.hasOperator(targetId)) return false
     return this.#ask(sourceId, (source) => {
@@ -256,6 +282,7 @@ export class Scheduler {
 
   /** Cancels the operator of a region. @returns false when there is none */
   cancel(id: RegionId): boolean {
+    checkArgument('id', id, isId)
     const operator = this.book.running(id)
     if (operator === undefined) return false
     this.book.cancel(operator, 'asked for', this.#deps.clock.now())

@@ -1,4 +1,4 @@
-import { type Clock, compareBytes } from '@stratakv/core'
+import { type Clock, checkArgument, compareBytes, is } from '@stratakv/core'
 import { PdLimitError } from '../../errors.ts'
 import type { Metadata, MetadataChange } from '../../metadata.ts'
 import { encodeJson, metadataKeys, type PersistedValues } from '../../persisted-values.ts'
@@ -97,6 +97,7 @@ export class PlacementRules {
    * @throws InvalidPlacementRuleError, RuleCoverageError, InvalidPlacementConfigError, PdLimitError
    */
   async change(edit: (present: RuleSet) => RuleSet): Promise<void> {
+    checkArgument('edit', edit, is.function)
     const { settings, queue } = this.#deps
     const asked = edit(this.set)
     this.#check(asked)

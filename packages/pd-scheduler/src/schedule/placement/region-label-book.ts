@@ -1,4 +1,5 @@
-import type { Clock } from '@stratakv/core'
+import { type Clock, checkArgument, is } from '@stratakv/core'
+import { isKeyRange, isSigned, isStrings } from '../../argument-checks.ts'
 import { PdLimitError, RegionLabelNotFoundError } from '../../errors.ts'
 import type { Metadata, MetadataChange } from '../../metadata.ts'
 import { encodeJson, metadataKeys, type PersistedValues } from '../../persisted-values.ts'
@@ -6,6 +7,15 @@ import type { SerialQueue } from '../../serial-queue.ts'
 import { type KeyRange, RangeIndex } from './range-index.ts'
 import { noRegionLabels, type RegionLabelRule, type RegionLabels } from './region-label.ts'
 import { type RegionLabelRuleJson, readRegionLabelRule, regionLabelRuleJson } from './region-label-format.ts'
+
+const isRule = is.having<RegionLabelRule>({
+  id: is.string,
+  index: isSigned,
+  labels: is.arrayOf(
+    is.having({ key: is.string, value: is.string, ttl: is.string, startedAtMs: isSigned, expiresAtMs: isSigned }),
+  ),
+  ranges: is.arrayOf(isKeyRange),
+})
 
 export interface RegionLabelBookDeps {
   readonly clock: Clock
@@ -65,7 +75,9 @@ export class RegionLabelBook implements RegionLabels {
   }
 
   /** Adds rules, which replace those with the same id, and removes others. All or none. Resolves when that is saved. @throws PdLimitError */
-  change(put: readonly RegionLabelRule[], removed: readonly string[]): Promise<void> {
+  async change(put: readonly RegionLabelRule[], removed: readonly string[]): Promise<void> {
+    checkArgument('put', put, is.arrayOf(isRule))
+    checkArgument('removed', removed, isStrings)
     return this.#deps.queue.run(() => this.changeInQueue(put, removed, []))
   }
 
@@ -96,6 +108,7 @@ export class RegionLabelBook implements RegionLabels {
 
   /** @throws RegionLabelNotFoundError */
   async remove(id: string): Promise<void> {
+    checkArgument('id', id, is.string)
     if (this.get(id) === undefined) throw new RegionLabelNotFoundError(id)
     await this.change([], [id])
   }

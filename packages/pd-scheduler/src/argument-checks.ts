@@ -1,0 +1,126 @@
+import {
+  type Check,
+  is,
+  type Peer,
+  type Region,
+  type RegionHeartbeat,
+  type StoreLabel,
+  type StoreMeta,
+  type StoreStats,
+} from '@stratakv/core'
+
+/** For a value whose range is checked later, with a more specific error. */
+export const isNumber = is.satisfying('a number', (value) => typeof value === 'number')
+export const isBigint = is.satisfying('a bigint', (value) => typeof value === 'bigint')
+export const isId = is.integer(0)
+export const isIds = is.arrayOf(isId)
+export const isStrings = is.arrayOf(is.string)
+/** JSON cannot represent infinity. */
+export const isAmount = is.number(0, Number.MAX_VALUE)
+export const isSigned = is.number(-Number.MAX_VALUE)
+export const isStoreFlow = is.oneOf('add-peer', 'remove-peer')
+export const isLabels = is.arrayOf(is.having<StoreLabel>({ key: is.string, value: is.string }))
+export const isKeyRange = is.having({ startKey: is.bytes, endKey: is.bytes })
+export const isFileSystem = is.implementing('FileSystem', 'open', 'stat', 'lock', 'rename')
+export const isDriver = is.implementing('EmbeddedPlacementDriver', 'tryTimestamps', 'reportRegion')
+export const isMember = is.implementing('PlacementDriverMember', 'addMember', 'follow')
+
+export const isStoreMeta = is.object<StoreMeta>({
+  id: isId,
+  address: is.string,
+  peerAddress: is.string,
+  statusAddress: is.string,
+  version: is.string,
+  gitHash: is.string,
+  state: is.oneOf('up', 'offline', 'tombstone'),
+  labels: isLabels,
+  startTimestamp: is.integer(Number.MIN_SAFE_INTEGER),
+  deployPath: is.string,
+})
+
+const isPeer = is.having<Peer>({
+  id: isId,
+  storeId: isId,
+  role: is.oneOf('voter', 'learner', 'incoming-voter', 'demoting-voter'),
+})
+
+export const isRegion = is.having<Region>({
+  id: isId,
+  startKey: is.bytes,
+  endKey: is.bytes,
+  epoch: is.having({ version: isId, confVer: isId }),
+  peers: is.arrayOf(isPeer),
+})
+
+const optionalNumber = is.optional(isNumber)
+const traffic = { bytesWritten: isSigned, keysWritten: isSigned, bytesRead: isSigned, keysRead: isSigned }
+
+export const isRegionHeartbeat = is.having<RegionHeartbeat>({
+  ...traffic,
+  region: isRegion,
+  leader: isPeer,
+  term: isId,
+  intervalStart: is.optional(isSigned),
+  intervalEnd: is.optional(isSigned),
+  approximateSizeBytes: isSigned,
+  approximateKeyCount: isSigned,
+  downPeers: is.optional(is.arrayOf(is.having({ peer: isPeer, downSeconds: isSigned }))),
+  pendingPeers: is.optional(is.arrayOf(isPeer)),
+})
+
+export const isStoreStats = is.having<StoreStats>({
+  ...traffic,
+  storeId: isId,
+  capacityBytes: isSigned,
+  availableBytes: isSigned,
+  usedBytes: isSigned,
+  regionCount: isId,
+  isBusy: is.boolean,
+  intervalStart: isSigned,
+  intervalEnd: isSigned,
+  hotReads: is.optional(is.arrayOf(is.having({ regionId: isId }))),
+  slowScore: optionalNumber,
+  proposeWaitMs: optionalNumber,
+  loopDelayMs: optionalNumber,
+  sendingSnapshotCount: optionalNumber,
+  receivingSnapshotCount: optionalNumber,
+  applyingSnapshotCount: optionalNumber,
+  startTimestamp: optionalNumber,
+})
+
+/** An object with these properties and no others. */
+export const isExactly = is.object<Record<string, unknown>>
+
+/** An object whose property `tag` selects its shape. */
+function tagged(tag: string, shapes: Record<string, Record<string, Check>>): Check {
+  const hasTag = is.having({ [tag]: is.oneOf(...Object.keys(shapes)) })
+  return (value) =>
+    hasTag(value) ?? isExactly({ [tag]: is.string, ...shapes[(value as Record<string, string>)[tag]!] })(value)
+}
+
+export const isEtcdRange = is.having({ key: is.bytes, rangeEnd: is.bytes })
+const isEtcdOperations = is.arrayOf(
+  tagged('kind', {
+    range: { range: isEtcdRange, limitCount: isSigned },
+    put: { key: is.bytes, value: is.bytes },
+    delete: { range: isEtcdRange },
+  }),
+)
+const numeric = { value: isSigned }
+
+export const isEtcdTransaction = isExactly({
+  comparisons: is.arrayOf(
+    isExactly({
+      key: is.bytes,
+      result: is.oneOf('equal', 'greater', 'less', 'not-equal'),
+      target: tagged('field', {
+        version: numeric,
+        createRevision: numeric,
+        modRevision: numeric,
+        value: { value: is.bytes },
+      }),
+    }),
+  ),
+  success: isEtcdOperations,
+  failure: isEtcdOperations,
+})
