@@ -70,9 +70,13 @@ describe('a transaction in one phase', () => {
     const readTs = await client.timestamp()
     expect(await client.get('a', readTs)).toMatchObject({ notFound: true })
     const { onePcCommitTs, minCommitTs } = await client.prewrite(startTs, ['a', 'b'], { tryOnePc: true })
-    expect([onePcCommitTs, minCommitTs]).toEqual([readTs + 1n, 0n])
+    expect(minCommitTs).toBe(0n)
+    // The store may have raised max_ts to a newer timestamp from PD since the read.
+    expect(onePcCommitTs).toBeGreaterThan(readTs)
+    expect(onePcCommitTs).toBeLessThanOrEqual(await client.timestamp())
+    expect(await client.get('b', onePcCommitTs - 1n)).toMatchObject({ notFound: true })
     expect(await client.get('a', readTs)).toMatchObject({ notFound: true })
-    expect(await client.get('b', readTs + 1n)).toMatchObject({ value: bytes(`b by ${startTs}`) })
+    expect(await client.get('b', onePcCommitTs)).toMatchObject({ value: bytes(`b by ${startTs}`) })
   })
 })
 
