@@ -20,6 +20,7 @@ export async function lostLocks(cluster: SimulatedCluster, holder: TikvClient, r
     for (const { name, run } of changes) {
       const txn = await clock.settle(holder.begin({ mode: 'pessimistic' }), stepMsMax)
       await clock.settle(txn.lock(keys), stepMsMax)
+      await waitUntil(cluster, () => true)
       await run(cluster)
       const stolen = await clock.settle(steal(rival), stepMsMax)
       if (stolen !== undefined) return `another transaction got the lock of ${stolen}, which was held when ${name}`
@@ -62,7 +63,7 @@ const changes: readonly PlannedChange[] = [
 ]
 
 async function transfer(cluster: SimulatedCluster): Promise<void> {
-  const { region, leader: from } = regionsOf(cluster)[0]!
+  const { region, leader: from } = regionsOf(cluster)[0]
   const to = region.peers.find(({ id, role }) => role === 'voter' && id !== from?.id)
   if (from !== undefined && to !== undefined) await transferLeadership(cluster, region, { from, to }, stepMsMax)
 }
@@ -92,6 +93,8 @@ function regionsOf({ pd, apiVersion }: SimulatedCluster) {
   return [first!, last!] as const
 }
 
-async function waitUntil({ clock }: SimulatedCluster, isSo: () => boolean): Promise<void> {
-  for (let waitedMs = 0; waitedMs < stepMsMax && !isSo(); waitedMs += 10) await clock.advance(10)
+/** Also waits until PD knows a region for both keys. It has a gap between the reports of the two halves of a split. */
+async function waitUntil(cluster: SimulatedCluster, isSo: () => boolean): Promise<void> {
+  const isDone = () => regionsOf(cluster).every((region) => region !== undefined) && isSo()
+  for (let waitedMs = 0; waitedMs < stepMsMax && !isDone(); waitedMs += 10) await cluster.clock.advance(10)
 }
