@@ -80,6 +80,8 @@ export const defaultMoveFollowerOptions: MoveFollowerOptions = {
 /** Rest after work, as a multiple of the time that the work has taken. Two thirds of the time are left to clients. */
 const restShare = 2
 
+const closeWaitMsMax = 500
+
 /** A report is written at most this often, unless the step has changed or requests are waiting. */
 const reportMs = 1000
 
@@ -100,7 +102,6 @@ export class MoveFollower {
   #reportedAt: Instant | undefined
   #reportedStep = -1
   #working: Promise<void> | undefined
-  #polling: Promise<void> = Promise.resolve()
   #timer: Timer | undefined
   #endRest: () => void = () => {}
   #isClosed = false
@@ -124,13 +125,14 @@ export class MoveFollower {
     this.#arm()
   }
 
-  /** Resolves when the running work has ended. Idempotent. */
+  /** Waits briefly for the running work, and not for a poll: a call to PD can take many seconds to fail. Idempotent. */
   async close(): Promise<void> {
     this.#isClosed = true
     this.#timer?.cancel()
     this.#endRest()
-    await this.#polling
-    await this.#working
+    if (this.#working === undefined) return
+    await Promise.race([this.#working, this.#rest(closeWaitMsMax)])
+    this.#endRest()
   }
 
   #arm(): void {
@@ -140,8 +142,10 @@ export class MoveFollower {
     const isIdle = (phase === 'none' || phase === 'finished') && this.#reportedStep === this.#state.step
     const waitMs = isIdle ? idleMs : phase === 'stopping' ? hurriedMs : activeMs
     this.#timer = this.#deps.clock.after(waitMs, () => {
-      this.#polling = this.#poll()
-        .catch(this.#deps.onError)
+      void this.#poll()
+        .catch((error) => {
+          if (!this.#isClosed) this.#deps.onError(error)
+        })
         .then(() => this.#arm())
     })
   }
@@ -149,6 +153,7 @@ export class MoveFollower {
   async #poll(): Promise<void> {
     const { clock, records, placementDriver, storeId, store } = this.#deps
     const { state, reports, recordOf } = await this.#read()
+    if (this.#isClosed) return
     if (state.step > this.#state.step) void this.#enter(state).catch(this.#deps.onError)
     if (state.step < this.#state.step || state.phase === 'none') {
       this.#reportedStep = state.step
@@ -205,7 +210,7 @@ export class MoveFollower {
     for (;;) {
       try {
         // A newer state has come meanwhile.
-        if (this.#state !== state) return
+        if (this.#state !== state || this.#isClosed) return
         await store.enter(state)
         break
       } catch (error) {
