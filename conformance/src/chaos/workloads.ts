@@ -32,8 +32,8 @@ import {
 
 const operationsPerGeneration = 1200
 const txnsPerGeneration = 120
-/** Callers wait up to this long between operations, which keeps a run at about one core. */
-const thinkMsMax = { register: 50, txn: 150 }
+/** Callers wait up to this long between operations, which leaves CPU time for other work. */
+const thinkMsMax = { register: 100, txn: 300 }
 const timeoutMs = 20_000
 const shortTimeoutMs = 1000
 const backoffMsMax = 3000
