@@ -10,8 +10,8 @@ const electionWaitMsMax = 100
 export function isPassing(error: unknown): boolean {
   if (!(error instanceof RpcStatusError)) return false
   const { status } = error
-  // A node of another cluster has taken over the leader's address.
-  if (status === rpcStatus.failedPrecondition) return error.message.includes('mismatch cluster id')
+  // PD's status for a wrong cluster id: a node of another cluster has taken over the leader's address.
+  if (status === rpcStatus.failedPrecondition) return true
   return status === rpcStatus.unavailable || status === rpcStatus.deadlineExceeded || status === rpcStatus.cancelled
 }
 
