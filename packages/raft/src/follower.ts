@@ -74,6 +74,10 @@ function forgetLeader(core: RaftCore): void {
 
 function appendEntries(core: RaftCore, { from, index, logTerm, entries, commit }: Message): void {
   const { log } = core
+  if (core.needsSnapshot) {
+    answer(core, 'append-response', from, { index, reject: true, requestSnapshot: log.committed })
+    return
+  }
   // An old append: all that it could bring is committed here already.
   if (index < log.committed) {
     answer(core, 'append-response', from, { index: log.committed })
@@ -99,6 +103,8 @@ function restoreSnapshot(core: RaftCore, { from, snapshot }: Message): void {
   core.info(() => {
     return `${core.name} [commit: ${log.committed}] ${isRestored ? 'restored' : 'ignored'} snapshot ${snapshotText(snapshot)}`
   })
+  // The leader would ignore further snapshot requests after an acknowledgement.
+  if (core.needsSnapshot) return
   answer(core, 'append-response', from, { index: isRestored ? log.lastIndex : log.committed })
 }
 
@@ -106,7 +112,7 @@ function restoreSnapshot(core: RaftCore, { from, snapshot }: Message): void {
 function restore(core: RaftCore, snapshot: Snapshot): boolean {
   const { log } = core
   const { index, term, confState } = snapshot
-  if (index <= log.committed) return false
+  if (index < log.committed || (index === log.committed && !core.needsSnapshot)) return false
   const { voters, learners, votersOutgoing } = confState
   // `learnersNext` need not be searched: all of it is in `votersOutgoing` too.
   if (![...voters, ...learners, ...votersOutgoing].includes(core.id)) {
@@ -117,11 +123,12 @@ function restore(core: RaftCore, snapshot: Snapshot): boolean {
   }
   const describe = (): string =>
     `${core.name} [commit: ${log.committed}, lastindex: ${log.lastIndex}, lastterm: ${log.lastTerm}]`
-  if (log.matches(index, term)) {
+  if (!core.needsSnapshot && log.matches(index, term)) {
     core.info(() => `${describe()} fast-forwarded commit to snapshot ${snapshotText(snapshot)}`)
     log.commitTo(index)
     return false
   }
+  core.needsSnapshot = false
   log.restore(snapshot)
   switchMembers(core, core.changer.restore(confState))
   core.info(() => `${describe()} restored snapshot ${snapshotText(snapshot)}`)

@@ -14,6 +14,7 @@ import {
   broadcastHeartbeat,
   hearsCommitLater,
   sendAppend,
+  sendSnapshot,
   tellCommitOf,
 } from './replication.ts'
 
@@ -44,7 +45,8 @@ export function stepLeader(core: RaftCore, message: Message): void {
     case 'append-response':
       progress.isRecentlyActive = true
       if (core.options.reportsCommit) progress.committed = Math.max(progress.committed, message.commit)
-      if (message.reject) appendRefused(core, progress, message)
+      if (message.requestSnapshot > 0) snapshotRequested(core, progress, message)
+      else if (message.reject) appendRefused(core, progress, message)
       else appendTaken(core, progress, message)
       break
     case 'heartbeat-response':
@@ -118,6 +120,15 @@ function checkQuorum(core: RaftCore): void {
     core.becomeFollower(core.term, 0)
   }
   for (const [id, progress] of core.members.progress) if (id !== core.id) progress.isRecentlyActive = false
+}
+
+function snapshotRequested(core: RaftCore, progress: Progress, { from, requestSnapshot }: Message): void {
+  // A follower that has acknowledged the index has its snapshot, so the request is stale.
+  if (progress.state === 'snapshot' || progress.match >= requestSnapshot) return
+  if (sendSnapshot(core, from, progress)) return
+  // The probe after the next heartbeat makes the follower repeat its request.
+  progress.becomeProbe()
+  progress.isFlowPaused = true
 }
 
 function appendRefused(core: RaftCore, progress: Progress, message: Message): void {

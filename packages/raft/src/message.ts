@@ -70,6 +70,8 @@ export interface Message {
   readonly reject: boolean
   /** In a rejected append: last index at which the receiver's log may agree with the leader's. */
   readonly rejectHint: LogIndex
+  /** In a rejected append: the sender needs a snapshot at this index or later. Otherwise 0. See `RaftOptions.needsSnapshot`. */
+  readonly requestSnapshot: LogIndex
   /**
    * In a vote request: says that the leader asked for the election. In a heartbeat and its answer: identifies the reads that wait for it.
    */
@@ -124,6 +126,7 @@ export const messageCheck = is.having<Message>({
   snapshot: is.optional(snapshotCheck),
   reject: is.boolean,
   rejectHint: is.anyNumber,
+  requestSnapshot: is.anyNumber,
   context: is.bytes,
   responses: is.arrayOf(is.anyObject),
 })
@@ -154,6 +157,7 @@ export function newMessage(
     snapshot: fields.snapshot,
     reject: fields.reject ?? false,
     rejectHint: fields.rejectHint ?? 0,
+    requestSnapshot: fields.requestSnapshot ?? 0,
     context: fields.context ?? noBytes,
     responses: fields.responses ?? noResponses,
   }

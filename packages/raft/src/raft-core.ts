@@ -45,6 +45,8 @@ export class RaftCore {
   role: RaftRole = 'follower'
   /** 0 when no leader is known. */
   leader: NodeId = 0
+  /** `RaftOptions.needsSnapshot`, until a snapshot is accepted. */
+  needsSnapshot: boolean
   members: Members
   /** Ids of all members, ascending. */
   memberIds: readonly NodeId[] = []
@@ -78,6 +80,7 @@ export class RaftCore {
     const { id, logger, applyingBytesMax } = options
     this.id = id
     this.options = options
+    this.needsSnapshot = options.needsSnapshot
     this.confChanges = confChanges
     this.#random = random
     this.log = new RaftLog({ storage, logger, applyingBytesMax })
@@ -106,10 +109,10 @@ export class RaftCore {
     this.memberIds = ascending(members.progress.keys())
   }
 
-  /** True when this node may become leader: it is a voter, and no snapshot waits to be stored. */
+  /** True when this node may become leader: it is a voter, and no snapshot is needed or waits to be stored. */
   get isPromotable(): boolean {
     const own = this.progress(this.id)
-    return own !== undefined && !own.isLearner && this.log.unstable.snapshot === undefined
+    return own !== undefined && !own.isLearner && !this.needsSnapshot && this.log.unstable.snapshot === undefined
   }
 
   // Messages.

@@ -74,6 +74,11 @@ export interface RaftOptions {
    * repeat it every `heartbeatTicks`. Needs `preVote`. Default: false.
    */
   readonly avoidsSplitVotes?: boolean
+  /**
+   * The host could not apply the snapshot at which its empty log begins, and never acknowledged it. Until a snapshot at that index or later
+   * arrives, the node requests one instead of accepting entries. It votes, but does not campaign. (raft-rs: `request_snapshot`.) Default: false.
+   */
+  readonly needsSnapshot?: boolean
 }
 
 /** All options with their defaults filled in. */
@@ -103,6 +108,7 @@ export function sanitizeRaftOptions(options: RaftOptions, logger: RaftLogger = s
     reportsCommit: options.reportsCommit ?? false,
     tellsCommitLater: options.tellsCommitLater ?? false,
     avoidsSplitVotes: options.avoidsSplitVotes ?? false,
+    needsSnapshot: options.needsSnapshot ?? false,
     logger,
   }
   assert(Number.isSafeInteger(sanitized.id) && sanitized.id > 0, 'a node id is a safe integer from 1 on')
@@ -139,4 +145,5 @@ export const raftOptionsCheck = is.object<RaftOptions>({
   reportsCommit: is.optional(is.boolean),
   tellsCommitLater: is.optional(is.boolean),
   avoidsSplitVotes: is.optional(is.boolean),
+  needsSnapshot: is.optional(is.boolean),
 })

@@ -74,7 +74,8 @@ export function sendHeartbeat(core: RaftCore, to: NodeId): void {
   progress.commitSent(commit)
 }
 
-function sendSnapshot(core: RaftCore, to: NodeId, progress: Progress): boolean {
+/** Returns whether a snapshot was sent. */
+export function sendSnapshot(core: RaftCore, to: NodeId, progress: Progress): boolean {
   if (!progress.isRecentlyActive) {
     core.debug(() => `ignore sending snapshot to ${idText(to)} since it is not recently active`)
     return false

@@ -38,6 +38,18 @@ describe('the window of appends under way', () => {
 })
 
 describe('what a leader knows of a follower', () => {
+  it('keeps the next index above the match index when a late rejection has a lower hint', () => {
+    const progress = new Progress({
+      match: 5,
+      next: 6,
+      isRecentlyActive: true,
+      isLearner: false,
+      inflights: new Inflights(1),
+    })
+    progress.reject(5, 2)
+    expect(progress.next).toBe(6)
+  })
+
   /** The follower agrees with the leader's log up to `same`. Its answers come late, twice, or never. */
   it('comes to where the logs part and goes on from there, whatever is lost or comes twice', async () => {
     await forSeeds(seedCount, (_seed, random) => {

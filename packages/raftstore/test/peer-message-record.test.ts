@@ -16,6 +16,7 @@ const confState = { voters: [3, 4], learners: [5], votersOutgoing: [3, 6], learn
 const messages: readonly Message[] = [
   newMessage('append', 4, 3, 6, { logTerm: 5, index: 8, entries: [entry], commit: 7 }),
   newMessage('append-response', 4, 3, 6, { index: 8, reject: true, rejectHint: 5, logTerm: 4 }),
+  newMessage('append-response', 4, 3, 6, { index: 8, reject: true, requestSnapshot: 8 }),
   newMessage('vote', 4, 3, 6, { index: 8, logTerm: 5, context: Uint8Array.of(1) }),
   newMessage('vote-response', 4, 3, 6, { reject: true }),
   newMessage('pre-vote', 4, 3, 7, { index: 8, logTerm: 5 }),

@@ -170,6 +170,11 @@ async function compose(
       fileSystem: snapshots.fileSystem,
       // On a nearly full disk a write is answered only once the engine has it: the engine might find no room for it later.
       mayAnswerEarly: () => diskSpaceGate.isRoomy,
+      onSnapshotDamaged: (regionId, error) =>
+        logger.warn('a snapshot file is damaged and is requested again; check the disk', {
+          regionId,
+          error: String(error),
+        }),
       ...(parts.schedule === undefined ? {} : { schedule: parts.schedule }),
     },
     raftStoreOptions(config, { storeId, snapshotDirectory: snapshots.directory }),

@@ -43,6 +43,7 @@ export function messageToRecord(message: Message): eraftpb.Message {
     snapshot: snapshot && snapshotToRecord(snapshot),
     reject,
     rejectHint,
+    requestSnapshot: message.requestSnapshot,
     context,
   })
 }
@@ -65,6 +66,7 @@ export function messageFromRecord(message: eraftpb.Message): Message {
     snapshot: snapshot && snapshotFromRecord(snapshot),
     reject,
     rejectHint,
+    requestSnapshot: message.requestSnapshot,
     context,
   })
 }

@@ -32,6 +32,8 @@ export interface LoadedReplica {
   readonly merging?: MergeState | undefined
   /** See `Replica.restoredEpoch`. */
   readonly restoredEpoch?: RegionEpoch | undefined
+  /** True when the snapshot at `progress.applied` was damaged, so that the replica has no data. */
+  readonly needsSnapshot?: boolean
   readonly hardState: HardState
   /** All entries of the log. */
   readonly entries: readonly Entry[]
@@ -50,7 +52,7 @@ const noTerm = 0
 export async function loadReplica(
   engine: KvEngine,
   logEngine: RaftLogEngine,
-  { region, merge: merging }: RegionRecord,
+  { region, merge: merging, state }: RegionRecord,
 ): Promise<LoadedReplica> {
   const record = await engine.get('raft', applyStateKey(region.id))
   const fresh = { applied: initialPosition, truncated: initialPosition, commit: initialPosition }
@@ -73,6 +75,7 @@ export async function loadReplica(
   return {
     region,
     merging,
+    needsSnapshot: state === 'applying',
     restoredEpoch: await loadRestoredEpoch(engine, region.id),
     progress: { applied: { index: applied.index, term: termOf(applied.index) }, truncated },
     hardState: { ...hardState, commit: Math.max(hardState.commit, commit.index) },

@@ -6,7 +6,7 @@ import type { ReplicaDeps, ReplicaOptions } from './replica-options.ts'
 /** The Raft node of a replica that has applied its log up to `applied`. */
 export function newNode(
   id: PeerId,
-  applied: LogIndex,
+  { applied, needsSnapshot }: { readonly applied: LogIndex; readonly needsSnapshot: boolean },
   storage: ReplicaLog,
   { confChanges, random }: ReplicaDeps,
   options: ReplicaOptions,
@@ -17,6 +17,7 @@ export function newNode(
     {
       id,
       applied,
+      needsSnapshot,
       electionTicks,
       heartbeatTicks,
       messageBytesMax,

@@ -80,15 +80,17 @@ export class Replica {
   restoredEpoch: RegionEpoch | undefined
   readonly #logCollector = new LogCollector(this)
   readonly #voteEmbargo: VoteEmbargo
+  #needsSnapshot: boolean
 
   constructor(
-    { region, progress, merging, restoredEpoch, hardState, entries }: LoadedReplica,
+    { region, progress, merging, restoredEpoch, hardState, entries, needsSnapshot = false }: LoadedReplica,
     meta: Peer,
     isRestored: boolean,
     deps: ReplicaDeps,
     options: ReplicaOptions,
   ) {
     this.#meta = meta
+    this.#needsSnapshot = needsSnapshot
     this.#state = { region, progress, merging }
     this.restoredEpoch = restoredEpoch
     this.applying = {
@@ -115,7 +117,7 @@ export class Replica {
         },
       },
     )
-    this.node = newNode(meta.id, progress.applied.index, this.log, deps, options)
+    this.node = newNode(meta.id, { applied: progress.applied.index, needsSnapshot }, this.log, deps, options)
     const { clock, confChanges, proposeWaits: waits } = deps
     const refusalOf = (command: RegionCommand) => this.#refusalOf(command)
     this.#proposer = new Proposer(
@@ -148,9 +150,9 @@ export class Replica {
     return this.region.peers.length > 0
   }
 
-  /** True when the engine has the region's data. It does not before the first snapshot, nor while a snapshot replaces the data. */
+  /** True when the engine has the region's data. It does not before the first snapshot, while one is applied, or after a damaged one. */
   get hasData(): boolean {
-    return this.isInitialized && !this.#work.isRestoring
+    return this.isInitialized && !this.#work.isRestoring && !this.#needsSnapshot
   }
 
   /** True while a Raft snapshot is being applied. */
@@ -222,8 +224,8 @@ export class Replica {
 
   /** True when the replica must not sleep: somebody waits for it, or it does something that needs ticks. */
   get hasWork(): boolean {
-    if (this.#stopped !== undefined || !this.isIdle || !this.isInitialized || !this.reads.isEmpty) return true
-    if (this.#work.isRestoring || this.merging !== undefined || this.knownMergedInto !== undefined) return true
+    if (this.#stopped !== undefined || !this.isIdle || !this.hasData || !this.reads.isEmpty) return true
+    if (this.merging !== undefined || this.knownMergedInto !== undefined) return true
     return this.isLeader && (this.#proposer.count > 0 || !this.isCaughtUp || this.#handOver.isOpen)
   }
 
@@ -402,6 +404,7 @@ export class Replica {
   restored(region: Region, position: LogPosition): void {
     this.#state = { region, progress: { applied: position, truncated: position }, merging: undefined }
     this.restoredEpoch = region.epoch
+    this.#needsSnapshot = false
     this.applying.state = this.#state
     this.#work.restored(position.index)
     this.#proposer.restored(position)

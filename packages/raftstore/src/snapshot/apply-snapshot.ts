@@ -6,18 +6,20 @@ import {
   type KvEngine,
   type RaftLogEngine,
   type Region,
+  type RegionId,
 } from '@stratakv/core'
 import type { HardState } from '@stratakv/raft'
 import { applyStateKey, dataEndKey, dataKey, regionStateKey, restoredEpochKey } from '../keys.ts'
 import type { LogPosition } from '../region-state.ts'
 import { encodeApplyState, encodeEpoch, encodeRaftState, encodeRegionState, raftStateKey } from '../state-records.ts'
-import { pairBytes, snapshotFamilies } from './snapshot-format.ts'
-import type { SnapshotSpool } from './snapshot-spool.ts'
+import { pairBytes, SnapshotCorruptionError, snapshotFamilies } from './snapshot-format.ts'
+import type { SnapshotName, SnapshotSpool } from './snapshot-spool.ts'
 
 export interface ApplySnapshotDeps {
   readonly engine: KvEngine
   readonly logEngine: RaftLogEngine
   readonly spool: SnapshotSpool
+  readonly onSnapshotDamaged?: (regionId: RegionId, error: Error) => void
 }
 
 /** A Raft snapshot that a replica has accepted. */
@@ -45,13 +47,16 @@ const batchBytesMax = 1024 * 1024
  * 3. Engine: the data of the old and of the new range is deleted, and the snapshot's is written. Then, synced, the region is `normal`.
  *
  * After a crash between these steps the next start calls {@link finishSnapshot}. It needs the snapshot's file, which is kept until the end.
+ *
+ * Resolves to false when the file is damaged or missing. The region then stays `applying`, without data but with its range, term and vote,
+ * until another snapshot is applied. No committed entry is lost: the snapshot was never acknowledged, and a quorum has what it covers.
  */
 export async function applySnapshot(
   deps: ApplySnapshotDeps,
   incoming: IncomingSnapshot,
   before: Region | undefined,
   replaced: readonly ReplacedRegion[],
-): Promise<void> {
+): Promise<boolean> {
   const { region, position } = incoming
   const { engine } = deps
   await engine.write(
@@ -71,7 +76,7 @@ export async function applySnapshot(
   for (const source of replaced) await deleteData(engine, source.region)
   const cleaned = replaced.map((source) => ({ type: 'clean', regionId: source.region.id }) as const)
   if (cleaned.length > 0) await deps.logEngine.write(cleaned, { sync: true })
-  await finishSnapshot(deps, incoming)
+  return finishSnapshot(deps, incoming)
 }
 
 function tombstoneChanges({ region, mergedInto: target }: ReplacedRegion): KeyChange[] {
@@ -82,11 +87,11 @@ function tombstoneChanges({ region, mergedInto: target }: ReplacedRegion): KeyCh
   ]
 }
 
-/** Steps 2 and 3 of {@link applySnapshot}, which can be repeated. @throws SnapshotCorruptionError, FileNotFoundError */
+/** Steps 2 and 3 of {@link applySnapshot}, which can be repeated. The result is the same. */
 export async function finishSnapshot(
   deps: ApplySnapshotDeps,
   { region, position, hardState }: IncomingSnapshot,
-): Promise<void> {
+): Promise<boolean> {
   const { engine, logEngine, spool } = deps
   const { index } = position
   const value = encodeRaftState({ hardState: { ...hardState, commit: index }, lastIndex: index })
@@ -99,6 +104,27 @@ export async function finishSnapshot(
   )
   await deleteData(engine, region)
   const name = { regionId: region.id, ...position }
+  const records: KeyChange[] = [
+    { type: 'put', cf: 'raft', key: restoredEpochKey(region.id), value: encodeEpoch(region.epoch) },
+  ]
+  let isApplied = false
+  try {
+    await writeData(deps, name, region)
+    records.push({ type: 'put', cf: 'raft', key: regionStateKey(region.id), value: encodeRegionState(region) })
+    isApplied = true
+  } catch (error) {
+    if (!(error instanceof SnapshotCorruptionError)) throw error
+    deps.onSnapshotDamaged?.(region.id, error)
+    await deleteData(engine, region)
+  }
+  // This write is synced, which makes all that was written before it durable, too.
+  await engine.write(records, { sync: true })
+  await spool.remove(name)
+  return isApplied
+}
+
+/** Copies a snapshot's file into the engine. Not synced. @throws SnapshotCorruptionError */
+async function writeData({ engine, spool }: ApplySnapshotDeps, name: SnapshotName, region: Region): Promise<void> {
   let batch: KeyChange[] = []
   let bytes = 0
   for await (const { cf, pairs } of spool.read(name, region)) {
@@ -111,11 +137,7 @@ export async function finishSnapshot(
     batch = []
     bytes = 0
   }
-  // This write is synced, which makes all that was written before it durable, too.
-  batch.push({ type: 'put', cf: 'raft', key: regionStateKey(region.id), value: encodeRegionState(region) })
-  batch.push({ type: 'put', cf: 'raft', key: restoredEpochKey(region.id), value: encodeEpoch(region.epoch) })
-  await engine.write(batch, { sync: true })
-  await spool.remove(name)
+  if (batch.length > 0) await engine.write(batch, { sync: false })
 }
 
 /** Deletes all data in the range. Not synced. */

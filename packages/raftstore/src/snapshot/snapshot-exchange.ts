@@ -1,23 +1,14 @@
-import {
-  type Checksum,
-  type Clock,
-  type KvEngine,
-  type LogIndex,
-  type RaftLogEngine,
-  type Region,
-  type RegionId,
-  toHex,
-} from '@stratakv/core'
+import { type Checksum, type Clock, type LogIndex, type Region, type RegionId, toHex } from '@stratakv/core'
 import type { Snapshot } from '@stratakv/raft'
 import { SnapshotRefusedError } from '../errors.ts'
 import type { PeerMessage, PeerTransport } from '../peer-message.ts'
 import type { Replica } from '../replica/replica.ts'
 import type { ReplicaWork } from '../replica/replica-options.ts'
 import { decodeSnapshotData } from '../wire/snapshot-record.ts'
-import { applySnapshot, type ReplacedRegion } from './apply-snapshot.ts'
+import { type ApplySnapshotDeps, applySnapshot, type IncomingSnapshot, type ReplacedRegion } from './apply-snapshot.ts'
 import { OutgoingSnapshots } from './outgoing-snapshots.ts'
 import { snapshotChunks } from './snapshot-source.ts'
-import type { SnapshotName, SnapshotSpool } from './snapshot-spool.ts'
+import type { SnapshotName } from './snapshot-spool.ts'
 import { TakenSnapshots } from './taken-snapshots.ts'
 
 /** Replicas that stand in the key range of a region whose snapshot is to be restored on this store. */
@@ -28,12 +19,9 @@ export interface SnapshotObstacles {
   readonly replaced: readonly Replica[]
 }
 
-export interface SnapshotExchangeDeps {
-  readonly engine: KvEngine
-  readonly logEngine: RaftLogEngine
+export interface SnapshotExchangeDeps extends ApplySnapshotDeps {
   readonly clock: Clock
   readonly checksum: Checksum
-  readonly spool: SnapshotSpool
   readonly transport: PeerTransport
   readonly obstaclesTo: (region: Region) => SnapshotObstacles
   readonly onFailed: (error: Error) => void
@@ -51,6 +39,8 @@ export interface SnapshotApplication {
   readonly replaced: readonly ReplacedRegion[]
   readonly ready: () => Promise<void>
   readonly onRestored: () => void
+  /** Called instead of `onRestored` when the file was damaged, with what is on disk now. */
+  readonly onDamaged: (stored: IncomingSnapshot) => void
 }
 
 export interface SnapshotExchangeOptions {
@@ -181,12 +171,12 @@ export class SnapshotExchange {
   /**
    * Replaces the replica's data by the snapshot's. One snapshot is applied after another, because each writes as fast as the disk can.
    * The replicas of `replaced` have stopped, and `ready` resolves when none of their writes is under way. Resolves when the snapshot is
-   * applied, or has failed, which stops the store.
+   * applied or found damaged, or when an engine has failed, which stops the store.
    */
   apply(
     replica: Replica,
     { snapshot }: ReplicaWork & { readonly snapshot: Snapshot },
-    { replaced, ready, onRestored }: SnapshotApplication,
+    { replaced, ready, onRestored, onDamaged }: SnapshotApplication,
   ): Promise<void> {
     const { index, term, data } = snapshot
     const region = decodeSnapshotData(data)
@@ -196,8 +186,10 @@ export class SnapshotExchange {
       const position = { index, term }
       const before = replica.isInitialized ? replica.region : undefined
       await ready()
-      await applySnapshot(this.#deps, { region, position, hardState: replica.hardState }, before, replaced)
+      const incoming = { region, position, hardState: replica.hardState }
+      const isApplied = await applySnapshot(this.#deps, incoming, before, replaced)
       this.#taken.end(name)
+      if (!isApplied) return onDamaged(incoming)
       replica.restored(region, position)
       onRestored()
     })

@@ -19,8 +19,8 @@ export const snapshotFamilies: readonly ColumnFamily[] = ['default', 'lock', 'wr
 /** A chunk of a snapshot is damaged, missing, or out of order. The whole snapshot is discarded. */
 export class SnapshotCorruptionError extends StrataError {
   readonly code = 'RAFTSTORE_SNAPSHOT_CORRUPTION'
-  constructor(detail: string) {
-    super(`a snapshot is damaged: ${detail}`)
+  constructor(detail: string, options?: ErrorOptions) {
+    super(`a snapshot is damaged: ${detail}`, options)
   }
 }
 

@@ -2,6 +2,7 @@ import {
   type Checksum,
   compareBytes,
   type File,
+  FileIoError,
   FileNotFoundError,
   type FileSystem,
   keyInRange,
@@ -82,10 +83,11 @@ export class SnapshotSpool {
     return (await this.#fileSystem.stat(this.#pathOf(name))) !== undefined
   }
 
-  /** The chunks with data. @throws SnapshotCorruptionError, FileNotFoundError */
+  /** The chunks with data. @throws SnapshotCorruptionError, also when the file is missing or unreadable */
   async *read(name: SnapshotName, region: Region): AsyncGenerator<SnapshotChunk & { readonly type: 'data' }> {
-    const file = await this.#fileSystem.open(this.#pathOf(name), 'read')
+    let file: File | undefined
     try {
+      file = await this.#fileSystem.open(this.#pathOf(name), 'read')
       const checker = checkerOf(region)
       for (let offset = 0; !checker.isComplete; ) {
         const length = new DataView((await readExactly(file, offset, lengthBytes)).buffer).getUint32(0, true)
@@ -97,8 +99,11 @@ export class SnapshotSpool {
         if (chunk.type === 'data') yield chunk
         offset += lengthBytes + length
       }
+    } catch (cause) {
+      if (!(cause instanceof FileNotFoundError || cause instanceof FileIoError)) throw cause
+      throw new SnapshotCorruptionError(cause.message, { cause })
     } finally {
-      await file.close()
+      await file?.close()
     }
   }
 

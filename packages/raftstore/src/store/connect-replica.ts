@@ -40,7 +40,7 @@ export interface ReplicaSurroundings {
   readonly onFailed: (error: Error) => void
 }
 
-/** Creates a replica that is connected to its store. `isRestored`: it was here before the store was opened. */
+/** Creates a replica that is connected to its store. `isRestored`: its peer has run before, so the `VoteEmbargo` applies. */
 export function connectReplica(
   loaded: LoadedReplica,
   meta: Peer,

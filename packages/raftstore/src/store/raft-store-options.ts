@@ -9,6 +9,7 @@ import {
   type RaftLogEngine,
   type Random,
   type Region,
+  type RegionId,
   type StoreId,
 } from '@stratakv/core'
 import { type PeerTransport, peerTransportCheck } from '../peer-message.ts'
@@ -30,6 +31,8 @@ export interface RaftStoreDeps {
    * cannot be read here before a restart. On a disk that is nearly full it is better to wait for the engine: see `DiskSpaceGate.isRoomy`.
    */
   readonly mayAnswerEarly?: () => boolean
+  /** Called when a received snapshot cannot be read back. Its replica serves nothing until the leader has sent another. Must not throw. */
+  readonly onSnapshotDamaged?: (regionId: RegionId, error: Error) => void
   /** Runs the store's next turn soon, but not within the call. Default: `queueMicrotask`. */
   readonly schedule?: (turn: () => void) => void
 }
@@ -103,6 +106,7 @@ export const raftStoreDepsCheck = is.object<RaftStoreDeps>({
   checksum: is.checksum,
   fileSystem: is.fileSystem,
   mayAnswerEarly: is.optional(is.function),
+  onSnapshotDamaged: is.optional(is.function),
   schedule: is.optional(is.function),
 })
 export const raftStoreOptionsCheck = is.object<RaftStoreOptions>({

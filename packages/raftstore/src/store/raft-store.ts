@@ -226,16 +226,16 @@ export class RaftStore {
   /**
    * Opens the replicas that the engine has records of. Removals and snapshots that a crash has interrupted are finished first. A replica
    * that is its region's only voter campaigns at once.
-   * @throws StateRecordError, ForeignRaftLogError, RaftLogLostError, SnapshotCorruptionError, FileNotFoundError for a snapshot that was
-   * being applied
+   * @throws StateRecordError, ForeignRaftLogError, RaftLogLostError
    */
   static async open(deps: RaftStoreDeps, options: RaftStoreOptions): Promise<RaftStore> {
     checkArgument('deps', deps, raftStoreDepsCheck)
     checkArgument('options', options, raftStoreOptionsCheck)
     await claimLog(deps.engine, deps.logEngine)
     const spool = await SnapshotSpool.open(deps.fileSystem, options.snapshotDirectory, deps.checksum)
+    await finishInterrupted({ ...deps, spool }, await loadRegionRecords(deps.engine))
+    // A region that is still `applying` now has lost its snapshot.
     const records = await loadRegionRecords(deps.engine)
-    await finishInterrupted({ ...deps, spool }, records)
     const store = new RaftStore(deps, options, spool)
     await store.#lives.load(records)
     store.#ticks.start()

@@ -24,6 +24,7 @@ import {
 } from '../replica/load-replica.ts'
 import type { Replica } from '../replica/replica.ts'
 import type { ReplicaWork } from '../replica/replica-options.ts'
+import type { IncomingSnapshot } from '../snapshot/apply-snapshot.ts'
 import type { SnapshotExchange } from '../snapshot/snapshot-exchange.ts'
 import { type RegionRecord, raftStateKey } from '../state-records.ts'
 import type { ApplyLoop, MergeCandidate } from './apply-loop.ts'
@@ -128,7 +129,8 @@ export class ReplicaLives {
       // A split may have created the replica while the log engine was asked.
       if (this.#host.isStopped() || this.#deps.replicas.occupant(regionId) !== undefined) return
       if (this.#splitting.has(regionId)) return
-      const replica = this.#host.addReplica(unknownReplica(regionId, hardState), to)
+      // A peer with a term may have renewed a leader's lease just before a restart.
+      const replica = this.#host.addReplica(unknownReplica(regionId, hardState), to, hardState.term > 0)
       replica.step(message)
     }
     const record = this.#deps.logEngine.get(regionId, raftStateKey)
@@ -151,6 +153,7 @@ export class ReplicaLives {
     if (campaigns) for (const replica of replicas) replica?.campaign()
   }
 
+  /** Returns the new replica if it may campaign at once. */
   #addCreated(region: Region): Replica | undefined {
     const reserved = this.#splitting.get(region.id)
     if (reserved === undefined) return undefined
@@ -161,8 +164,10 @@ export class ReplicaLives {
     const hardState = early?.hardState ?? this.#earlierHardStates.get(region.id)
     early?.stop(new RegionNotFoundError(region.id), 'replica-gone')
     if (early !== undefined) this.#host.onGone(early)
-    const replica = this.#host.addReplica(freshReplica(region, hardState), meta)
-    if (!reserved.mustDestroy) return replica
+    // It may also have renewed the lease of a leader that its successor does not know.
+    const mayBackLease = (early?.node.leader ?? 0) !== 0 || this.#earlierHardStates.has(region.id)
+    const replica = this.#host.addReplica(freshReplica(region, hardState), meta, mayBackLease)
+    if (!reserved.mustDestroy) return mayBackLease ? undefined : replica
     this.destroy(replica)
     return undefined
   }
@@ -248,6 +253,7 @@ export class ReplicaLives {
         await Promise.all(going)
         if (replaced.length > 0) await Promise.all([replica, ...place.replaced].map((each) => this.#drained(each)))
       },
+      onDamaged: (stored) => this.#reopenWithoutData(replica, stored),
       onRestored: () => {
         replicas.moved()
         if (replica.stopped !== undefined) return
@@ -260,6 +266,27 @@ export class ReplicaLives {
       },
     })
     for (const { region } of replaced) this.#change(region.id, done)
+  }
+
+  /** Replaces a replica by what a restart would load. That drops its unsent responses, which acknowledge the damaged snapshot. */
+  #reopenWithoutData(replica: Replica, { region, position, hardState }: IncomingSnapshot): void {
+    if (this.#host.isStopped()) return
+    if (replica.stopped !== undefined) {
+      // It is being destroyed, and its tombstone has to match the records of the snapshot.
+      replica.restored(region, position)
+      this.#deps.replicas.moved()
+      return
+    }
+    this.#stop(replica)
+    const loaded = {
+      region,
+      progress: { applied: position, truncated: position },
+      restoredEpoch: region.epoch,
+      needsSnapshot: true,
+      hardState: { ...hardState, commit: position.index },
+      entries: [],
+    }
+    this.#host.addReplica(loaded, replica.meta, true).knownMergedInto = replica.knownMergedInto
   }
 
   /** Resolves when no write of a stopped replica is under way. */

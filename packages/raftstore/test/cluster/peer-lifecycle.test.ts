@@ -94,6 +94,25 @@ describe('a restart', () => {
   })
 })
 
+describe('an uninitialized peer that has heard from a leader', () => {
+  it('grants no vote during the lease after a restart', async () => {
+    const s = await Scenario.start({ options })
+    s.holdSnapshots(4, 1)
+    await s.add({ id: 104, storeId: 4, role: 'voter' })
+    await s.run()
+    const { term, meta } = s.replica(4)!
+    s.isolate(4)
+    await s.run(20)
+    await s.restart(4)
+    s.on(4).store.receive(
+      stamped(newMessage('vote', 104, 102, term + 1, { index: 99, logTerm: term }), s.replica(2)!, meta),
+    )
+    await s.run(20)
+    expect(s.replica(4)!.term).toBe(term)
+    await s.end()
+  })
+})
+
 describe('a snapshot', () => {
   it('that is being applied does not revive a destroyed peer', async () => {
     const s = await Scenario.start({ options })
@@ -205,6 +224,19 @@ describe('a split that is applied after messages have created the new peer', () 
     await s.run()
     await s.restart(4)
     expect([s.replica(4, 2)!.isInitialized, s.replica(4, 2)!.term]).toEqual([true, s.leader(2).term])
+    await s.end()
+  })
+
+  it('does not let the peer vote during the lease of the leader that it has heard from', async () => {
+    const { s, applySplit } = await startLate()
+    await applySplit()
+    await s.until(() => s.replica(4, 2)!.isInitialized)
+    const { term, meta } = s.replica(4, 2)!
+    s.on(4).store.receive(
+      stamped(newMessage('vote', 204, 202, term + 1, { index: 99, logTerm: term }), s.replica(2, 2)!, meta),
+    )
+    await s.run(20)
+    expect(s.replica(4, 2)!.term).toBe(term)
     await s.end()
   })
 
