@@ -65,6 +65,7 @@ export {
   EngineMismatchError,
   ForeignDataDirectoryError,
 } from './data-directory/errors.ts'
+export { DiskHangError } from './disk-watchdog.ts'
 export { type DoctorOptions, examineDirectory, NotThereError } from './doctor/doctor.ts'
 export type {
   DirectoryFacts,

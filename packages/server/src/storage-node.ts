@@ -43,6 +43,7 @@ import {
   placementDriverFolder,
   raftLogFolder,
 } from './data-directory/data-directory.ts'
+import { type DiskWatchdog, watchDisks } from './disk-watchdog.ts'
 import { faultableMethods } from './edge/faulty-calls.ts'
 import { FaultsExposedError, FaultsOffError } from './faults/errors.ts'
 import { type FaultOptions, type Faults, NodeFaults } from './faults/node-faults.ts'
@@ -112,6 +113,7 @@ interface Owned {
   readonly storeMethods: readonly MethodBinding[]
   readonly directory: DataDirectory | undefined
   readonly disk: NodeDisk
+  readonly watchdog: DiskWatchdog | undefined
   readonly telemetry: PrometheusTelemetry
   readonly faults: NodeFaults | undefined
   readonly profiler: NodeProfiler | undefined
@@ -230,6 +232,11 @@ export class StorageNode implements AsyncDisposable {
               directory?.profilesPath,
             )
           : undefined
+      const logDirectories =
+        config['raft-engine.enable'] && config['raft-engine.dir'] ? [config['raft-engine.dir']] : []
+      const watchdog =
+        directory &&
+        watchDisks({ fs, clock }, [directory.snapshotPath, ...logDirectories], config['raftstore.disk-hang-timeout'])
       return new StorageNode({
         node,
         placementDriver,
@@ -237,6 +244,7 @@ export class StorageNode implements AsyncDisposable {
         storeMethods,
         directory,
         disk,
+        watchdog,
         telemetry,
         faults,
         profiler,
@@ -301,13 +309,13 @@ export class StorageNode implements AsyncDisposable {
 
   /**
    * Resolves with the cause when the store or its member of the placement driver has stopped working, mostly because the disk failed. Close
-   * the node and check the disk.
+   * the node and check the disk. After a `DiskHangError` end the process instead: the node keeps its leaderships, and `close` would hang.
    */
   get failed(): Promise<Error> {
-    const { node, placementDriver } = this.#owned
-    return placementDriver.member === undefined
-      ? node.failed
-      : Promise.race([node.failed, placementDriver.member.diskFailed])
+    const { node, placementDriver, watchdog } = this.#owned
+    return Promise.race(
+      [node.failed, placementDriver.member?.diskFailed, watchdog?.hung].filter((cause) => cause !== undefined),
+    )
   }
 
   /** The commands that clients send, as functions. This is one level below `txn` and `raw`: no retries, and the caller names the region. */
@@ -376,7 +384,7 @@ export class StorageNode implements AsyncDisposable {
   }
 
   async #close(): Promise<void> {
-    const { node, placementDriver, rpc, directory, disk, profiler } = this.#owned
+    const { node, placementDriver, rpc, directory, disk, profiler, watchdog } = this.#owned
     await shutDown([
       async () => placementDriver.member?.handOver(),
       () => node.drain(),
@@ -389,6 +397,7 @@ export class StorageNode implements AsyncDisposable {
       () => node.close(),
       () => placementDriver.close(),
       () => rpc.close(),
+      async () => watchdog?.close(),
       async () => directory?.release(),
       () => disk.close(),
     ])

@@ -2,6 +2,7 @@ import { MiB, NoSpaceError, StrataError, systemClock } from '@stratakv/core'
 import {
   type CheckedConfig,
   type Config,
+  DiskHangError,
   type Endpoints,
   type Logger,
   pinoLogger,
@@ -72,6 +73,13 @@ export async function runNode({ checked, configFile, data, faults }: NodeRun): P
  */
 async function failure(node: StorageNode): Promise<string> {
   const error = await node.failed
+  if (error instanceof DiskHangError) {
+    // The log file may be on that disk, and `process.exit` would wait for the threads that are blocked on it.
+    process.stderr.write(`error: ${error.message}\n`)
+    process.kill(process.pid, 'SIGKILL')
+    // Process 1 of a container cannot kill itself.
+    process.abort()
+  }
   const isFull = error instanceof NoSpaceError || error.cause instanceof NoSpaceError
   if (isFull) return new Promise(() => {})
   process.exitCode = 1

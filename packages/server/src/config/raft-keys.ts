@@ -69,6 +69,11 @@ export const raftKeys = {
     '0s',
     'Time between two consistency checks. Each compares the replicas of one region, and a store whose data differs from that of the leader stops. 0 = no checks.',
   ),
+  'raftstore.disk-hang-timeout': duration(
+    '1m',
+    '0s',
+    'Time after which a probe write to the data or Raft log disk counts as hung. The server then kills itself, so that other stores take over; an embedded node only resolves `failed`. 0 = no probes. From a TiKV later than 6.1.',
+  ),
   'raftstore.raft-log-compact-sync-interval': duration(
     '2s',
     '0s',

@@ -1,0 +1,69 @@
+import { type Clock, type FileSystem, StrataError, type Timer } from '@stratakv/core'
+
+/** A synced write has not returned within `raftstore.disk-hang-timeout`. Closing the node would wait for the same disk. */
+export class DiskHangError extends StrataError {
+  readonly code = 'SERVER_DISK_HANG'
+  constructor(directory: string, timeoutMs: number) {
+    super(
+      `a write to ${directory} has not returned for ${timeoutMs} ms (raftstore.disk-hang-timeout); check the disk and restart the store`,
+    )
+  }
+}
+
+export interface DiskWatchdog {
+  /** Resolves when a disk hangs. */
+  readonly hung: Promise<DiskHangError>
+  /** Stops probing, and waits for the probes in flight. */
+  close(): Promise<void>
+}
+
+/** The timeout is counted in ticks, so that a suspended process does not blame its disk when it resumes. */
+const ticksPerTimeout = 6
+
+/**
+ * Periodically writes and syncs a temporary file in each directory. A store with a hung disk still sends Raft heartbeats, so it would keep
+ * its leaderships without completing a write. `timeoutMs` 0 disables the probes.
+ */
+export function watchDisks(
+  { fs, clock }: { readonly fs: Pick<FileSystem, 'open' | 'remove'>; readonly clock: Clock },
+  directories: readonly string[],
+  timeoutMs: number,
+): DiskWatchdog {
+  const inFlight = new Map<string, { ticks: number; readonly done: Promise<unknown> }>()
+  let timer: Timer | undefined
+  const hung = new Promise<DiskHangError>((resolve) => {
+    const tick = () => {
+      for (const directory of directories) {
+        const pending = inFlight.get(directory)
+        if (pending === undefined) {
+          // An error is not a hang: a full disk must stay readable, and the engines report their own I/O errors.
+          const end = () => inFlight.delete(directory)
+          inFlight.set(directory, { ticks: 0, done: probe(fs, `${directory}/disk-probe.tmp`).then(end, end) })
+        } else if (++pending.ticks >= ticksPerTimeout) return resolve(new DiskHangError(directory, timeoutMs))
+      }
+      schedule()
+    }
+    const schedule = () => {
+      timer = clock.after(Math.ceil(timeoutMs / ticksPerTimeout), tick)
+    }
+    if (timeoutMs > 0) schedule()
+  })
+  return {
+    hung,
+    async close() {
+      timer?.cancel()
+      await Promise.all([...inFlight.values()].map(({ done }) => done))
+    },
+  }
+}
+
+async function probe(fs: Pick<FileSystem, 'open' | 'remove'>, path: string): Promise<void> {
+  const file = await fs.open(path, 'create')
+  try {
+    await file.writeAt([new Uint8Array(1)], 0)
+    await file.sync('all')
+  } finally {
+    await file.close()
+    await fs.remove(path)
+  }
+}
