@@ -17,6 +17,7 @@ import {
 } from '@stratakv/core'
 import {
   type HardState,
+  type Message,
   RaftPeerNotFoundError,
   RaftProposalDroppedError,
   type RaftRole,
@@ -81,6 +82,8 @@ export class Replica {
   readonly #logCollector = new LogCollector(this)
   readonly #voteEmbargo: VoteEmbargo
   #needsSnapshot: boolean
+  /** A `timeout-now` that Raft ignored because of an unapplied conf change. The leader rejects writes until the transfer ends. */
+  #deferredTransfer: { readonly message: Message; readonly index: LogIndex } | undefined
 
   constructor(
     { region, progress, merging, restoredEpoch, hardState, entries, needsSnapshot = false }: LoadedReplica,
@@ -246,6 +249,10 @@ export class Replica {
       if (error instanceof RaftPeerNotFoundError) return
       // A follower has forwarded a command, which Raft cannot take now. The follower's store tries again.
       if (!(error instanceof RaftProposalDroppedError)) throw error
+    }
+    if (message.type === 'timeout-now' && this.node.role === 'follower') {
+      const index = this.node.status.committed
+      if (index > this.progress.applied.index) this.#deferredTransfer = { message, index }
     }
     if (this.isLeader) this.members.answered(from.id)
     this.#deps.onWork()
@@ -428,6 +435,10 @@ export class Replica {
     }
     const { index } = this.#state.progress.applied
     this.node.appliedTo(index)
+    if (this.#deferredTransfer !== undefined && index >= this.#deferredTransfer.index) {
+      this.node.step(this.#deferredTransfer.message)
+      this.#deferredTransfer = undefined
+    }
     this.reads.applied(index)
     this.#logCollector.applied()
     if (this.isCaughtUp) this.#whenLeading.resolve()

@@ -397,3 +397,16 @@ describe('a removed peer', () => {
     await s.end()
   })
 })
+
+it('a leader transfer succeeds when the target is still applying its promotion', async () => {
+  const s = await Scenario.start({ options })
+  await s.add(learner(104))
+  await s.run()
+  s.on(4).engines.kvDisk.latencyMs = 100
+  await s.add({ id: 104, storeId: 4, role: 'voter' })
+  await s.run(10)
+  await s.leader().transferLeader(104)
+  await s.run(500)
+  expect(s.leader().meta.id).toBe(104)
+  await s.end()
+})
