@@ -74,7 +74,7 @@ const responsiveMs = 5000
 
 const regionAgentDepsCheck = is.object<RegionAgentDeps>({
   store: raftStoreCheck,
-  placementDriver: is.placementDriver,
+  placementDriver: is.implementing('PlacementDriver', 'openRegionHeartbeats'),
   clock: is.clock,
   onError: is.optional(is.function),
 })
