@@ -18,6 +18,7 @@ import {
   type RegionOperator,
   type RegionOrder,
   ServerIsBusyError,
+  StoreStoppedError,
   sleep,
   type Timer,
 } from '@stratakv/core'
@@ -99,7 +100,8 @@ export class RegionAgent {
   readonly #figures = new RegionFigures()
   /** Regions to be reported soon. */
   readonly #changed = new Set<RegionId>()
-  readonly #splitting = new Set<RegionId>()
+  /** Splits in flight, each with a function that ends its wait for PD. */
+  readonly #splitting = new Map<RegionId, () => void>()
   readonly #stalePeers: StalePeers
   #heartbeatTimer: Timer | undefined
   #splitTimer: Timer | undefined
@@ -144,8 +146,9 @@ export class RegionAgent {
     this.#heartbeats.close()
     this.#heartbeatTimer?.cancel()
     this.#splitTimer?.cancel()
+    this.#stalePeers.close()
+    for (const cancel of this.#splitting.values()) cancel()
     await this.#splitCheck
-    await this.#stalePeers.close()
   }
 
   // Telling.
@@ -324,9 +327,14 @@ export class RegionAgent {
 
   async #split(replica: Replica, region: Region, keys: readonly Uint8Array[]): Promise<readonly Region[]> {
     if (keys.length === 0 || this.#splitting.has(region.id)) return [region]
-    this.#splitting.add(region.id)
+    const { store, placementDriver } = this.#deps
+    if (this.#isClosed) throw new StoreStoppedError(store.storeId)
+    // Closing must not wait for PD, which may be unreachable.
+    const closed = new Promise<never>((_, reject) => {
+      this.#splitting.set(region.id, () => reject(new StoreStoppedError(store.storeId)))
+    })
     try {
-      const ids = await this.#deps.placementDriver.askSplit(region, keys.length)
+      const ids = await Promise.race([placementDriver.askSplit(region, keys.length), closed])
       const parts = keys.map((splitKey, at) => ({ splitKey, ...ids[at]! }))
       await replica.propose({ epoch: region.epoch, body: { type: 'split', parts, rightDerive: true } })
       const { created, derived } = splitRegion(region, parts, true)

@@ -26,7 +26,6 @@ export class StalePeers {
   /** Regions without a leader at the last check, and since which check. */
   #leaderless = new Map<RegionId, Instant>()
   #timer: Timer | undefined
-  #run: Promise<void> = Promise.resolve()
   #isClosed = false
 
   constructor(deps: StalePeersDeps, options: StalePeersOptions) {
@@ -35,17 +34,16 @@ export class StalePeers {
     this.#arm()
   }
 
-  /** Ends the checks. Resolves when none is running. */
-  async close(): Promise<void> {
+  /** Ends the checks. Does not wait for PD, which may be unreachable: a late response is ignored. */
+  close(): void {
     this.#isClosed = true
     this.#timer?.cancel()
-    await this.#run
   }
 
   #arm(): void {
     if (this.#isClosed) return
     this.#timer = this.#deps.clock.after(this.#options.checkMs, () => {
-      this.#run = this.#check().then(() => this.#arm())
+      void this.#check().then(() => this.#arm())
     })
   }
 
@@ -58,7 +56,7 @@ export class StalePeers {
     this.#leaderless = new Map(leaderless.map(({ regionId }) => [regionId, this.#leaderless.get(regionId) ?? now]))
     for (const replica of leaderless) replica.members.ask()
     for (const [regionId, since] of this.#leaderless) {
-      if (now - since < this.#options.leaderMissingMsMax) continue
+      if (this.#isClosed || now - since < this.#options.leaderMissingMsMax) continue
       try {
         await this.#ask(regionId)
       } catch (error) {
