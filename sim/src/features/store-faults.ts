@@ -137,17 +137,17 @@ function slowReads({ cluster, random }: FeatureContext): void {
  */
 async function awayAndBack(context: FeatureContext): Promise<void> {
   const { cluster, random } = context
-  slowReads(context)
   for (let turn = 0; turn < 25; turn++) {
     const { region, leader: home } = cluster.pd.regions.byKey(pick(random, context.splitKeys())) ?? {}
     const away = region?.peers.find(({ id, role }) => role === 'voter' && id !== home?.id)
     if (region === undefined || home === undefined || away === undefined) continue
+    for (const { disk, storeId } of cluster.machines) disk.mood.readMs = storeId === home.storeId ? 100 : 0
     for (const transfer of [
       { from: home, to: away },
       { from: away, to: home },
     ]) {
       if (!(await transferLeadership(cluster, region, transfer, 80))) break
-      await cluster.clock.advance(below(random, 10))
+      await cluster.clock.advance(below(random, 80))
     }
     await cluster.clock.advance(below(random, 30))
   }
