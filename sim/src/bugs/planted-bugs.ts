@@ -236,7 +236,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     find: 'ended.entries.clear()',
     replacement: 'unclaimed.set(id, ended.entries)',
     more: [{ find: 'if (!isFirst)', replacement: 'if (false)' }],
-    hunt: { features: ['ticket', 'leader-churn', 'partitions'], only: true },
+    hunt: { features: ['held-locks'], only: true },
   },
   {
     name: 'unbounded-max-ts',

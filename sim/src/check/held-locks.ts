@@ -32,7 +32,30 @@ export async function lostLocks(cluster: SimulatedCluster, holder: TikvClient, r
       }
     }
   }
-  return undefined
+  return revivedLock(cluster, holder)
+}
+
+/** A transaction ends while its region is led elsewhere. When the first leader is back, it must not have the lock in memory again. */
+async function revivedLock(cluster: SimulatedCluster, holder: TikvClient): Promise<string | undefined> {
+  const { clock, machines } = cluster
+  const txn = await clock.settle(holder.begin({ mode: 'pessimistic' }), stepMsMax)
+  await clock.settle(txn.lock([keys[0]]), stepMsMax)
+  await waitUntil(cluster, () => true)
+  const home = regionsOf(cluster)[0].leader
+  await transfer(cluster)
+  await clock.settle(txn.rollback(), stepMsMax)
+  await waitUntil(cluster, () => true)
+  const { region, leader: away } = regionsOf(cluster)[0]
+  if (home === undefined || away === undefined || away.id === home.id) return undefined
+  await transferLeadership(cluster, region, { from: away, to: home }, stepMsMax)
+  await clock.advance(200)
+  const keeper = () =>
+    machines.find(({ running }) =>
+      running?.node.lockManager.table.locks().some(({ lock }) => lock.startTs === txn.startTs),
+    )
+  // The rollback may still be retrying in the background.
+  await waitUntil(cluster, () => keeper() === undefined)
+  return keeper() && `${keeper()!.host} has a lock of a transaction that ended under another leader`
 }
 
 /** Tries to write each key, and does not wait for its lock. Returns the first key that it could lock. */

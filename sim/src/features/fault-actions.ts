@@ -43,3 +43,9 @@ export function cutPower({ cluster, random }: FeatureContext, machine: Machine):
   machine.crash()
   cluster.clock.after(10 + below(random, 3000), () => void machine.start())
 }
+
+/** Scales with the cluster's clock error, which a feature lowers when it shortens a wait that has to cover that error. */
+export function jumpWallClock({ cluster, random }: FeatureContext, machine: Machine): void {
+  const msMax = 2 * cluster.wallOffsetMsMax
+  machine.clock.stepWall(below(random, 2 * msMax) - msMax)
+}

@@ -1,6 +1,6 @@
 import { below } from '@stratakv/core'
 import { pick } from '../pick.ts'
-import { cutPower, hostsExcept, isolate, isolateWithClients, pauseIsolated } from './fault-actions.ts'
+import { cutPower, hostsExcept, isolate, isolateWithClients, jumpWallClock, pauseIsolated } from './fault-actions.ts'
 import { type Fault, type Feature, type FeatureContext, fault } from './feature.ts'
 
 export const pdFaultFeatures: readonly Feature[] = [
@@ -50,6 +50,6 @@ function memberFaults(context: FeatureContext): Fault[] {
     fault('PD member failing disk', () => {
       Object.assign(victim.disk.mood, below(random, 2) === 0 ? { failing: 0.05 } : { failingLate: 0.05 })
     }),
-    fault('PD member wall clock jump', () => victim.clock.stepWall(below(random, 20_000) - 10_000)),
+    fault('PD member wall clock jump', () => jumpWallClock(context, victim)),
   ]
 }

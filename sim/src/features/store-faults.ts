@@ -2,7 +2,15 @@ import { below, fraction, KiB } from '@stratakv/core'
 import { pick } from '../pick.ts'
 import { transferLeadership } from '../world/leadership.ts'
 import type { StoreMachine } from '../world/simulated-store.ts'
-import { cutPower, hostsExcept, isolate, isolateWithClients, leadingStore, pauseIsolated } from './fault-actions.ts'
+import {
+  cutPower,
+  hostsExcept,
+  isolate,
+  isolateWithClients,
+  jumpWallClock,
+  leadingStore,
+  pauseIsolated,
+} from './fault-actions.ts'
 import { type Fault, type Feature, type FeatureContext, fault } from './feature.ts'
 
 /** Longer than a PD client retries before it gives up. */
@@ -59,7 +67,7 @@ export const storeFaultFeatures: readonly Feature[] = [
       context.cluster.clock.after(500 + below(context.random, 4000), () => victim.clock.resume())
     }),
     fault('leader paused and isolated with clients', () => pauseIsolated(context, leadingStore(context), 2500)),
-    fault('wall clock jump', () => victim.clock.stepWall(below(context.random, 20_000) - 10_000)),
+    fault('wall clock jump', () => jumpWallClock(context, victim)),
   ]),
   family('slow-disks', 0.3, (context, victim) => {
     const { cluster, random } = context
@@ -79,13 +87,13 @@ export const storeFaultFeatures: readonly Feature[] = [
       fault('slow reads', () => slowReads(context)),
     ]
   }),
-  family('disk-errors', 0.2, (_, victim) => [
+  family('disk-errors', 0.2, (context, victim) => [
     fault('failing disk', () => {
       victim.disk.mood.failing = 0.03
     }),
     fault('sync fails after writing', () => {
       // Slow too, so that more than one write is in flight when a sync fails.
-      Object.assign(victim.disk.mood, { failingLate: 0.05, syncMs: 20 })
+      Object.assign(leadingStore(context).disk.mood, { failingLate: 0.05, syncMs: 20 })
     }),
   ]),
   family('leader-churn', 0.2, (context) => [fault('leadership away and back', () => awayAndBack(context))]),

@@ -128,6 +128,10 @@ export class SimulatedCluster {
     return this.pdMachines.find(({ current }) => current !== undefined)
   }
 
+  get wallOffsetMsMax(): number {
+    return this.#options.wallOffsetMsMax ?? 5000
+  }
+
   get hosts(): Host[] {
     return [...this.machines.map(({ host }) => host), ...this.clients.map(({ host }) => host), ...this.pdHosts]
   }
@@ -179,7 +183,7 @@ export class SimulatedCluster {
     const spread = () => fraction(random) * 2 - 1
     return {
       rate: 1 + spread() * this.#options.driftMax,
-      wallOffsetMs: Math.round(spread() * (this.#options.wallOffsetMsMax ?? 5000)),
+      wallOffsetMs: Math.round(spread() * this.wallOffsetMsMax),
     }
   }
 
