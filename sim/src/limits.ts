@@ -78,6 +78,7 @@ export const tinyLimits: Readonly<Record<string, Readonly<Record<string, readonl
   'raftstore/src/replica/log-gc.ts': { cachedCountMax: counts },
   'raftstore/src/snapshot/apply-snapshot.ts': { batchBytesMax: bytes },
   'raftstore/src/store/consistency-check.ts': { sliceCount: [5, 50] },
+  'raftstore/src/store/log-writer.ts': { writeBytesMax: bytes },
   'raftstore/src/store/raft-store-options.ts': {
     applyingBytesMax: bytes,
     applyBatchBytesMax: [1, 100, 500],

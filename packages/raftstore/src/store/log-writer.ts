@@ -91,11 +91,21 @@ export class LogWriter {
   /** Starts a write with the changes that were added, if one more may be under way. */
   flush(): void {
     if (this.#next.durable.length === 0 || this.#hasFailed) return
-    if (this.#underWay.length >= Math.max(1, this.#poolSize)) return
+    if (this.#underWay.length >= Math.max(1, this.#poolSize) || this.#dependsOnWriteInFlight()) return
     const batch = this.#next
     this.#next = emptyBatch()
     this.#underWay.push(batch)
     void this.#write(batch)
+  }
+
+  /**
+   * A log engine goes on with the next write after one has failed. If both were for the same region, its log would have a gap, or a Raft
+   * state that describes entries which were never written. So each region has at most one write in flight.
+   */
+  #dependsOnWriteInFlight(): boolean {
+    if (this.#underWay.length === 0) return false
+    const regionIds = new Set(this.#next.changes.map(({ regionId }) => regionId))
+    return this.#underWay.some(({ changes }) => changes.some(({ regionId }) => regionIds.has(regionId)))
   }
 
   /** Never rejects, because nobody awaits it. */
@@ -103,11 +113,11 @@ export class LogWriter {
     try {
       const { changes, cuts } = batch
       if (cuts.length === 0) await this.#engine.write(changes, { sync: true })
-      // The engine keeps the order of the calls.
-      else
-        await Promise.all(
-          [0, ...cuts].map((from, at) => this.#engine.write(changes.slice(from, cuts[at]), { sync: true })),
-        )
+      else {
+        // One after another, so that no part is written after an earlier one has failed.
+        for (const [at, from] of [0, ...cuts].entries())
+          await this.#engine.write(changes.slice(from, cuts[at]), { sync: true })
+      }
       batch.isWritten = true
       this.#report()
     } catch (error) {
