@@ -206,6 +206,21 @@ export function decodeRaftState(record: Uint8Array): StoredRaftState {
   return { hardState: { term, vote, commit }, lastIndex: state.lastIndex }
 }
 
+/**
+ * The key (`P`) in the log engine of the id of the last peer that had a term while it was uninitialized. No region record names such a
+ * peer. TiKV has no such key, and logs of earlier versions lack it.
+ */
+export const peerIdKey: Uint8Array = Uint8Array.of(0x50)
+
+export function encodePeerId(id: number): Uint8Array {
+  return metapb.Peer.encode(metapb.Peer.create({ id }))
+}
+
+/** @throws StateRecordError */
+export function decodePeerId(record: Uint8Array): number {
+  return decodeRecord(peerIdKey, () => metapb.Peer.decode(record)).id
+}
+
 function checkRegion(key: Uint8Array, message: metapb.Region): Region {
   if (message.id === 0 || message.regionEpoch === undefined || message.peers.length === 0) {
     throw new StateRecordError(key, 'region without id, epoch or peers')

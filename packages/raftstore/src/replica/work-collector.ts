@@ -1,6 +1,7 @@
 import type { LogIndex, RegionId } from '@stratakv/core'
 import type { HardState, Message, RaftRole, ReadyNumbersNode } from '@stratakv/raft'
 import type { PeerMessage } from '../peer-message.ts'
+import { encodePeerId, peerIdKey } from '../state-records.ts'
 import { logChangesOf } from './log-changes.ts'
 import { type SenderFacts, stamped } from './outgoing-message.ts'
 import type { ReplicaLog } from './replica-log.ts'
@@ -31,6 +32,7 @@ export class WorkCollector {
   readonly #underWay = new UnderWay()
   #applyingIndex: LogIndex
   #isRestoring = false
+  #hasWrittenPeerId = false
   /** For a leader: no snapshot that may still be in flight has a greater index. */
   sentSnapshotIndex: LogIndex = 0
 
@@ -79,8 +81,15 @@ export class WorkCollector {
       this.#applyingIndex = last.index
       reads.committed(last)
     }
+    const { regionId, meta, hardState } = this.#replica
+    const changes = logChangesOf(regionId, ready, hardState, log.lastIndex())
+    // Written even if the hard state is unchanged: an uninitialized peer can repeat a vote that it inherited from an older peer.
+    if (log.lastIndex() === 0 && hardState.term > 0 && !this.#hasWrittenPeerId) {
+      this.#hasWrittenPeerId = true
+      changes.push({ type: 'put', regionId, key: peerIdKey, value: encodePeerId(meta.id) })
+    }
     return {
-      changes: logChangesOf(this.#replica.regionId, ready, this.#replica.hardState, log.lastIndex()),
+      changes,
       messages: this.#outgoing(ready.messages),
       persistedMessages: this.#outgoing(ready.persistedMessages),
       committedEntries,

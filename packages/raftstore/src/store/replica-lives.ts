@@ -26,7 +26,7 @@ import type { Replica } from '../replica/replica.ts'
 import type { ReplicaWork } from '../replica/replica-options.ts'
 import type { IncomingSnapshot } from '../snapshot/apply-snapshot.ts'
 import type { SnapshotExchange } from '../snapshot/snapshot-exchange.ts'
-import { type RegionRecord, raftStateKey } from '../state-records.ts'
+import { decodePeerId, peerIdKey, type RegionRecord, raftStateKey } from '../state-records.ts'
 import type { ApplyLoop, MergeCandidate } from './apply-loop.ts'
 import type { LogWriter } from './log-writer.ts'
 import type { RegionObservers } from './region-observers.ts'
@@ -97,6 +97,9 @@ export class ReplicaLives {
       // Region 0 holds the identity of the store.
       if (id === 0 || replicas.occupant(id) !== undefined) continue
       this.#earlierHardStates.set(id, hardStateOf(await logEngine.get(id, raftStateKey)))
+      // A late split or message must not create an older peer: destroying that peer would erase the term and vote of this one.
+      const peerId = await logEngine.get(id, peerIdKey)
+      if (peerId !== undefined) replicas.markRemovedUpTo(id, decodePeerId(peerId) - 1)
     }
     // No replica may run before all are loaded: applying a merge or a split looks at the others.
     for (const replica of removed) this.destroy(replica)

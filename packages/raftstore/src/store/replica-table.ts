@@ -100,14 +100,19 @@ export class ReplicaTable {
     this.#replicas.delete(id)
     this.#ordered = undefined
     this.#tombstones.set(id, tombstone)
-    if (peer !== undefined) this.#removedPeerIds.set(id, Math.max(peer.id, this.#removedPeerIds.get(id) ?? 0))
+    if (peer !== undefined) this.markRemovedUpTo(id, peer.id)
+  }
+
+  /** Makes {@link isRemoved} true for the region's peers with this id or a smaller one. */
+  markRemovedUpTo(regionId: RegionId, peerId: number): void {
+    this.#removedPeerIds.set(regionId, Math.max(peerId, this.#removedPeerIds.get(regionId) ?? 0))
   }
 
   tombstone(regionId: RegionId): Tombstone | undefined {
     return this.#tombstones.get(regionId)
   }
 
-  /** True when `peer` was removed from this store, or is older than one that was. */
+  /** True when `peer` was removed from this store, or is older than one that has been here. */
   isRemoved(regionId: RegionId, peer: Peer): boolean {
     return peer.id <= (this.#removedPeerIds.get(regionId) ?? 0)
   }

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { StalePeers } from '../../src/agent/stale-peers.ts'
 import { applyStateKey, regionStateKey } from '../../src/keys.ts'
 import { stamped } from '../../src/replica/outgoing-message.ts'
-import { decodeApplyState, decodeRegionRecord } from '../../src/state-records.ts'
+import { decodeApplyState, decodeRegionRecord, encodeRaftState, raftStateKey } from '../../src/state-records.ts'
 import { electionMs, learner, Scenario } from './scenario.ts'
 
 /** Log GC would turn the appends that these tests wait for into snapshots. */
@@ -109,6 +109,86 @@ describe('an uninitialized peer that has heard from a leader', () => {
     )
     await s.run(20)
     expect(s.replica(4)!.term).toBe(term)
+    await s.end()
+  })
+})
+
+describe('the vote of an uninitialized peer', () => {
+  /** Peer 205 has replaced 204 in region 2. Store 4 has heard of neither, and its snapshot of region 1 from before the split is held. */
+  async function startUnaware() {
+    const s = await Scenario.start({ options })
+    const granted: string[] = []
+    s.cluster.network.isLost = ({ regionId, from, to, message }) => {
+      if (from.storeId === 4 && message.type === 'vote-response' && !message.reject)
+        granted.push(`${from.id} for ${to.id}`)
+      return regionId === 2 && (from.storeId === 4 || to.storeId === 4)
+    }
+    const parent = s.holdSnapshots(4, 1)
+    await s.put('x')
+    await s.add(learner(104))
+    await s.until(() => parent.messages.length > 0)
+    await s.split()
+    await s.remove(learner(204), 2)
+    await s.add({ id: 205, storeId: 4, role: 'voter' }, 2)
+    const { term } = s.leader(2)
+    /** Retries, because a request may only destroy an older peer, or arrive during the lease. */
+    const requestVote = async (id: number, candidateId: number) => {
+      const vote = newMessage('vote', id, candidateId, term + 1, { index: 99, logTerm: term })
+      for (let attempt = 0; attempt < 3; attempt++) {
+        s.on(4).store.receive(stamped(vote, s.replica(candidateId - 200, 2)!, { id, storeId: 4, role: 'voter' }))
+        await s.run()
+      }
+    }
+    return {
+      s,
+      parent,
+      requestVote,
+      votesOf: (id: number) => [...new Set(granted)].filter((v) => v.startsWith(`${id}`)),
+    }
+  }
+
+  it('survives a restart and a late split that names an older peer', async () => {
+    const { s, parent, requestVote, votesOf } = await startUnaware()
+    await requestVote(205, 202)
+    await s.restart(4)
+    await s.run(500)
+    parent.release()
+    await s.until(() => s.replica(4)!.region.epoch.version === 2)
+    await requestVote(205, 203)
+    expect(votesOf(205)).toEqual(['205 for 202'])
+    s.heal()
+    await s.run(3 * electionMs)
+    expect([s.replica(4, 2)!.meta.id, s.replica(4, 2)!.hasData, await s.value(4, 'x')]).toEqual([205, true, 'x'])
+    await s.end()
+  })
+
+  it.each(['cast', 'inherited'])(
+    'survives a restart and a late message to an older peer, if it was %s',
+    async (how) => {
+      const { s, requestVote, votesOf } = await startUnaware()
+      if (how === 'inherited') {
+        await requestVote(204, 202)
+        await s.restart(4)
+      }
+      await requestVote(205, 202)
+      await s.restart(4)
+      await requestVote(204, 202)
+      await requestVote(205, 203)
+      expect(votesOf(205)).toEqual(['205 for 202'])
+      await s.end()
+    },
+  )
+
+  it('is read from a log that has no peer id', async () => {
+    const { s, requestVote, votesOf } = await startUnaware()
+    const value = encodeRaftState({ hardState: { term: s.leader(2).term + 1, vote: 202, commit: 0 }, lastIndex: 0 })
+    const { logEngine } = s.on(4).engines
+    const written = logEngine.write([{ type: 'put', regionId: 2, key: raftStateKey, value }], { sync: true })
+    await s.cluster.clock.settle(Promise.resolve(written), electionMs)
+    await s.restart(4)
+    await requestVote(205, 203)
+    await requestVote(205, 202)
+    expect(votesOf(205)).toEqual(['205 for 202'])
     await s.end()
   })
 })
