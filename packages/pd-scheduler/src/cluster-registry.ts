@@ -2,6 +2,7 @@ import type { BootstrapOutcome, Clock, Region, StoreId, StoreLabel, StoreMeta } 
 import { checkBootstrap } from './cluster.ts'
 import {
   InvalidStoreError,
+  InvalidVersionError,
   NotBootstrappedError,
   StoreDestroyedError,
   StoreNotFoundError,
@@ -22,7 +23,7 @@ import {
 import type { ReportedRegions } from './reported-regions.ts'
 import { labelValue } from './schedule/placement/placement-rule.ts'
 import type { PlacementConfig } from './schedule/placement-config.ts'
-import { compareVersions, formatVersion, parseVersion, type SemanticVersion } from './semantic-version.ts'
+import { compareVersions, formatVersion, mayJoin, parseVersion, type SemanticVersion } from './semantic-version.ts'
 import {
   canHoldVoters,
   isLabelKey,
@@ -173,6 +174,11 @@ export class ClusterRegistry {
 
   /** Sets the version of the cluster, also to an older one. */
   async setVersion(version: SemanticVersion): Promise<void> {
+    const lowest = this.stores.lowestVersion()
+    if (lowest !== undefined && !mayJoin(version, lowest)) {
+      const reason = `would keep stores of version ${formatVersion(lowest)} from restarting: upgrade them first`
+      throw new InvalidVersionError(formatVersion(version), reason)
+    }
     await this.#deps.metadata.commit(versionChange(version))
     this.#version = version
   }

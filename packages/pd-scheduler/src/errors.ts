@@ -118,8 +118,8 @@ export class InvalidTimestampError extends StrataError {
 export class InvalidVersionError extends StrataError {
   readonly code = 'PD_INVALID_VERSION'
   readonly text: string
-  constructor(text: string) {
-    super(`"${text}" is no semantic version such as 6.1.0`)
+  constructor(text: string, reason = 'is no semantic version such as 6.1.0') {
+    super(`"${text}" ${reason}`)
     this.text = text
   }
 }

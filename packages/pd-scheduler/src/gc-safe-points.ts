@@ -1,4 +1,12 @@
-import { builtInGcCaller, checkArgument, emptyBytes, externalGcRecord, is, type Timestamp } from '@stratakv/core'
+import {
+  builtInGcCaller,
+  checkArgument,
+  composeTimestamp,
+  emptyBytes,
+  externalGcRecord,
+  is,
+  type Timestamp,
+} from '@stratakv/core'
 import { isBigint } from './argument-checks.ts'
 import { InvalidSafePointError, InvalidServiceError, PdLimitError } from './errors.ts'
 import type { EtcdKv } from './etcd-kv.ts'
@@ -50,6 +58,8 @@ export const gcWorkerServiceId = 'gc_worker'
 /** Key in etcd under which TiDB and TiKV clients look up the transaction safe point, as decimal text. */
 export const savedSafePointKey: Uint8Array = encodeText('/tidb/store/gcworker/saved_safe_point')
 const externalKey = encodeText(externalGcRecord)
+/** Applications may derive a safe point from their own clock. */
+const maxClockSkewMs = 3000
 /** Most services and barriers together. */
 export const servicesMax = 4096
 /** Longest name of a service or barrier, in UTF-16 units. */
@@ -108,10 +118,11 @@ export class GcSafePoints {
     return this.#deps.queue.run(() => this.#saveExternal(isExternal))
   }
 
-  /** Resolves to the safe point in force. See `PlacementDriver.updateGcSafePoint` for `caller`. */
+  /** Resolves to the safe point in force. See `PlacementDriver.updateGcSafePoint` for `caller`. @throws InvalidSafePointError if it is in the future */
   async updateGcSafePoint(asked: Timestamp, caller?: string): Promise<Timestamp> {
     checkArgument('asked', asked, is.uint64)
     checkArgument('caller', caller, is.optional(is.string))
+    this.#checkNotInFuture(asked)
     return this.#deps.queue.run(async () => {
       if (caller === builtInGcCaller && this.isExternal) return this.#gcSafePoint
       // A request below the safe point counts too: that application wants more history than built-in GC keeps.
@@ -142,6 +153,7 @@ export class GcSafePoints {
   ): Promise<{ lowest: ServiceSafePointRecord; ttlSeconds: bigint }> {
     checkArgument('serviceId', serviceId, is.string)
     checkArgument('safePoint', safePoint, is.uint64)
+    if (serviceId === gcWorkerServiceId) this.#checkNotInFuture(safePoint)
     checkArgument('ttlSeconds', ttlSeconds, isBigint)
     return this.#deps.queue.run(async () => {
       checkServiceId(serviceId)
@@ -168,6 +180,12 @@ export class GcSafePoints {
     })
   }
 
+  /** Safe points never go back, and stores reject transactions below them. One in the future would make the cluster unusable until then. */
+  #checkNotInFuture(safePoint: Timestamp): void {
+    const bound = composeTimestamp(this.#deps.unixMs() + maxClockSkewMs, 0)
+    if (safePoint > bound) throw new InvalidSafePointError(safePoint, bound, 'a safe point cannot be in the future')
+  }
+
   state(): GcState {
     return { txnSafePoint: this.txnSafePoint, gcSafePoint: this.#gcSafePoint, barriers: this.#barriers() }
   }
@@ -178,6 +196,7 @@ export class GcSafePoints {
    */
   async advanceTxnSafePoint(target: Timestamp): Promise<TxnSafePointAdvance> {
     checkArgument('target', target, is.uint64)
+    this.#checkNotInFuture(target)
     return this.#deps.queue.run(async () => {
       const oldTxnSafePoint = this.txnSafePoint
       if (target < oldTxnSafePoint)
@@ -205,6 +224,7 @@ export class GcSafePoints {
    */
   async advanceGcSafePoint(target: Timestamp): Promise<{ oldGcSafePoint: Timestamp; newGcSafePoint: Timestamp }> {
     checkArgument('target', target, is.uint64)
+    this.#checkNotInFuture(target)
     return this.#deps.queue.run(async () => {
       if (target > 0n) await this.#saveExternal(true)
       const oldGcSafePoint = this.#gcSafePoint

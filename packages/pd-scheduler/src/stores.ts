@@ -113,14 +113,14 @@ export class StoreBook {
   }
 
   /** The lowest version among live stores, with `changed` in place of its present entry. */
-  lowestVersion(changed: StoreMeta): SemanticVersion | undefined {
+  lowestVersion(changed?: StoreMeta): SemanticVersion | undefined {
     let lowest: SemanticVersion | undefined
     const consider = (meta: StoreMeta) => {
       const version = meta.state === 'tombstone' ? undefined : parseVersion(meta.version)
       if (version !== undefined && (lowest === undefined || compareVersions(version, lowest) < 0)) lowest = version
     }
-    consider(changed)
-    for (const { meta } of this.#records.values()) if (meta.id !== changed.id) consider(meta)
+    if (changed !== undefined) consider(changed)
+    for (const { meta } of this.#records.values()) if (meta.id !== changed?.id) consider(meta)
     return lowest
   }
 }

@@ -9,6 +9,19 @@ async function sample() {
   return made
 }
 
+it('rejects safe points in the future, which could never be lowered again', async () => {
+  const { pd } = await sample()
+  const now = await pd.timestamps(1)
+  const future = now + (60_000n << 18n)
+  await expect(pd.gc.updateGcSafePoint(future)).rejects.toThrow(InvalidSafePointError)
+  await expect(pd.gc.advanceTxnSafePoint(future)).rejects.toThrow(InvalidSafePointError)
+  await expect(pd.gc.advanceGcSafePoint(future)).rejects.toThrow(InvalidSafePointError)
+  await expect(pd.gc.updateService('gc_worker', future, neverExpires)).rejects.toThrow(InvalidSafePointError)
+  expect(pd.gc.isExternal).toBe(false)
+  expect(await pd.gc.updateGcSafePoint(now)).toBe(now)
+  await pd.close()
+})
+
 describe('service safe points', () => {
   it('begin with the one of GC itself, at zero and for ever', async () => {
     const { pd } = await sample()

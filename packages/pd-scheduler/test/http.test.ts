@@ -169,10 +169,10 @@ describe('HTTP paths', () => {
 
   it('show and remove service safe points', async () => {
     const { pd, ask, get, status } = await sample()
-    await pd.updateGcSafePoint(2n ** 60n + 1n)
+    await pd.updateGcSafePoint(2n ** 58n + 1n)
     await pd.gc.updateService('br', 2n ** 61n + 1n, 60n)
     const { body } = (await ask('/pd/api/v1/gc/safepoint'))!
-    expect(body).toContain(`"gc_safe_point": ${2n ** 60n + 1n}\n`)
+    expect(body).toContain(`"gc_safe_point": ${2n ** 58n + 1n}\n`)
     expect(body).toContain(`"safe_point": ${2n ** 61n + 1n}\n`)
     expect((await get('/gc/safepoint')).service_gc_safe_points.length).toBe(2)
     expect(await status('/pd/api/v1/gc/safepoint/br', 'DELETE')).toBe(200)

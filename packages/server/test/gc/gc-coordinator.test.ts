@@ -127,7 +127,7 @@ describe('a run', () => {
   })
 
   it('never goes past the locks it resolved, however far the clients were told', async () => {
-    await pd.gc.advanceTxnSafePoint(aimAt(20 * minute))
+    await pd.gc.advanceTxnSafePoint(aimAt(5 * minute))
     expect(await run()).toMatchObject({ type: 'moved', safePoint: aimAt(0) })
   })
 })
