@@ -35,6 +35,7 @@ import {
   validRunOptions,
   validSnapshotOptions,
   validTxnClientOptions,
+  validWork,
 } from './txn/txn-arguments.ts'
 import {
   type RunOptions,
@@ -192,7 +193,7 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}, ...s
   return {
     raw: new RawClient({ requests: regionsFor('raw'), calls, telemetry, sharesMessages }, options.raw),
     async txn(work, options, ...surplus) {
-      checkArgument('work', work, is.function)
+      checkArgument('work', work, validWork)
       checkArgument('options', options, validRunOptions)
       checkNoSurplus(2, surplus)
       return await txn.run(work, { ...options })

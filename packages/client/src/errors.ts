@@ -190,7 +190,9 @@ export class ApiVersionMismatchError extends ClientError {
     const advice =
       storageVersion === 'V2'
         ? "the cluster stores API V2: connect with a keyspace, such as { keyspace: 'DEFAULT' }"
-        : `the cluster stores API ${storageVersion}, which has no keyspaces: connect without the option keyspace`
+        : storageVersion === 'V1ttl'
+          ? 'the cluster stores API V1ttl, which has neither keyspaces nor transactions: use the raw API without the option keyspace'
+          : `the cluster stores API ${storageVersion}, which has no keyspaces: connect without the option keyspace`
     super(`${advice}. The server says: ${text}`)
     this.storageVersion = storageVersion
     this.text = text

@@ -1,4 +1,4 @@
-import { MiB,  type ByteQuota  } from '@stratakv/core'
+import { type ByteQuota, MiB } from '@stratakv/core'
 
 export interface UnreadRepliesOptions {
   /** Limit for all connections together. Other users of memory may share it, such as answers that are still being made. */

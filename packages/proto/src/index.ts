@@ -7,7 +7,14 @@
  * import { GetRequest } from '@stratakv/proto/kvrpcpb'
  * const bytes = GetRequest.encode(GetRequest.create({ key, version: 5n }))
  */
-export { type DecodeFault, nestingMax, ProtoDecodeError, ProtoEncodeError, ProtoTooLargeError, UnknownPeerRoleError } from './errors.ts'
+export {
+  type DecodeFault,
+  nestingMax,
+  ProtoDecodeError,
+  ProtoEncodeError,
+  ProtoTooLargeError,
+  UnknownPeerRoleError,
+} from './errors.ts'
 export {
   changeDataMethods,
   deadlockMethods,

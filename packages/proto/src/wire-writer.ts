@@ -1,4 +1,4 @@
-import { encodedBytesMax, ProtoTooLargeError, ProtoEncodeError } from './errors.ts'
+import { encodedBytesMax, ProtoEncodeError, ProtoTooLargeError } from './errors.ts'
 
 const cell64 = new BigUint64Array(1)
 const cellSigned64 = new BigInt64Array(cell64.buffer)

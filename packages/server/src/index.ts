@@ -26,6 +26,7 @@ export {
 } from '@stratakv/dashboard'
 export { readToken, replaceToken } from './access/cluster-token.ts'
 export { txnRecordKindOf } from './api-move/obstacles.ts'
+export type { StoredPair } from './api-move/region-scan.ts'
 export type { ChangeData } from './change-data.ts'
 export { ClusterApiVersionError } from './cluster-api-version.ts'
 export { composeNode, LogEngineMissingError, tikvVersion } from './compose-node.ts'

@@ -14,6 +14,7 @@ import {
   ClosedError,
   checkArgument,
   checkNoSurplus,
+  InvalidArgumentError,
   is,
   type KvEngine,
   type MethodBinding,
@@ -62,7 +63,7 @@ import { storeTransport } from './store-transport.ts'
 import { productVersion } from './version.ts'
 
 export interface StorageNodeOptions {
-  /** The data directory. Wins over `storage.data-dir`. Ignored with `storage.engine = "memory"`. */
+  /** The data directory. Wins over `storage.data-dir`. Rejected with `storage.engine = "memory"`. */
   readonly dataDir?: string
   /** Keys that are left out have their defaults. Sizes are in bytes, durations in milliseconds. `checkConfig` reads a file's values. */
   readonly config?: Partial<Config>
@@ -90,7 +91,7 @@ export interface StorageNodeOptions {
 }
 
 const validOptions: Check = is.options<StorageNodeOptions>({
-  dataDir: is.nonEmptyString,
+  dataDir: is.satisfying('a path', (value) => typeof value === 'string' && value !== '' && !value.includes('\0')),
   config: is.record,
   configFile: is.nonEmptyString,
   logger: validLogger,
@@ -152,6 +153,12 @@ export class StorageNode implements AsyncDisposable {
     checkNoSurplus(1, surplus)
     const given = options.dataDir === undefined ? {} : { 'storage.data-dir': options.dataDir }
     const config = await nodeConfig({ ...options.config, ...given })
+    if (options.dataDir !== undefined && config['storage.engine'] === 'memory') {
+      throw new InvalidArgumentError(
+        'options.dataDir',
+        'cannot be used with the memory engine, which writes nothing to disk',
+      )
+    }
     const logger = options.logger ?? silentLogger()
     const clock = systemClock()
     const random = systemRandom()

@@ -54,7 +54,7 @@ const ttlSeconds = {
 const paging = { pageCount: count, keyOnly: flag }
 const runOptions = options({
   mode: oneOf('optimistic', 'pessimistic'),
-  lockWaitMs: duration,
+  lockWaitMs: unset(duration),
   asyncCommit: flag,
   onePhaseCommit: flag,
   entryCountMax: large,

@@ -75,6 +75,11 @@ describe('arguments of the client', () => {
     await expectInvalid('options.ttlSeconds', () => node.raw.batchPut([], { ttlSeconds: 1 } as never))
     // @ts-expect-error Transactional keys have no TTL.
     await expectInvalid('arguments[2]', () => node.txn((txn) => txn.put('a', 'a', { ttlSeconds: 1 })))
+    await expectInvalid('options.dataDir', () => StorageNode.open({ config, dataDir: 'unused' }))
+    await expectInvalid('options.dataDir', () => StorageNode.open({ dataDir: 'a\0' }))
+    await expectInvalid('options.lockWaitMs', () => node.txn(() => {}, { lockWaitMs: 1 }))
+    await expectInvalid('work', () => node.txn(function* () {}))
+    await expectInvalid('options.keepFor.name', () => node.changes({ keepFor: { name: 'a'.repeat(2000), seconds: 1 } }))
     await expectInvalid('options.ageMs', () => node.snapshot({ at: 1n, ageMs: 1 }))
     await expectInvalid('options.start', () => node.changes({ start: 'b', end: 'a' }))
   })

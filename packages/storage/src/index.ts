@@ -73,6 +73,7 @@ export {
 } from './gc/gc-worker.ts'
 export { SafePointGuard, type SafePointGuardDeps } from './gc/safe-point-guard.ts'
 export { type TtlSweepEvent, TtlSweeper, type TtlSweeperDeps } from './gc/ttl-sweeper.ts'
+export type { MaxTs, MaxTsDeps } from './max-ts.ts'
 export { RawStore, type RawStoreDeps, type RawStoreOptions } from './raw.ts'
 export type {
   RawBatchDeleteRequest,

@@ -43,7 +43,7 @@ export class BankWorkload implements Workload {
         if (this.#mode === 'optimistic') {
           await client.txn(async (txn) => move(txn, accounts, await txn.batchGet(accounts), amount))
         } else {
-          const options = { mode: this.#mode, lockWaitMs: lockWaitMsMax }
+          const options = { mode: this.#mode, lockWaitMs: this.#mode === 'pessimistic' ? lockWaitMsMax : undefined }
           await client.txn(async (txn) => move(txn, accounts, await txn.lock(accounts), amount), options)
         }
       }

@@ -75,7 +75,13 @@ export const validChangesOptions = is.options<ChangesOptions>({
   ...keyRangeShape,
   from: is.uint64,
   kind: is.oneOf('raw', 'txn'),
-  keepFor: is.object<HistoryFor>({ name: is.nonEmptyString, seconds: is.integer(1) }),
+  keepFor: is.object<HistoryFor>({
+    name: is.satisfying(
+      'a string of 1 to 256 characters',
+      (name) => typeof name === 'string' && /^.{1,256}$/s.test(name),
+    ),
+    seconds: is.integer(1),
+  }),
   signal: is.abortSignal,
   bufferBytesMax: is.integer(0),
   checkpointIntervalMs: is.number(0),

@@ -5,6 +5,12 @@ import type { LockResolverOptions } from './lock-resolver.ts'
 import type { LockSweepOptions } from './lock-sweep.ts'
 import type { RunOptions, SnapshotAtOptions, TxnClientOptions } from './txn-client.ts'
 
+/** The body of a generator would never run, and the empty transaction would commit. */
+export const validWork = is.satisfying(
+  'a function that is not a generator',
+  (value) => typeof value === 'function' && !Object.prototype.toString.call(value).includes('Generator'),
+)
+
 export const validRunOptions = is.options<RunOptions>({
   mode: is.oneOf('optimistic', 'pessimistic'),
   signal: is.abortSignal,

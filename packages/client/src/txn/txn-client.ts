@@ -138,6 +138,9 @@ export class TxnClient {
     mode,
     ...options
   }: RunOptions<Mode> = {}): Promise<TransactionByMode[Mode]> {
+    if (mode !== 'pessimistic' && options.lockWaitMs !== undefined) {
+      throw new InvalidArgumentError('options.lockWaitMs', "needs mode: 'pessimistic'")
+    }
     const beganAt = this.#env.clock.now()
     const startTs = await this.timestamp({ signal })
     const txn = { startTs, beganAt }
