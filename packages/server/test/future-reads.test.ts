@@ -90,6 +90,19 @@ it('does not acknowledge a commit timestamp that PD cannot confirm', async () =>
   await expect(prewrite(await now())).rejects.toThrow(WriteOutcomeUnknownError)
 })
 
+it('can commit a secondary that was locked above a future read before its request fell back to two phases', async () => {
+  const startTs = await now()
+  const primary = Uint8Array.of(0)
+  const mutations = [key, Uint8Array.of(2)].map((key) => ({ kind: 'put' as const, key, value: key }))
+  // An earlier attempt has left an ordinary lock on the second key.
+  await prewrite(startTs, { primary, mutations: mutations.slice(1) })
+  world.link.responseDelayMs = 5
+  await get(await ahead(400))
+  expect((await prewrite(startTs, { primary, mutations, asyncCommitSecondaries: [] })).minCommitTs).toBe(0n)
+  await commit(startTs, await now())
+  expect(await get(await now())).toEqual(key)
+})
+
 it('does not push the commit of a locked transaction into the future', async () => {
   const { node, context, settle } = world
   const lockTs = await now()

@@ -150,16 +150,20 @@ export function prewriteCommand(request: PrewriteRequest): WriteCommand<Prewrite
       expectedForUpdateTs,
     }),
   )
+  let prewriter: Prewriter | undefined
   const command = txnCommand({
     name: 'prewrite',
     purpose: 'normal',
     context: request.context,
     keys: mutations.map(({ key }) => key),
     extraWriteBytes: mutations.reduce((sum, { value }) => sum + value.length + request.primary.length, 0),
-    decide: (reader, env) => new Prewriter(request, mutations, env).decide(reader),
+    decide(reader, env) {
+prewriter = new Prewriter(request, mutations, env)
+return prewriter.decide(reader)
+},
   })
   if (request.tryOnePhase || request.asyncCommitSecondaries !== undefined) {
-    command.commitWaitTs = ({ minCommitTs, onePhaseCommitTs }) => commitWaitTs(request, onePhaseCommitTs || minCommitTs)
+    command.commitWaitTs = ({ minCommitTs, onePhaseCommitTs }) => commitWaitTs(request, onePhaseCommitTs || minCommitTs || (prewriter?.minCommitTsBeforeFallback ?? 0n))
   }
   return command
 }
@@ -193,6 +197,11 @@ class Prewriter implements CommitTimestamps {
   private triesOnePhase: boolean
   /** Greatest `minCommitTs` of the keys so far; 0 after the request has fallen back to two phases. */
   private minCommitTs: Timestamp = 0n
+  /**
+   * Keys that were locked before a fallback keep their `minCommitTs`, which the client never learns. PD must reach it before the response:
+   * otherwise the primary could commit at a timestamp that these keys reject forever.
+   */
+  minCommitTsBeforeFallback: Timestamp = 0n
 
   constructor(request: PrewriteRequest, mutations: readonly KeyMutation[], env: CommandEnv) {
     this.request = request
@@ -294,6 +303,7 @@ class Prewriter implements CommitTimestamps {
 
   /** Gives up async and one-phase commit. The locks are ordinary ones from here on, and the client commits them in a second phase. */
   private fallBack(): void {
+    this.minCommitTsBeforeFallback = this.minCommitTs
     this.minCommitTs = 0n
     this.secondaries = undefined
     this.triesOnePhase = false
