@@ -106,6 +106,12 @@ describe('placement driver client at a change of the leader', () => {
     await pds.clock.advance(2000)
     expect(pds.reportStreams).toEqual([first, second])
     expect(renewedCount).toBe(1)
+    // The stream can also break while the leader stays the same (tikv#13094).
+    pds.views.clear()
+    pds.stop(second)
+    pds.start(second)
+    await pds.clock.advance(2000)
+    expect(pds.reportStreams).toEqual([first, second, second])
     heartbeats.close()
     pd.close()
     pds.clock.assertIdle()

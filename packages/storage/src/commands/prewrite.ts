@@ -158,12 +158,13 @@ export function prewriteCommand(request: PrewriteRequest): WriteCommand<Prewrite
     keys: mutations.map(({ key }) => key),
     extraWriteBytes: mutations.reduce((sum, { value }) => sum + value.length + request.primary.length, 0),
     decide(reader, env) {
-prewriter = new Prewriter(request, mutations, env)
-return prewriter.decide(reader)
-},
+      prewriter = new Prewriter(request, mutations, env)
+      return prewriter.decide(reader)
+    },
   })
   if (request.tryOnePhase || request.asyncCommitSecondaries !== undefined) {
-    command.commitWaitTs = ({ minCommitTs, onePhaseCommitTs }) => commitWaitTs(request, onePhaseCommitTs || minCommitTs || (prewriter?.minCommitTsBeforeFallback ?? 0n))
+    command.commitWaitTs = ({ minCommitTs, onePhaseCommitTs }) =>
+      commitWaitTs(request, onePhaseCommitTs || minCommitTs || (prewriter?.minCommitTsBeforeFallback ?? 0n))
   }
   return command
 }
