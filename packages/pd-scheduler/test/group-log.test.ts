@@ -3,7 +3,7 @@ import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import type { Entry, NumberedReady, Snapshot } from '@stratakv/raft'
 import { openRaftEngine } from '@stratakv/raft-engine'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { GroupLog } from '../src/member/group-log.ts'
 import { firstProgress, type GroupProgress, noProgress } from '../src/member/group-records.ts'
 import { MemberLogError } from '../src/member/member-errors.ts'
@@ -43,6 +43,16 @@ function written(term: number, first: number, last: number): NumberedReady {
 const progressAt = (index: number, term: number): GroupProgress => ({ ...firstProgress([7]), index, term })
 
 describe('the log of a member', () => {
+  it('writes no later entries after a write has failed', async () => {
+    const engine = await openEngine(createMemoryDisk({ random: seededRandom(1) }))
+    await GroupLog.create(engine, firstProgress([7]))
+    const log = await GroupLog.open(engine, progressAt(1, 1), neverAsked)
+    vi.spyOn(engine, 'write').mockRejectedValueOnce(new Error('disk full'))
+    await Promise.allSettled([log.write(written(2, 2, 3)), log.write(written(2, 4, 5))])
+    await expect(log.write(written(2, 6, 6))).rejects.toThrow('disk full')
+    expect((await GroupLog.open(engine, progressAt(1, 1), neverAsked)).storage.lastIndex()).toBe(1)
+  })
+
   it('is as it was, or as the snapshot has it, after a crash while a snapshot replaces it', async () => {
     const dice = seededRandom(1)
     const disk = createMemoryDisk({ random: seededRandom(2) })

@@ -52,6 +52,10 @@ class ReadableLog extends MemoryRaftStorage {
 export class GroupLog {
   readonly storage: MemoryRaftStorage
   readonly #engine: RaftLogEngine
+  /** The last write to the engine. Once it has rejected, all later ones do. */
+  #lastWrite: Promise<unknown> = Promise.resolve()
+  /** The changes that wait for the write in flight. */
+  #queued: { readonly changes: RaftLogChange[]; sync: boolean } | undefined
   #state: LogState
   /** Size of the entries' data. It counts entries that were replaced until the log is cut. */
   #entryBytes: number
@@ -114,7 +118,7 @@ export class GroupLog {
     if (first !== undefined) {
       changes.push({ type: 'append', regionId, firstIndex: first.index, entries: entries.map(encodeEntry) })
     }
-    return this.#engine.write([...changes, putState(this.#state)], { sync: true })
+    return this.#enqueue([...changes, putState(this.#state)], { sync: true })
   }
 
   /**
@@ -131,12 +135,12 @@ export class GroupLog {
     this.#entryBytes = 0
     const { commit } = this.#state
     this.#state = { ...this.#state, ...hardState, commit, restoring: index }
-    await this.#engine.write([putState(this.#state)], { sync: true })
+    await this.#enqueue([putState(this.#state)], { sync: true })
     // After a crash here, the member goes on with its old metadata and its old log.
     await replaceMetadata()
     // After a crash here, `open` empties the log.
     this.#state = restored(this.#state, { index, term })
-    await this.#engine.write([{ type: 'clean', regionId }, putState(this.#state)], { sync: true })
+    await this.#enqueue([{ type: 'clean', regionId }, putState(this.#state)], { sync: true })
   }
 
   /**
@@ -164,12 +168,27 @@ export class GroupLog {
     this.storage.compact(index)
     this.#entryBytes = dataBytes(this.#entriesFrom(index + 1))
     this.#state = { ...this.#state, base: { index, term } }
-    await this.#engine.write([{ type: 'compact', regionId, index: index + 1 }, putState(this.#state)], { sync: false })
+    await this.#enqueue([{ type: 'compact', regionId, index: index + 1 }, putState(this.#state)], { sync: false })
   }
 
   /** Frees disk space. Resolves to true when old entries of this log are in the way. */
   async purge(): Promise<boolean> {
     return (await this.#engine.purge()).length > 0
+  }
+
+  /** One write at a time: the engine goes on after a failed write, and the next one would leave a gap in the log. */
+  #enqueue(changes: readonly RaftLogChange[], { sync }: { readonly sync: boolean }): Promise<unknown> {
+    if (this.#queued === undefined) {
+      const batch = { changes: [], sync }
+      this.#queued = batch
+      this.#lastWrite = this.#lastWrite.then(() => {
+        this.#queued = undefined
+        return this.#engine.write(batch.changes, { sync: batch.sync })
+      })
+    }
+    this.#queued.changes.push(...changes)
+    this.#queued.sync ||= sync
+    return this.#lastWrite
   }
 
   #entriesFrom(index: LogIndex): readonly Entry[] {
