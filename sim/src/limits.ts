@@ -96,6 +96,7 @@ export const tinyLimits: Readonly<Record<string, Readonly<Record<string, readonl
   'server/src/edge/change-data/event-feed.ts': { eventsPauseCount: counts },
   'server/src/edge/change-data/event-message.ts': { messageBytesMax: bytes },
   'server/src/gc/gc-coordinator.ts': { clientCacheMs: [] },
+  'server/src/memory-shares.ts': { recordCacheBytesMost: [16_384, 65_536] },
   'storage/src/commands/command-pace.ts': { keysPerLook: counts },
   'storage/src/commands/lock-sweep.ts': { resolveBatchLockCount: counts },
   'storage/src/commands/prewrite.ts': { bulkCheckMutationCountMin: [1, 2] },

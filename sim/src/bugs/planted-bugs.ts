@@ -152,7 +152,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'storage/src/command-scheduler.ts',
     find: 'epoch: snapshot.region?.epoch, term: snapshot.term }',
     replacement: 'epoch: snapshot.region?.epoch }',
-    hunt: { features: ['register', 'leader-churn'], only: true },
+    hunt: { features: ['register', 'leader-churn', 'no-record-cache'], only: true },
   },
   {
     name: 'refusal-after-proposal',

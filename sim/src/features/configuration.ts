@@ -57,4 +57,11 @@ export const configurationFeatures: readonly Feature[] = [
       }
     },
   },
+  {
+    // The cache holds all keys of a seed, so with it hardly any read waits for a slow disk.
+    name: 'no-record-cache',
+    kind: 'setup',
+    chance: 0.3,
+    create: () => ({ cluster: { limits: { 'server/src/memory-shares.ts#recordCacheBytesMost': 0 } } }),
+  },
 ]

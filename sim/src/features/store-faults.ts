@@ -155,6 +155,7 @@ async function awayAndBack(context: FeatureContext): Promise<void> {
       { from: away, to: home },
     ]) {
       if (!(await transferLeadership(cluster, region, transfer, 80))) break
+      if (cluster.pd.regions.byId(region.id)?.leader?.id === transfer.to.id) context.count('leader transfer')
       await cluster.clock.advance(below(random, 80))
     }
     await cluster.clock.advance(below(random, 30))

@@ -62,11 +62,11 @@ export class AbandonedTransactionsWorkload implements Workload {
     const draw = (role: string) => `${feedPrefix}${pick(random, feedLetters)}/${role}`
     const [primary, secondary, stray] = [draw('primary'), draw('secondary'), draw('stray')]
     const write = (key: string) => client.txn((txn) => txn.put(key, 'rival'))
-    // The store calculates the timestamp of this commit, which can therefore equal the next start timestamp.
-    if (below(random, 4) > 0) await write(primary)
+    const [earlierTs, startTs] = [await client.timestamp(), await client.timestamp()]
+    if (below(random, 4) > 0) await this.#commitAt(primary, earlierTs, startTs)
     const mode = pick(random, ['optimistic', 'pessimistic', 'async-commit'] as const)
     const attempt: Attempt = {
-      startTs: await client.timestamp(),
+      startTs,
       keys: [primary, secondary],
       mode,
       outcome: 'uncommitted',
@@ -80,10 +80,25 @@ export class AbandonedTransactionsWorkload implements Workload {
       if (at !== stallAt && below(random, 8) > 0) continue
       await sleep(clock, lockTtl / 2 + below(random, 3 * lockTtl))
       if (below(random, 2) === 0) await write(pick(random, [primary, secondary, stray, stray]))
-      else await (await client.snapshot()).batchGet([primary, secondary])
-      for (const earlier of steps.slice(0, at + 1)) if (below(random, 2) === 0) await earlier()
+      else await (await client.snapshot()).get(pick(random, [primary, secondary, secondary]))
+      for (const earlier of steps.slice(0, at + 1)) if (below(random, 4) > 0) await earlier()
     }
     return attempt
+  }
+
+  /** A calculated commit timestamp can equal the start of another transaction, whose rollback record then has the same key. */
+  async #commitAt(key: string, startVersion: Timestamp, minCommitTs: Timestamp): Promise<void> {
+    const primaryLock = this.#requests.keyOf(key)
+    const mutations = [Mutation.create({ op: Op.Put, key: primaryLock, value: new TextEncoder().encode('earlier') })]
+    const request = PrewriteRequest.create({
+      mutations,
+      primaryLock,
+      startVersion,
+      minCommitTs,
+      lockTtl,
+      tryOnePc: true,
+    })
+    await this.#requests.send(key, tikvMethods.kvPrewrite, request)
   }
 
   #stepsOf(attempt: Attempt, stray: string, client: TikvClient): Step[] {

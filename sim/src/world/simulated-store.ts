@@ -20,6 +20,7 @@ import {
   PdConnection,
   storeMethods,
 } from '@stratakv/server'
+import { pick } from '../pick.ts'
 import { EngineDebt } from './engine-debt.ts'
 import { openLoggedEngine } from './logged-engine.ts'
 import { MachineDisk, soundDisk } from './machine-disk.ts'
@@ -29,7 +30,9 @@ import type { SimulatedServers } from './simulated-rpc.ts'
 import type { StoreLinks } from './store-link.ts'
 
 /** From the failure of a store until its process has ended. */
-const lingeringMs = 50
+const lingeringMs = [50, 3000]
+/** From then until its supervisor restarts it. */
+const restartDelayMs = 3000
 
 /** What closing may take beyond `server.graceful-shutdown-timeout`: this, and so many syncs of the disk. */
 const closingSpareMs = 1000
@@ -72,6 +75,8 @@ export class StoreMachine {
   /** A real node has this in the marker of its data directory. */
   #clusterId: ClusterId | undefined
   #isClosing = false
+  /** Ends a process whose store has failed, if it still runs. */
+  #exitFailed = () => {}
   #unlink: (() => void)[] = []
   storeId: StoreId | undefined
   /** Why it did not start, or stopped by itself. */
@@ -96,6 +101,7 @@ export class StoreMachine {
 
   /** Does not wait for it to be up: what it needs may not be there. */
   start(): void {
+    this.#exitFailed()
     if (!this.#clock.isKilled) return
     const clock = new ProcessClock(this.#deps.world, this.#clockOptions)
     this.#clock = clock
@@ -174,7 +180,8 @@ export class StoreMachine {
     if (clock.isKilled) return
     void node.failed.then(async (error) => {
       // Who has called a store that fails still gets an answer from it, and the answer has to be true.
-      await sleep(clock, lingeringMs)
+      if (!clock.isKilled) this.#exitFailed = () => this.#stopped(clock, error)
+      await sleep(clock, pick(this.#deps.random, lingeringMs))
       this.#stopped(clock, error)
     })
     const onUnexpectedError = (path: string, error: unknown) => {
@@ -197,6 +204,7 @@ export class StoreMachine {
     if (clock !== this.#clock || clock.isKilled) return
     this.failures.push(error)
     this.crash()
+    this.#deps.world.after(restartDelayMs, () => this.start())
   }
 
   /**
