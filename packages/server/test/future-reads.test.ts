@@ -126,3 +126,18 @@ it('sends PD a few requests a second, however many reads there are', async () =>
   }
   expect(world.link.requestCount).toBeLessThanOrEqual(5)
 })
+
+it('writes no lock above a future read when a one-phase commit falls back, because a retry would not wait for PD', async () => {
+  const startTs = await now()
+  const primary = Uint8Array.of(0)
+  const mutations = [key, Uint8Array.of(2)].map((key) => ({ kind: 'put' as const, key, value: key }))
+  await prewrite(startTs, { primary, mutations: mutations.slice(1) })
+  world.link.responseDelayMs = 5
+  await get(await ahead(400))
+  const request = { context: world.context, mutations, primary, startTs, lockTtlMs: 3000, tryOnePhase: true }
+  const lostResponse = world.node.storage.execute(prewriteCommand(request))
+  await prewrite(startTs, { primary })
+  await commit(startTs, await now())
+  expect(await get(await now())).toEqual(key)
+  await world.settle(lostResponse)
+})

@@ -150,21 +150,16 @@ export function prewriteCommand(request: PrewriteRequest): WriteCommand<Prewrite
       expectedForUpdateTs,
     }),
   )
-  let prewriter: Prewriter | undefined
   const command = txnCommand({
     name: 'prewrite',
     purpose: 'normal',
     context: request.context,
     keys: mutations.map(({ key }) => key),
     extraWriteBytes: mutations.reduce((sum, { value }) => sum + value.length + request.primary.length, 0),
-    decide(reader, env) {
-      prewriter = new Prewriter(request, mutations, env)
-      return prewriter.decide(reader)
-    },
+    decide: (reader, env) => new Prewriter(request, mutations, env).decide(reader),
   })
   if (request.tryOnePhase || request.asyncCommitSecondaries !== undefined) {
-    command.commitWaitTs = ({ minCommitTs, onePhaseCommitTs }) =>
-      commitWaitTs(request, onePhaseCommitTs || minCommitTs || (prewriter?.minCommitTsBeforeFallback ?? 0n))
+    command.commitWaitTs = ({ minCommitTs, onePhaseCommitTs }) => commitWaitTs(request, onePhaseCommitTs || minCommitTs)
   }
   return command
 }
@@ -199,10 +194,10 @@ class Prewriter implements CommitTimestamps {
   /** Greatest `minCommitTs` of the keys so far; 0 after the request has fallen back to two phases. */
   private minCommitTs: Timestamp = 0n
   /**
-   * Keys that were locked before a fallback keep their `minCommitTs`, which the client never learns. PD must reach it before the response:
+   * Keys that were locked before a fallback keep their `minCommitTs`, which the client never learns. PD must reach it before they are written:
    * otherwise the primary could commit at a timestamp that these keys reject forever.
    */
-  minCommitTsBeforeFallback: Timestamp = 0n
+  private minCommitTsBeforeFallback: Timestamp = 0n
 
   constructor(request: PrewriteRequest, mutations: readonly KeyMutation[], env: CommandEnv) {
     this.request = request
@@ -279,7 +274,15 @@ class Prewriter implements CommitTimestamps {
     }
     if (failedAssertion !== undefined && locked.length === 0) throw failedAssertion
     if (locked.length > 0) return this.nothingWritten({ locked, minCommitTs: 0n, onePhaseCommitTs: 0n })
+    yield* this.awaitFallbackTs()
     return this.prewritten()
+  }
+
+  private *awaitFallbackTs(): Steps<void> {
+    const { bound } = this.env.concurrency
+    const timestamp = commitWaitTs(this.request, this.minCommitTsBeforeFallback)
+    if (bound.isIssued(timestamp) || (yield* wait(bound.awaitIssued(timestamp)))) return
+    throw new MaxTimestampNotSyncedError(this.request.context.kv.regionId)
   }
 
   private *prewriteOne(
@@ -304,7 +307,7 @@ class Prewriter implements CommitTimestamps {
 
   /** Gives up async and one-phase commit. The locks are ordinary ones from here on, and the client commits them in a second phase. */
   private fallBack(): void {
-    this.minCommitTsBeforeFallback = this.minCommitTs
+    this.minCommitTsBeforeFallback ||= this.minCommitTs
     this.minCommitTs = 0n
     this.secondaries = undefined
     this.triesOnePhase = false
