@@ -184,6 +184,7 @@ async function live(
   await clock.settle(Promise.all(running), callMsMax)
   await until(cluster, commandMsMax, () => unendedCommands(cluster))
   for (const workload of workloads) {
+    while (workload.catchUp && (await clock.settle(workload.catchUp(first.client), callMsMax)));
     violations.push(...(await clock.settle(workload.check(first.client), callMsMax)))
   }
   // Replicas that have diverged would be waited for until the deadline.

@@ -29,14 +29,15 @@ export class ChangeReplay {
     return this.#checkpoint
   }
 
-  /** Waits for the next batch, and returns its changes by key. An error means that the stream has ended, which it must not. */
-  async next(client: TikvClient): Promise<void> {
+  /** Applies the next batch and returns its number of changes. Rejects if the stream ends, which it must not. */
+  async next(client: TikvClient): Promise<number> {
     this.#batches ??= client
       .changes({ ...this.#keys, from: this.#checkpoint })
       .batches()
       [Symbol.asyncIterator]()
     const { value } = await this.#batches.next()
     this.#apply(value)
+    return value.changes.length
   }
 
   #apply({ changes, checkpoint }: ChangeBatch): void {

@@ -30,6 +30,7 @@ export class ChangeStreamWorkload implements Workload {
   readonly #pauseMsMax: number
   #replays: ChangeReplay[] = []
   #valueCount = 0
+  #finalTs: bigint | undefined
 
   constructor(random: SeededRandom) {
     this.#bufferSizes = [1000 + below(random, 3000), 3000 + below(random, 6000), pick(random, [20_000, undefined])]
@@ -88,10 +89,17 @@ export class ChangeStreamWorkload implements Workload {
     this.#broken.push(...replay.differences(stored))
   }
 
-  async check(client: TikvClient): Promise<string[]> {
-    const now = await client.timestamp()
+  async catchUp(client: TikvClient): Promise<boolean> {
+    this.#finalTs ??= await client.timestamp()
     for (const replay of this.#replays) {
-      while (replay.checkpoint < now) await replay.next(client)
+      // Only a delivered change counts as progress: a checkpoint could creep forward forever.
+      while (replay.checkpoint < this.#finalTs) if ((await replay.next(client)) > 0) return true
+    }
+    return false
+  }
+
+  async check(client: TikvClient): Promise<string[]> {
+    for (const replay of this.#replays) {
       await replay.leave()
       await this.#compareSnapshot(client, replay)
     }

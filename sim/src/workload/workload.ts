@@ -27,6 +27,11 @@ export interface Workload {
   prepare(client: TikvClient): Promise<void>
   /** One operation. Throws only what must never happen. */
   step(by: WorkloadClient): Promise<void>
+  /**
+   * Consumes part of a finite backlog before `check`, and resolves to false once it is empty. Each call has a deadline
+   * of its own, so that a stall fails the seed and a long backlog does not.
+   */
+  catchUp?(client: TikvClient): Promise<boolean>
   /** When all is well again and nobody calls any more: what was broken, for people. */
   check(client: TikvClient): Promise<string[]>
 }
