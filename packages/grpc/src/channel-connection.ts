@@ -107,7 +107,10 @@ export class ChannelConnection {
       this.#retryAt = this.#deps.clock.now() + waitMs * (0.8 + fraction(this.#deps.random) / 5)
       for (const each of attempt.takers) each.refuse(this.#unreachable())
     }
+    let url: URL
     try {
+      // Addresses also come from PD, so a malformed one must fail like an unreachable one.
+      url = new URL(`${this.#deps.security === undefined ? 'http' : 'https'}://${this.#address}`)
       attempt.socket = await this.#openSocket()
     } catch (error) {
       fail(error)
@@ -119,7 +122,7 @@ export class ChannelConnection {
       return
     }
     const { socket } = attempt
-    const session = connectHttp2(`${this.#deps.security === undefined ? 'http' : 'https'}://${this.#address}`, {
+    const session = connectHttp2(url, {
       createConnection: () => socket,
       settings: { enablePush: false, initialWindowSize: streamWindowBytes },
       // Memory is already limited by the receive windows and by the callers that write. Node's

@@ -52,6 +52,16 @@ const failureOf = (call: unknown) =>
     .catch((error) => error)
 
 describe('gRPC channel', () => {
+  it.each(['127.0.0.1.5:20160', ' 127.0.0.1:1', '127.0.0.1:1,127.0.0.1:2', '127.0.0.1:99999'])(
+    'fails a call to the malformed address "%s" with UNAVAILABLE',
+    async (address) => {
+      const error = await failureOf(channel().unary(address, get, message))
+      expect(error).toBeInstanceOf(RpcStatusError)
+      expect(error.status).toBe(rpcStatus.unavailable)
+      expect(error.message).toContain(address)
+    },
+  )
+
   it('says that the server has gone, not that something is wrong inside, when it says goodbye and breaks off', async () => {
     let arrive = () => {}
     const { server, address } = await serve(
