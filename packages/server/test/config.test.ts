@@ -221,6 +221,8 @@ describe('configuration values', () => {
   it('given by a program are checked too', () => {
     expect(completeConfig({ 'storage.reserve-space': 5 })).toEqual({ ...defaultConfig(), 'storage.reserve-space': 5 })
     expect(() => completeConfig({ 'server.addr': 'nonsense' })).toThrow(ConfigValueError)
+    expect(() => completeConfig({ 'server.advertise-addr': '10.0.0.1.5:20160' })).toThrow(ConfigValueError)
+    expect(() => completeConfig({ 'pd.endpoints': ['10.0.0.256:2379'] })).toThrow(ConfigValueError)
     expect(() => completeConfig({ 'raftstore.raft-entry-max-size': 1.5 })).toThrow(/raftstore.raft-entry-max-size/)
     expect(() => completeConfig({ 'raftstore.pd-heartbeat-tick-interval': 1000.5 })).toThrow(/milliseconds/)
     expect(() => completeConfig({ 'server.address': '127.0.0.1:0' } as object)).toThrow(/server\.addr is/)

@@ -46,6 +46,11 @@ export function optionalPath(
   }
 }
 
+/** Connections are made by URL, so a host such as `10.0.0.1.5` could never be reached. */
+function isAddress(value: unknown): value is string {
+  return typeof value === 'string' && parseAddress(value) !== undefined && URL.canParse(`http://${value}`)
+}
+
 /** An address, `host:port`. With `optional` it may be `""`, and `whenEmpty` says what that means. */
 export function address(
   defaultValue: string,
@@ -58,7 +63,7 @@ export function address(
     doc,
     parse(key, value) {
       if (value === '' && optional !== undefined) return ''
-      if (typeof value !== 'string' || parseAddress(value) === undefined) throw new ConfigValueError(key, value, takes)
+      if (!isAddress(value)) throw new ConfigValueError(key, value, takes)
       return value
     },
     show: (value) => value,
@@ -197,8 +202,7 @@ export function addresses(doc: string): ConfigKey<readonly string[]> {
     default: [],
     doc,
     parse(key, value) {
-      const isList =
-        Array.isArray(value) && value.every((at) => typeof at === 'string' && parseAddress(at) !== undefined)
+      const isList = Array.isArray(value) && value.every(isAddress)
       if (!isList) throw new ConfigValueError(key, value, 'a list of addresses such as ["127.0.0.1:2379"]')
       return value as readonly string[]
     },
