@@ -36,7 +36,7 @@ function put(fields: Partial<kvrpcpb.RawPutRequest>) {
 
 const putWith = (fields: Partial<kvrpcpb.Context>) => put({ context: { ...served.route.context, ...fields } })
 
-function prewrite(mutation: Partial<kvrpcpb.Mutation>) {
+function prewrite(mutation: Partial<kvrpcpb.Mutation>, fields: Partial<kvrpcpb.PrewriteRequest> = {}) {
   const key = mutation.key ?? bytes('bad')
   const request = kvrpcpb.PrewriteRequest.create({
     context: served.route.context,
@@ -44,6 +44,7 @@ function prewrite(mutation: Partial<kvrpcpb.Mutation>) {
     primaryLock: key,
     startVersion: 10n,
     lockTtl: 3000,
+    ...fields,
   })
   return served.store.call(tikvMethods.kvPrewrite, request)
 }
@@ -191,6 +192,24 @@ describe('limits', () => {
   it('refuse a mutation that a prewrite cannot carry', async () => {
     const { errors } = await prewrite({ op: kvrpcpb.Op.Rollback })
     expect(errors[0]?.abort).toContain('a prewrite cannot carry')
+  })
+
+  it('refuse a prewrite that could never be committed or resolved, and write nothing', async () => {
+    const key = bytes('unresolvable')
+    const max = 2n ** 64n - 1n
+    for (const fields of [
+      { startVersion: 0n },
+      { startVersion: max, useAsyncCommit: true },
+      { startVersion: max, tryOnePc: true },
+      { forUpdateTs: max, tryOnePc: true },
+    ]) {
+      const { errors } = await prewrite({ key }, fields)
+      expect(errors[0]?.abort).toMatch(/needs a start version|room for a commit timestamp/)
+    }
+    const request = kvrpcpb.MvccGetByKeyRequest.create({ context: served.route.context, key })
+    const { info } = await served.store.call(tikvMethods.mvccGetByKey, request)
+    expect(info?.lock).toBeUndefined()
+    expect(info?.writes).toEqual([])
   })
 
   it('refuse a commit that is not after its start', async () => {

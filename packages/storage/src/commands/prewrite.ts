@@ -1,4 +1,12 @@
-import { checkArgument, compareBytes, equalBytes, is, MaxTimestampNotSyncedError, type Timestamp } from '@stratakv/core'
+import {
+  checkArgument,
+  compareBytes,
+  equalBytes,
+  is,
+  MaxTimestampNotSyncedError,
+  maxTimestamp,
+  type Timestamp,
+} from '@stratakv/core'
 import {
   AssertionFailedError,
   type AssertionLevel,
@@ -9,6 +17,7 @@ import {
   CommitTsTooLargeError,
   encodeKey,
   hashKey,
+  InvalidTxnRequestError,
   KeyIsLockedError,
   type KeyMutation,
   KeyTooLargeError,
@@ -209,6 +218,11 @@ class Prewriter implements CommitTimestamps {
   }
 
   *decide(reader: MvccReader): Steps<WriteResult<PrewriteResponse>> {
+    // ResolveLock rejects start_ts 0, so nobody could remove the locks.
+    if (this.request.startTs === 0n) throw new InvalidTxnRequestError('a prewrite needs a start version')
+    if (ownCommitTs(this.request) > maxTimestamp) {
+      throw new InvalidTxnRequestError('start_version and for_update_ts must leave room for a commit timestamp')
+    }
     for (const { key } of this.mutations) {
       if (key.length > this.env.maxKeyBytes) throw new KeyTooLargeError(key.length, this.env.maxKeyBytes)
     }
