@@ -62,6 +62,9 @@ export function rangeToDelete(slab: ByteSlab, range: KeyRange, { allowAll }: Raw
   if (start.length === 0 && end.length === 0 && !allowAll) {
     throw new InvalidArgumentError('range', 'covers all keys; pass the option { allowAll: true } to delete everything')
   }
+  if (start.length === 0 && end.length === 0 && 'prefix' in range && range.prefix === undefined) {
+    throw new InvalidArgumentError('range.prefix', 'is undefined; omit the property to delete all keys')
+  }
   if (end.length > 0 && compareBytes(start, end) > 0) {
     throw new InvalidArgumentError('range.start', 'is greater than range.end; swap the bounds')
   }

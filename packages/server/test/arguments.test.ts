@@ -64,6 +64,7 @@ describe('arguments of the client', () => {
     ] as const) {
       await expectInvalid(argument, () => node.raw.deleteRange(range as never))
     }
+    await expectInvalid('range.prefix', () => node.raw.deleteRange({ prefix: undefined } as never, { allowAll: true }))
     expect(await keysOf(node.raw.scan({}))).toEqual(['z'])
     await node.raw.deleteRange({}, { allowAll: true })
     expect(await keysOf(node.raw.scan({}))).toEqual([])
