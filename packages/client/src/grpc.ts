@@ -9,6 +9,7 @@
 import {
   checkArgument,
   checkNoSurplus,
+  InvalidArgumentError,
   is,
   type KeyspaceInfo,
   noTelemetry,
@@ -54,6 +55,7 @@ export async function connect(options: ConnectOptions, ...surplus: []): Promise<
   checkNoSurplus(1, surplus)
   checkArgument('options.pd', options?.pd, validEndpoints)
   const { pd, grpc, keyspace: keyspaceName, telemetry = noTelemetry(), ...clientOptions } = options
+  checkEndpoints(pd, grpc?.security !== undefined)
   const clock = systemClock()
   const random = systemRandom()
   const rpc = grpcRpc({ clock, random }, grpc)
@@ -77,4 +79,17 @@ export async function connect(options: ConnectOptions, ...surplus: []): Promise<
     return closing
   }
   return { ...client, close, [Symbol.asyncDispose]: close }
+}
+
+function checkEndpoints(endpoints: readonly string[], usesTls: boolean): void {
+  for (const [index, endpoint] of endpoints.entries()) {
+    const [, scheme, address] = /^(?:(https?):\/\/)?([^/\s]+:\d+)(?:\/.*)?$/.exec(endpoint) ?? []
+    const argument = `options.pd[${index}]`
+    if (address === undefined || !URL.canParse(`http://${address}`)) {
+      throw new InvalidArgumentError(argument, `must be one address, host:port, got ${JSON.stringify(endpoint)}`)
+    }
+    if (scheme === 'https' && !usesTls) {
+      throw new InvalidArgumentError(argument, 'has the scheme https, but TLS is off; set options.grpc.security')
+    }
+  }
 }
