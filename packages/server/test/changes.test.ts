@@ -52,6 +52,12 @@ describe('changes of a node', () => {
     expect(await take(node.changes({ from }), written.length)).toEqual(written)
   })
 
+  it('wait without failing when they start at the largest timestamp', async () => {
+    const node = await openNode()
+    const changes = node.changes({ from: 2n ** 64n - 1n, signal: AbortSignal.timeout(500) })
+    await expect(take(changes, 1)).rejects.toMatchObject({ code: 'CLIENT_CALL_ABORTED' })
+  })
+
   it('come over gRPC', async () => {
     const { pd } = await (await openNode()).serve()
     const client = await connect({ pd: [pd] })

@@ -115,7 +115,7 @@ export class MergedChanges {
   take(): ChangeBatch | undefined {
     const { frontier } = this
     const changes = this.#order.take(frontier, this.#options.batchCountMax)
-    const isAll = this.#order.firstTimestamp > frontier
+    const isAll = changes.length === 0 || this.#order.firstTimestamp > frontier
     const checkpoint = isAll ? frontier : changes[changes.length - 1]!.timestamp
     if (checkpoint <= this.#taken) return undefined
     this.#taken = checkpoint
