@@ -16,7 +16,8 @@ export class PdUnavailableError extends StrataError {
 /** No member knows a leader. An election is probably going on. */
 export class NoPdLeaderError extends RpcStatusError {
   constructor(options?: ErrorOptions) {
-    super(rpcStatus.unavailable, 'no placement driver knows a leader', options)
+    const detail = options?.cause instanceof Error ? ` (last error: ${options.cause.message})` : ''
+    super(rpcStatus.unavailable, `no placement driver knows a leader${detail}`, options)
   }
 }
 

@@ -54,6 +54,15 @@ describe('placement driver client', () => {
     pds.clock.assertIdle()
   })
 
+  it('reports why the members could not be reached', async () => {
+    const pds = scriptedPds()
+    const pd = pds.client({ budgetMs: 1000 })
+    for (const address of addresses) pds.stop(address)
+    const error = await pds.clock.settle(failureOf(pd.clusterId()), 5000)
+    expect(error.message).toContain(error.cause.cause.message)
+    pd.close()
+  })
+
   it('gives a call up when its caller does, also between two tries', async () => {
     const pds = scriptedPds()
     const pd = pds.client()
