@@ -145,7 +145,8 @@ export async function serveNode(deps: NodeEdgesDeps, ...surplus: []): Promise<Se
         limits,
       ))
     if (pd !== undefined) closers.push(() => pd.close())
-    const pdAddresses = pd === undefined ? config['pd.endpoints'] : [config['embedded-pd.advertise-addr'] || pd.address]
+    const ownPd = pd?.address ?? deps.memberAddress
+    const pdAddresses = ownPd === undefined ? config['pd.endpoints'] : [config['embedded-pd.advertise-addr'] || ownPd]
     const pdHttp = new PdHttp({ endpoints: pdAddresses, ...channelSecurityOf(config) })
     const askPlacementDriver = askingOver(pdHttp)
     const slow = openSlowMoments(node)

@@ -30,7 +30,7 @@ it('three nodes with the same list are a cluster, which goes on when the one tha
     const config: Partial<Config> = {
       'storage.engine': 'memory',
       'server.addr': await freeAddress(),
-      'server.status-addr': '',
+      'server.status-addr': '127.0.0.1:0',
       'embedded-pd.addr': address,
       'embedded-pd.join': join,
       'raftstore.pd-heartbeat-tick-interval': 1000,
@@ -39,8 +39,8 @@ it('three nodes with the same list are a cluster, which goes on when the one tha
       'security.key-path': security.keyPath,
     }
     const node = await StorageNode.open({ config })
-    await node.serve()
-    return { address, node }
+    const { status } = await node.serve()
+    return { address, node, status: status! }
   }
   const nodes = await Promise.all(join.map(start))
   const ask = async (address: string, path: string) => {
@@ -55,6 +55,7 @@ it('three nodes with the same list are a cluster, which goes on when the one tha
     for (const address of join) expect((await ask(address, '/pd/api/v1/stores')).count).toBe(3)
     // So do the pages, which are on the port of each.
     for (const address of join) expect((await ask(address, '/dashboard/api/pd/stores')).count).toBe(3)
+    for (const { status } of nodes) expect((await ask(status, '/dashboard/api/pd/stores')).count).toBe(3)
     const leaderUrl: string = (await ask(join[0]!, '/pd/api/v1/leader')).client_urls[0]
     const leader = nodes.find(({ address }) => leaderUrl === `https://${address}`)!
     const others = nodes.filter((each) => each !== leader)
