@@ -11,6 +11,8 @@ import { expect, it } from 'vitest'
 const check = (toml: string) => checkConfig(readToml('node.toml', toml))
 
 it.each([
+  ['[pd.security]\nca-path = "ca.pem"', 'did you mean security.ca-path?'],
+  ['cert-path = "node.pem"', 'did you mean security.cert-path?'],
   ['security.cacert-path = "ca.pem"', 'did you mean security.ca-path?'],
   ['security.cert-alowed-cn = ["a"]', 'did you mean security.cert-allowed-cn?'],
   ['security.redact-info-log = true', 'security.redact-info-log'],

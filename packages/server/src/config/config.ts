@@ -49,7 +49,7 @@ export function checkConfig(values: ReadonlyMap<string, unknown>): CheckedConfig
   const errors: ConfigValueError[] = []
   for (const [key, value] of values) {
     if (!isKnown(key)) {
-      if (/^security(\.|$)/i.test(key) && !isSwitchedOff(key, value)) errors.push(unsupportedSecurity(key))
+      if (securityKey.test(key) && !isSwitchedOff(key, value)) errors.push(unsupportedSecurity(key))
       else if (!legacyKeys.has(key)) unknownKeys.push({ key, nearest: nearestKey(key) })
       continue
     }
@@ -82,6 +82,9 @@ export function completeConfig(given: Partial<Config>): Config {
   return related(config as unknown as Config, (key) => given[key] !== undefined)
 }
 
+/** Also matches security settings in the wrong section, which would otherwise leave TLS off with only a warning. */
+const securityKey = /(^|\.)(security(\.|$)|(ca|cacert|cert|key)-path$|cert-allowed-cn$)/i
+
 /** Security settings of TiKV and PD that are not implemented, with the values that request no protection. */
 const securityOffValues: ReadonlyMap<string, readonly unknown[]> = new Map([
   ['security.cacert-path', ['']],
@@ -95,7 +98,8 @@ function isSwitchedOff(key: string, value: unknown): boolean {
 
 /** The value is left out of the message because it may be a credential. */
 function unsupportedSecurity(key: string): ConfigValueError {
-  const nearest = key === 'security.cacert-path' ? 'security.ca-path' : nearestKey(key)
+  const intended = `security.${key.split('.').at(-1)!.replace('cacert', 'ca')}`
+  const nearest = isKnown(intended) ? intended : nearestKey(key)
   const advice = nearest === undefined ? 'remove it to run without that protection' : `did you mean ${nearest}?`
   return new ConfigValueError(key, '******', `no value (this security setting is not implemented: ${advice})`)
 }
