@@ -1,11 +1,11 @@
-// A plugin for TypeDoc. Pages are plain Markdown without special fields. Their name in the navigation is their heading, and their folder
+// A plugin for TypeDoc. Pages are plain Markdown without special fields. Their name in the navigation is their heading, and their directory
 // decides their section.
 import { relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const ownParts = 'Implement your own'
-/** The section of each folder. Pages in other folders are in the section Reference. */
+/** The section of each directory. Pages in other directories are in the section Reference. */
 const sections = { 'docs/guides': 'Guides', 'docs/implement': ownParts, examples: ownParts }
 
 /** TypeDoc calls this. Event names come from `app`, because TypeDoc is installed in tools/ and cannot be imported from here. */

@@ -21,7 +21,7 @@ function exportsOf(folder) {
 
 /** TypeDoc calls this. */
 export function load(app) {
-  /** By folder. */
+  /** By directory. */
   let entries
   let program
   app.on(app.constructor.EVENT_BOOTSTRAP_END, () => {

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url'
 
 const path = (relative) => fileURLToPath(new URL(relative, import.meta.url))
 
-/** The folders of all packages that have a package.json. Planned packages have only a README. */
+/** The directories of all packages that have a package.json. Planned packages have only a README. */
 const packages = [...readdirSync(path('../packages')).map((name) => `../packages/${name}`), '../wasm'].filter(
   (folder) => existsSync(path(`${folder}/package.json`)),
 )

@@ -12,7 +12,7 @@ const root = join(import.meta.dirname, '..')
  */
 const passedFile = join(root, 'node_modules', '.cache', 'passed-tests.json')
 
-const hashCountMax = 10
+const maxHashCount = 10
 
 function readPassed() {
   try {
@@ -23,7 +23,7 @@ function readPassed() {
   }
 }
 
-/** Turborepo's hash of each package, by folder. It changes with the files of the package and of the packages that it depends on. */
+/** Turborepo's hash of each package, by directory. It changes with the files of the package and of the packages that it depends on. */
 function packageHashes() {
   const turbo = join(root, 'node_modules', '.bin', 'turbo')
   const options = { cwd: root, encoding: 'utf8', maxBuffer: 64 << 20, shell: process.platform === 'win32' }
@@ -90,20 +90,23 @@ if (process.argv.includes('--all')) {
   // Tells `forSeeds` of packages/testkit to try fewer seeds.
   process.env.STRATA_QUICK = '10'
   const passed = readPassed()
-  const changed = packageHashes().filter(([folder, hash]) => !passed[folder]?.includes(hash))
-  const testsOf = (folder) => join(root, folder, 'test/')
-  // Tests in the folder `test` can read any file of the repository, so they always run. They are passed by name, because the filter `test`
+  const changed = packageHashes().filter(([directory, hash]) => !passed[directory]?.includes(hash))
+  const testsOf = (directory) => join(root, directory, 'test/')
+  // Tests in the directory `test` can read any file of the repository, so they always run. They are passed by name, because the filter `test`
   // would match the tests of all packages.
   const common = readdirSync(join(root, 'test'), { recursive: true }).filter((name) => name.endsWith('.test.ts'))
-  const filters = [...common.map((name) => join(root, 'test', name)), ...changed.map(([folder]) => testsOf(folder))]
+  const filters = [
+    ...common.map((name) => join(root, 'test', name)),
+    ...changed.map(([directory]) => testsOf(directory)),
+  ]
   console.log(
-    `testing ${changed.length === 0 ? 'no package: none has changed' : changed.map(([folder]) => folder).join(', ')}`,
+    `testing ${changed.length === 0 ? 'no package: none has changed' : changed.map(([directory]) => directory).join(', ')}`,
   )
   const vitest = await runTests(filters, ['long', 'tools', 'native'])
   const failed = vitest.state.getTestModules().filter((module) => !module.ok())
-  for (const [folder, hash] of changed) {
-    if (!failed.some(({ moduleId }) => moduleId.startsWith(testsOf(folder))))
-      passed[folder] = [hash, ...(passed[folder] ?? [])].slice(0, hashCountMax)
+  for (const [directory, hash] of changed) {
+    if (!failed.some(({ moduleId }) => moduleId.startsWith(testsOf(directory))))
+      passed[directory] = [hash, ...(passed[directory] ?? [])].slice(0, maxHashCount)
   }
   mkdirSync(dirname(passedFile), { recursive: true })
   writeFileSync(passedFile, JSON.stringify(passed))

@@ -53,7 +53,7 @@ describe('docs/compat.md', () => {
     const conformance = join(root, 'conformance')
     const pinsIn = (file: string): string[] =>
       readdirSync(conformance)
-        .map((folder) => join(conformance, folder, file))
+        .map((directory) => join(conformance, directory, file))
         .filter((path) => existsSync(path))
         .map((path) => readFileSync(path, 'utf8'))
     const [goMods, cargoLocks, poms] = ['go.mod', 'Cargo.lock', 'pom.xml'].map(pinsIn)
@@ -117,7 +117,7 @@ describe('docs/compat.md', () => {
       answered[name!] = responses[0]!.cmd === undefined ? 'unknown' : isRefused ? 'refused' : 'served'
     }
     expect(answered).toEqual(Object.fromEntries(rows.map(([, name, status]) => [name, status])))
-    const known = fieldNumbersMax.filter(
+    const known = maxFieldNumbers.filter(
       (number) => tikvpb.BatchCommandsRequest.decode(batchOf(number)).requests[0]!.cmd,
     )
     expect([...numbers.keys()].sort(ascending)).toEqual(known)
@@ -145,7 +145,7 @@ describe('docs/compat.md', () => {
 const tikvStreamPath = '/tikvpb.Tikv/BatchCommands'
 const ascending = (left: number, right: number) => left - right
 /** Above every field of the oneof. */
-const fieldNumbersMax = Array.from({ length: 300 }, (_, index) => index + 1)
+const maxFieldNumbers = Array.from({ length: 300 }, (_, index) => index + 1)
 
 /** A BatchCommandsRequest (requests = 1, request_ids = 2) with one empty command, by its field number in the oneof. */
 function batchOf(fieldNumber: number): Uint8Array {

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { examplesIn, makeExampleFolder } from './markdown-examples.ts'
+import { examplesIn, makeExampleDirectory } from './markdown-examples.ts'
 import { tableRows } from './markdown-table.ts'
 
 const root = join(import.meta.dirname, '..')
@@ -60,11 +60,11 @@ describe('implement your own', () => {
 })
 
 // Each example is a test file: importing it while tests are collected runs it as one.
-const folder = makeExampleFolder(root)
-afterAll(() => rmSync(folder, { recursive: true }))
+const directory = makeExampleDirectory(root)
+afterAll(() => rmSync(directory, { recursive: true }))
 for (const page of readdirSync(pages)) {
   for (const [index, code] of examplesIn(read('docs', 'implement', page)).entries()) {
-    const file = join(folder, `${page}-${index}.ts`)
+    const file = join(directory, `${page}-${index}.ts`)
     writeFileSync(file, code)
     describe(`${page}, example ${index + 1}`, async () => {
       await import(file)

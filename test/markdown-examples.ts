@@ -6,8 +6,8 @@ export function examplesIn(page: string): string[] {
   return [...page.matchAll(/^```ts\n([\s\S]*?)^```$/gm)].map(([, code]) => code!)
 }
 
-/** A fresh folder inside the tree, so that packages are found as an installed user's would be; git ignores it. */
-export function makeExampleFolder(root: string): string {
+/** A fresh directory inside the tree, so that packages are found as an installed user's would be; git ignores it. */
+export function makeExampleDirectory(root: string): string {
   const examples = join(root, 'test', '.examples')
   mkdirSync(examples, { recursive: true })
   return mkdtempSync(join(examples, 'run-'))

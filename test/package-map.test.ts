@@ -49,13 +49,13 @@ function isWithin(lower: string, upper: string): boolean {
   return layerOf.get(lower) === layerOf.get(upper) && !mayImport[lower]?.includes(upper)
 }
 
-const folderOf = (name: string) => (name === 'wasm' ? join(root, 'wasm') : join(root, 'packages', name))
-const manifestOf = (name: string): Manifest => JSON.parse(readFileSync(join(folderOf(name), 'package.json'), 'utf8'))
+const directoryOf = (name: string) => (name === 'wasm' ? join(root, 'wasm') : join(root, 'packages', name))
+const manifestOf = (name: string): Manifest => JSON.parse(readFileSync(join(directoryOf(name), 'package.json'), 'utf8'))
 const npmName = (name: string) => (name === 'stratakv' ? name : `@stratakv/${name}`)
 
-function sourcesBelow(folder: string): string[] {
-  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
-    const path = join(folder, entry.name)
+function sourcesBelow(directory: string): string[] {
+  return readdirSync(directory, { withFileTypes: true }).flatMap((entry) => {
+    const path = join(directory, entry.name)
     if (entry.isDirectory()) return sourcesBelow(path)
     return /\.ts$/.test(entry.name) ? [path] : []
   })
@@ -76,8 +76,8 @@ const examples = readdirSync(join(root, 'examples'), { withFileTypes: true })
 
 describe('package map', () => {
   it('has a folder for every package, and a package for every folder', () => {
-    const folders = [...readdirSync(join(root, 'packages')), 'wasm'].sort()
-    expect(folders).toEqual([...Object.keys(mayImport), ...planned].sort())
+    const directories = [...readdirSync(join(root, 'packages')), 'wasm'].sort()
+    expect(directories).toEqual([...Object.keys(mayImport), ...planned].sort())
   })
 
   it('points its arrows downward', () => {
@@ -92,8 +92,8 @@ describe('package map', () => {
 
   it('pretends nothing: a package whose turn has not come is a README', () => {
     for (const name of planned) {
-      expect(readdirSync(folderOf(name)), name).toEqual(['README.md'])
-      expect(readFileSync(join(folderOf(name), 'README.md'), 'utf8'), name).toMatch(/not (written|here) yet/i)
+      expect(readdirSync(directoryOf(name)), name).toEqual(['README.md'])
+      expect(readFileSync(join(directoryOf(name), 'README.md'), 'utf8'), name).toMatch(/not (written|here) yet/i)
     }
   })
 
@@ -103,8 +103,8 @@ describe('package map', () => {
       expect(manifest.name).toBe(npmName(name))
       expect(manifest.license).toBe('Apache-2.0')
       expect(manifest.engines.node).toBe('>=20.19')
-      expect(existsSync(join(folderOf(name), 'README.md')), 'README.md').toBe(true)
-      expect(readFileSync(join(folderOf(name), 'LICENSE'), 'utf8')).toBe(readFileSync(join(root, 'LICENSE'), 'utf8'))
+      expect(existsSync(join(directoryOf(name), 'README.md')), 'README.md').toBe(true)
+      expect(readFileSync(join(directoryOf(name), 'LICENSE'), 'utf8')).toBe(readFileSync(join(root, 'LICENSE'), 'utf8'))
       const all = { ...manifest.dependencies, ...manifest.optionalDependencies }
       const own = Object.keys(all).filter((dependency) => dependency.startsWith('@stratakv/'))
       for (const dependency of own) expect(['@stratakv/core', ...allowed.map(npmName)]).toContain(dependency)
@@ -113,7 +113,7 @@ describe('package map', () => {
     it(`${name} imports only what its manifest names, and only dynamically what may be missing`, () => {
       const declared = Object.keys(broughtBy(manifestOf(name)))
       const optional = Object.keys(manifestOf(name).optionalDependencies ?? {})
-      for (const path of sourcesBelow(join(folderOf(name), 'src'))) {
+      for (const path of sourcesBelow(join(directoryOf(name), 'src'))) {
         const source = readFileSync(path, 'utf8')
         for (const [, specifier] of source.matchAll(/^(?:import|export)[^'"]*from '([^'.][^']*)'/gm)) {
           if (specifier!.startsWith('node:')) continue
@@ -130,20 +130,20 @@ describe('package map', () => {
 
   for (const name of examples) {
     it(`the example ${name} is private and stands on published entry points alone`, () => {
-      const folder = join(root, 'examples', name)
-      const manifest = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
+      const directory = join(root, 'examples', name)
+      const manifest = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'))
       expect(manifest.name).toBe(`@stratakv-examples/${name}`)
       expect(manifest.private).toBe(true)
-      expect(existsSync(join(folder, 'README.md')), 'README.md').toBe(true)
+      expect(existsSync(join(directory, 'README.md')), 'README.md').toBe(true)
       const declared = [...Object.keys({ ...manifest.dependencies, ...manifest.devDependencies }), 'vitest']
       // An example of a test is nothing but a test.
-      const parts = ['src', 'test'].map((part) => join(folder, part)).filter((part) => existsSync(part))
+      const parts = ['src', 'test'].map((part) => join(directory, part)).filter((part) => existsSync(part))
       for (const path of parts.flatMap(sourcesBelow)) {
         for (const [, specifier] of readFileSync(path, 'utf8').matchAll(/^(?:import|export)[^'"]*from '([^']+)'/gm)) {
           if (specifier!.startsWith('node:')) continue
           if (specifier!.startsWith('.')) {
             const target = join(path, '..', specifier!)
-            expect(target.startsWith(`${folder}/`), `${path} imports ${specifier}`).toBe(true)
+            expect(target.startsWith(`${directory}/`), `${path} imports ${specifier}`).toBe(true)
           } else {
             expect(declared, `${path} imports ${specifier}`).toContain(packageOf(specifier!))
             expect(specifier, path).not.toMatch(/^@stratakv\/.*\/(src|dist)\b/)
@@ -154,14 +154,14 @@ describe('package map', () => {
   }
 
   it('has no files that import each other', () => {
-    const folders = [
-      ...Object.keys(mayImport).map(folderOf),
+    const directories = [
+      ...Object.keys(mayImport).map(directoryOf),
       ...examples.map((name) => join(root, 'examples', name)),
       ...['bench', 'conformance', 'fuzz', 'sim'].map((name) => join(root, name)),
     ]
-    const sources = folders
-      .flatMap((folder) => ['src', 'compliance'].map((part) => join(folder, part)))
-      .filter((folder) => existsSync(folder))
+    const sources = directories
+      .flatMap((directory) => ['src', 'compliance'].map((part) => join(directory, part)))
+      .filter((directory) => existsSync(directory))
       .flatMap(sourcesBelow)
     const circles = importCircles(sources, relativeImports)
     expect(circles.map((circle) => circle.map((path) => relative(root, path)).join(' -> '))).toEqual([])
@@ -174,7 +174,7 @@ describe('package map', () => {
 
   it('lets only edges and stored formats see protobuf', () => {
     for (const name of Object.keys(mayImport)) {
-      for (const path of sourcesBelow(join(folderOf(name), 'src'))) {
+      for (const path of sourcesBelow(join(directoryOf(name), 'src'))) {
         if (!/from '@stratakv\/proto/.test(readFileSync(path, 'utf8'))) continue
         const place = path.slice(join(root, 'packages').length + 1)
         expect(

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { examplesIn, makeExampleFolder } from './markdown-examples.ts'
+import { examplesIn, makeExampleDirectory } from './markdown-examples.ts'
 
 const root = join(import.meta.dirname, '..')
 const readmes = execFileSync('git', ['ls-files', '-co', '--exclude-standard', '*README.md', 'docs/guides/*.md'], {
@@ -13,8 +13,8 @@ const readmes = execFileSync('git', ['ls-files', '-co', '--exclude-standard', '*
   // The pages below docs/implement are test files: implement-pages.test.ts runs them as such.
   .filter((path) => path !== '' && !path.startsWith('docs/implement/'))
 
-const folder = makeExampleFolder(root)
-afterAll(() => rmSync(folder, { recursive: true }))
+const directory = makeExampleDirectory(root)
+afterAll(() => rmSync(directory, { recursive: true }))
 
 describe('README examples run', () => {
   for (const path of readmes) {
@@ -22,7 +22,7 @@ describe('README examples run', () => {
       // RocksDB's binding is large, and not installed on the first day.
       const tags = path.includes('rocksdb') ? ['tools'] : []
       it(`${path}, example ${index + 1}`, { tags }, async () => {
-        const file = join(folder, `${dirname(path).replaceAll('/', '-')}-${index}.ts`)
+        const file = join(directory, `${dirname(path).replaceAll('/', '-')}-${index}.ts`)
         writeFileSync(file, code)
         // A top-level await in the example finishes before the import does; what it throws fails the test.
         expect(await import(file)).toBeDefined()

@@ -13,8 +13,9 @@ describe('README.md', () => {
       .filter((row) => row.length === 4)
       .map(([, name]) => name!)
     const links = [...read('README.md').matchAll(/^\| \[`([^`]+)`\]\((?:packages\/)?([^)]+)\)/gm)]
-    expect(links.map(([, , folder]) => folder!).sort()).toEqual(written.sort())
-    for (const [, name, folder] of links) expect(name).toBe(folder === 'stratakv' ? folder : `@stratakv/${folder}`)
+    expect(links.map(([, , directory]) => directory!).sort()).toEqual(written.sort())
+    for (const [, name, directory] of links)
+      expect(name).toBe(directory === 'stratakv' ? directory : `@stratakv/${directory}`)
   })
 
   for (const page of ['README.md', 'CONTRIBUTING.md', 'docs/guides/getting-started.md']) {

@@ -1,11 +1,11 @@
-// node tools/run.mjs NAME ARGS...: runs a tool for generating, documenting or publishing. NAME is a script of this folder, such as
+// node tools/run.mjs NAME ARGS...: runs a tool for generating, documenting or publishing. NAME is a script of this directory, such as
 // packages/lint.mjs, or a command of a package that is installed here, such as buf. These packages have a lock file of their own and are
 // installed when a tool is first used, because most people never need them. Without NAME this only installs them.
 import { spawnSync } from 'node:child_process'
 import { existsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 
-const folder = import.meta.dirname
+const directory = import.meta.dirname
 const isWindows = process.platform === 'win32'
 
 /** Ends this process with the exit code of the command, unless that is 0. */
@@ -16,14 +16,14 @@ function run(command, args, cwd) {
 }
 
 /** npm writes this file when an installation is complete. */
-const installed = join(folder, 'node_modules', '.package-lock.json')
+const installed = join(directory, 'node_modules', '.package-lock.json')
 const isInstalled =
-  existsSync(installed) && statSync(installed).mtimeMs >= statSync(join(folder, 'package-lock.json')).mtimeMs
+  existsSync(installed) && statSync(installed).mtimeMs >= statSync(join(directory, 'package-lock.json')).mtimeMs
 if (!isInstalled) {
   console.error('installing the tools of this repository (once)')
-  run('npm', ['ci', '--silent'], folder)
+  run('npm', ['ci', '--silent'], directory)
 }
 
 const [name, ...args] = process.argv.slice(2)
-if (name?.endsWith('.mjs')) run(process.execPath, [join(folder, name), ...args])
-else if (name !== undefined) run(join(folder, 'node_modules', '.bin', name), args)
+if (name?.endsWith('.mjs')) run(process.execPath, [join(directory, name), ...args])
+else if (name !== undefined) run(join(directory, 'node_modules', '.bin', name), args)

@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import asc from 'assemblyscript/asc'
 
-const packageFolder = fileURLToPath(new URL('../wasm', import.meta.url))
+const packageDirectory = fileURLToPath(new URL('../wasm', import.meta.url))
 
 /**
  * The modules to compile. LZ4 is a module of its own for two reasons: browsers compile only small modules on their main thread, and LZ4 can
@@ -25,7 +25,7 @@ export async function generate({ entry, bytes, what, flags }) {
   let binary
   const { error, stderr } = await asc.main(
     [
-      ...[entry, '--outFile', 'kernels.wasm', '--baseDir', packageFolder, ...flags],
+      ...[entry, '--outFile', 'kernels.wasm', '--baseDir', packageDirectory, ...flags],
       // The kernels need no allocator and no garbage collector. assembly/layout.ts divides the memory; the arena begins after it and can
       // grow.
       ...['-O3', '--converge', '--noAssert', '--runtime', 'stub', '--memoryBase', '81920', '--initialMemory', '2'],

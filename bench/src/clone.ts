@@ -8,18 +8,18 @@ const root = fileURLToPath(new URL('../..', import.meta.url))
 
 /** A commit as somebody has it who has just cloned the repository: nothing installed, nothing built. */
 export class Clone implements Disposable {
-  readonly folder: string
+  readonly directory: string
 
-  private constructor(folder: string) {
-    this.folder = folder
+  private constructor(directory: string) {
+    this.directory = directory
   }
 
   /** @param commit any name that git knows it by */
   static async of(commit: string): Promise<Clone> {
     const clone = new Clone(mkdtempSync(join(tmpdir(), 'stratakv-clone-')))
-    await runProgram('git', ['clone', '--quiet', root, clone.folder], '.')
+    await runProgram('git', ['clone', '--quiet', root, clone.directory], '.')
     const id = (await runProgram('git', ['rev-parse', commit], root)).trim()
-    await runProgram('git', ['checkout', '--quiet', id], clone.folder)
+    await runProgram('git', ['checkout', '--quiet', id], clone.directory)
     return clone
   }
 
@@ -33,16 +33,16 @@ export class Clone implements Disposable {
 
   /** `stratakv` of this commit, once it is built. */
   get command(): string {
-    return join(this.folder, 'packages', 'stratakv', 'dist', 'main.js')
+    return join(this.directory, 'packages', 'stratakv', 'dist', 'main.js')
   }
 
   /** Runs npm to its end. Variables that another npm has set for what it runs are not passed on. */
   npm(...args: readonly string[]): Promise<string> {
-    return runProgram('env', [...withoutNpm(), 'npm', ...args], this.folder)
+    return runProgram('env', [...withoutNpm(), 'npm', ...args], this.directory)
   }
 
   [Symbol.dispose](): void {
-    rmSync(this.folder, { recursive: true, force: true })
+    rmSync(this.directory, { recursive: true, force: true })
   }
 }
 

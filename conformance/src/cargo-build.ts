@@ -4,12 +4,12 @@ import { ProgramFailedError, runProgram } from './child-program.ts'
 import type { ClientProgram } from './client-programs.ts'
 
 /** A first build compiles more than a hundred crates: some minutes on two cores. */
-const buildMsMax = 30 * 60_000
+const maxBuildMs = 30 * 60_000
 
 export interface CargoBuild {
-  /** The folder `conformance`. */
+  /** The directory `conformance`. */
   readonly conformanceDir: string
-  /** Folder of the crate in there. */
+  /** Directory of the crate in there. */
   readonly crate: string
   readonly profile: 'debug' | 'release'
 }
@@ -28,7 +28,7 @@ export async function cargoBuild(
   const outputDir = join(conformanceDir, '.bin', crate)
   const targetDir = process.env.CARGO_TARGET_DIR ?? join(conformanceDir, '.bin', 'cargo')
   const args = ['build', '--locked', ...(profile === 'release' ? ['--release'] : [])]
-  const { code, lines } = await runProgram('cargo', args, buildMsMax, {
+  const { code, lines } = await runProgram('cargo', args, maxBuildMs, {
     cwd: join(conformanceDir, crate),
     env: { CARGO_TARGET_DIR: targetDir },
   })

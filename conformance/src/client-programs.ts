@@ -32,7 +32,7 @@ export interface Toolchain {
   /** For the skip that says it is missing: what to install, and for what. */
   readonly advice: string
   find(): Promise<{ readonly version: string } | { readonly missing: string }>
-  /** Builds into `.bin/` of the folder. Throws ProgramFailedError with the compiler's last lines. */
+  /** Builds into `.bin/` of the directory. Throws ProgramFailedError with the compiler's last lines. */
   build(conformanceDir: string): Promise<BuiltPrograms>
 }
 

@@ -27,7 +27,7 @@ export interface Suite {
   run(context: SuiteContext): Promise<void>
 }
 
-const programMsMax = 10 * 60_000
+const maxProgramMs = 10 * 60_000
 
 /** Runs one of our programs and takes over its lines; `onLine` sees them too. An end that its lines do not explain is a failure as well. */
 export async function runChecks(
@@ -41,7 +41,7 @@ export async function runChecks(
   const { code, signal, lines, timedOut } = await runProgram(
     program.command,
     [...program.args, ...args],
-    programMsMax,
+    maxProgramMs,
     {
       onLine: (line) => {
         tally.take(suite, line)
@@ -51,7 +51,7 @@ export async function runChecks(
     },
   )
   if (code !== 0 && !hasFailure) {
-    const end = timedOut ? `no end within ${programMsMax / 60_000} minutes` : `ended with ${signal ?? code}`
+    const end = timedOut ? `no end within ${maxProgramMs / 60_000} minutes` : `ended with ${signal ?? code}`
     tally.fail(suite, `${args[0]} ${end}: ${lines.slice(-5).join(' | ')}`)
   }
 }

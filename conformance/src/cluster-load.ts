@@ -12,14 +12,14 @@ raft-base-tick-interval = "100ms"
 pd-heartbeat-tick-interval = "1s"
 pd-store-heartbeat-tick-interval = "1s"
 `
-const writerStopMsMax = 60_000
+const maxWriterStopMs = 60_000
 
 /** What a load needs of a cluster. */
 export interface LoadedCluster {
   /** Address of a placement driver, for clients. */
   readonly pdAddress: string
   /** Removed by `remove`. The writer's journal is there, too. */
-  readonly folder: string
+  readonly directory: string
   /** Ends all processes cleanly. @throws when one does not manage it */
   stop(): Promise<void>
   /** Ends what still runs, and deletes the data. */
@@ -70,7 +70,7 @@ export async function underLoad<Cluster extends LoadedCluster>(
   let cluster: Cluster | undefined
   try {
     cluster = await start()
-    const journal = join(cluster.folder, 'journal')
+    const journal = join(cluster.directory, 'journal')
     const target = ['--pd', cluster.pdAddress, '--mode', api, '--journal', journal]
     const { command, args } = programs.get('clientsHead')
     const writer = new ChildProgram(command, [...args, 'journal-write', ...target], {
@@ -85,7 +85,7 @@ export async function underLoad<Cluster extends LoadedCluster>(
         await gaps.stop()
       }
     } finally {
-      const end = await writer.stop('SIGTERM', writerStopMsMax)
+      const end = await writer.stop('SIGTERM', maxWriterStopMs)
       if (end.code !== 0) tally.fail(`${name}/writer`, `ended with ${end.signal ?? end.code}`)
     }
     await runChecks(tally, name, programs.get('clientsHead'), ['journal-check', ...target])

@@ -3,7 +3,7 @@ import { ProgramFailedError, runProgram } from './child-program.ts'
 import type { ClientProgram, Toolchain } from './client-programs.ts'
 
 /** A first build on a cold cache fetches and compiles some four hundred packages. */
-const buildMsMax = 30 * 60_000
+const maxBuildMs = 30 * 60_000
 
 /** The Go command of this machine, or why there is none. */
 export async function findGo(): Promise<{ readonly version: string } | { readonly missing: string }> {
@@ -18,7 +18,7 @@ export async function findGo(): Promise<{ readonly version: string } | { readonl
 
 /** Builds one main package of the module in `moduleDir`; its go.sum pins everything. Returns the program's path. */
 export async function buildGo(moduleDir: string, packagePath: string, program: string): Promise<string> {
-  const { code, lines } = await runProgram('go', ['build', '-o', program, packagePath], buildMsMax, { cwd: moduleDir })
+  const { code, lines } = await runProgram('go', ['build', '-o', program, packagePath], maxBuildMs, { cwd: moduleDir })
   if (code !== 0) throw new ProgramFailedError(`go build ${packagePath}`, lines.slice(-20).join('\n'))
   return program
 }

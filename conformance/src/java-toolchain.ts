@@ -4,7 +4,7 @@ import { ProgramFailedError, runProgram } from './child-program.ts'
 import type { Toolchain } from './client-programs.ts'
 
 /** A first build fetches Maven's own plugins as well. */
-const buildMsMax = 15 * 60_000
+const maxBuildMs = 15 * 60_000
 
 /** pom.xml pins the client and the plugins; classes stay in `.bin/java-suite`, what is fetched in Maven's own repository. */
 export const javaToolchain: Toolchain = {
@@ -28,7 +28,7 @@ export const javaToolchain: Toolchain = {
     const outputDir = join(conformanceDir, '.bin', 'java-suite')
     const classpathFile = join(outputDir, 'classpath')
     const args = ['-q', '-B', 'compile', 'dependency:build-classpath', `-Dmdep.outputFile=${classpathFile}`]
-    const { code, lines } = await runProgram('mvn', args, buildMsMax, { cwd: join(conformanceDir, 'java-suite') })
+    const { code, lines } = await runProgram('mvn', args, maxBuildMs, { cwd: join(conformanceDir, 'java-suite') })
     if (code !== 0) throw new ProgramFailedError('mvn compile', lines.slice(-20).join('\n'))
     const classpath = [join(outputDir, 'classes'), (await readFile(classpathFile, 'utf8')).trim()].join(delimiter)
     return { java: { command: 'java', args: ['-Xmx1g', '-cp', classpath, 'stratakv.Main'] } }

@@ -8,11 +8,11 @@ import type { StrataNode } from './strata-node.ts'
 import type { Api } from './ycsb.ts'
 
 /** Journal lines that a killed node must take after its restart before it is killed again: the load is really going on. */
-const acknowledgedMin = 300
+const minAcknowledged = 300
 /** A client that has lost its store backs off for seconds, not for minutes. */
-const progressMsMax = 90_000
+const maxProgressMs = 90_000
 const pollMs = 50
-const writerStopMsMax = 60_000
+const maxWriterStopMs = 60_000
 
 interface KillSuiteOptions {
   readonly name: string
@@ -25,7 +25,7 @@ interface KillSuiteOptions {
 }
 
 /**
- * SIGKILL in the middle of a load, restart on the same folder and ports, again and again; then look for every acknowledged write.
+ * SIGKILL in the middle of a load, restart on the same directory and ports, again and again; then look for every acknowledged write.
  * Who looks is always client-go: a second implementation, whoever wrote.
  */
 function killSuite({ name, api, language, writer: writerName, slow, ...options }: KillSuiteOptions): Suite {
@@ -36,7 +36,7 @@ function killSuite({ name, api, language, writer: writerName, slow, ...options }
     run: ({ programs, tally, long }) =>
       onFreshNode(tally, name, async (node) => {
         const killCount = long ? options.killCountLong : options.killCount
-        // Beside the data folder, in the writer's hands: the node knows nothing of it.
+        // Beside the data directory, in the writer's hands: the node knows nothing of it.
         const journal = join(node.dataDir, '..', 'journal')
         const target = ['--pd', node.pdAddress, '--mode', api, '--journal', journal]
         const lines: string[] = []
@@ -49,9 +49,9 @@ function killSuite({ name, api, language, writer: writerName, slow, ...options }
         })
         try {
           for (let kill = 1; kill <= killCount; kill++) await killOnce(node, writer, journal)
-          await waitForGrowth(journal, acknowledgedMin, writer)
+          await waitForGrowth(journal, minAcknowledged, writer)
         } finally {
-          const end = await writer.stop('SIGTERM', writerStopMsMax)
+          const end = await writer.stop('SIGTERM', maxWriterStopMs)
           if (end.code !== 0) tally.fail(`${name}/writer`, `ended with ${end.signal ?? end.code}: ${lines.join(' | ')}`)
         }
         // The last one hits a node that has had no time to flush in peace.
@@ -64,7 +64,7 @@ function killSuite({ name, api, language, writer: writerName, slow, ...options }
 }
 
 async function killOnce(node: StrataNode, writer: ChildProgram, journal: string, clock = systemClock()): Promise<void> {
-  await waitForGrowth(journal, acknowledgedMin, writer, clock)
+  await waitForGrowth(journal, minAcknowledged, writer, clock)
   await sleep(clock, below(systemRandom(), 1000))
   await node.kill()
   await node.restart()
@@ -78,14 +78,14 @@ async function waitForGrowth(
   clock: Clock = systemClock(),
 ): Promise<void> {
   const goal = (await lineCount(journal)) + lines
-  const deadline = clock.now() + progressMsMax
+  const deadline = clock.now() + maxProgressMs
   let hasEnded = false
   void writer.ended.finally(() => {
     hasEnded = true
   })
   while ((await lineCount(journal)) < goal) {
     if (hasEnded) throw new Error('the writer ended early')
-    if (clock.now() > deadline) throw new Error(`no ${lines} writes acknowledged within ${progressMsMax / 1000} s`)
+    if (clock.now() > deadline) throw new Error(`no ${lines} writes acknowledged within ${maxProgressMs / 1000} s`)
     await sleep(clock, pollMs)
   }
 }

@@ -6,7 +6,7 @@ import type { Api } from './ycsb.ts'
 const killEveryMs = 15_000
 const downMs = 3000
 /** The longest that writers may have to wait for the next acknowledgement, whoever was killed. */
-const gapMsMax = 5000
+const maxGapMs = 5000
 
 /**
  * Three stores, a process each, under a load: the leader of all data is killed every 15 s and started again 3 s later. Every
@@ -30,8 +30,8 @@ function leaderKillSuite(api: Api): Suite {
           await sleep(clock, killEveryMs - downMs)
         }
         const gapMs = gaps.takeLongestMs()
-        const text = `${killCount} kills, longest gap ${gapMs} ms of ${gapMsMax}`
-        if (!judgesTimes || gapMs <= gapMsMax) tally.pass(`${name}/service`, text)
+        const text = `${killCount} kills, longest gap ${gapMs} ms of ${maxGapMs}`
+        if (!judgesTimes || gapMs <= maxGapMs) tally.pass(`${name}/service`, text)
         else tally.fail(`${name}/service`, text)
       }),
   }

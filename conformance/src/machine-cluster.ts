@@ -7,10 +7,10 @@ import { ProgramFailedError } from './child-program.ts'
 import type { LoadedCluster } from './cluster-load.ts'
 import { freePorts } from './free-ports.ts'
 import { poll } from './poll.ts'
-import { startMsMax } from './ready-program.ts'
+import { maxStartMs } from './ready-program.ts'
 import { ClusterProcess, type RegionAnswer, voterCount } from './strata-cluster.ts'
 
-const requestMsMax = 5000
+const maxRequestMs = 5000
 const machineCount = 3
 
 /** One machine: a single `stratakv server --join`, with a store and a member of the placement driver. */
@@ -22,14 +22,14 @@ export interface Machine {
 
 /** Three machines that are a whole cluster, with nothing else to install. Each is one command, as an operator would give it. */
 export class MachineCluster implements LoadedCluster {
-  readonly folder: string
+  readonly directory: string
   /** The placement driver of the first machine. Clients learn the others from it. */
   readonly pdAddress: string
   readonly machines: readonly Machine[]
   readonly #clock: Clock
 
-  private constructor(folder: string, ports: readonly number[], clock: Clock) {
-    this.folder = folder
+  private constructor(directory: string, ports: readonly number[], clock: Clock) {
+    this.directory = directory
     this.#clock = clock
     const addresses = ports.map((port) => `127.0.0.1:${port}`)
     const [pds, stores] = [addresses.slice(0, machineCount), addresses.slice(machineCount)]
@@ -40,7 +40,7 @@ export class MachineCluster implements LoadedCluster {
       process: new ClusterProcess(`machine ${at + 1}`, [
         ...['server', '--join', pds.join(','), '--pd-addr', pdAddress],
         ...['--addr', stores[at]!, '--status-addr', ''],
-        ...['--data-dir', join(folder, `machine-${at + 1}`), '--config', join(folder, 'machines.toml')],
+        ...['--data-dir', join(directory, `machine-${at + 1}`), '--config', join(directory, 'machines.toml')],
       ]),
     }))
   }
@@ -60,15 +60,15 @@ export class MachineCluster implements LoadedCluster {
   /** Prepares the directory and the ports, and starts nothing. */
   static async create(config: string, clock: Clock): Promise<MachineCluster> {
     const ports = await freePorts(2 * machineCount)
-    const folder = await mkdtemp(join(tmpdir(), 'stratakv-machines-'))
-    await writeFile(join(folder, 'machines.toml'), config)
-    return new MachineCluster(folder, ports, clock)
+    const directory = await mkdtemp(join(tmpdir(), 'stratakv-machines-'))
+    await writeFile(join(directory, 'machines.toml'), config)
+    return new MachineCluster(directory, ports, clock)
   }
 
   /** Resolves when the first region has a voter on each machine. */
   async start(): Promise<void> {
     await Promise.all(this.machines.map(({ process }) => process.start(this.#clock)))
-    await poll(this.#clock, startMsMax, `no ${machineCount} replicas`, async () => {
+    await poll(this.#clock, maxStartMs, `no ${machineCount} replicas`, async () => {
       const [first] = await this.regions()
       assert(first && voterCount(first) >= machineCount, `the first region is ${JSON.stringify(first)}`)
     })
@@ -96,7 +96,7 @@ export class MachineCluster implements LoadedCluster {
 
   async remove(): Promise<void> {
     for (const { process } of this.machines) await process.end('SIGKILL').catch(() => {})
-    await rm(this.folder, { recursive: true, force: true })
+    await rm(this.directory, { recursive: true, force: true })
   }
 
   async regions(machine?: Machine): Promise<readonly RegionAnswer[]> {
@@ -107,7 +107,7 @@ export class MachineCluster implements LoadedCluster {
   /** Calls PD's HTTP API on a machine: a GET, or a POST of `body`. */
   async request(path: string, machine: Machine = this.machines[0]!, body?: object): Promise<unknown> {
     const answer = await fetch(`http://${machine.pdAddress}/pd/api/v1/${path}`, {
-      signal: AbortSignal.timeout(requestMsMax),
+      signal: AbortSignal.timeout(maxRequestMs),
       ...(body && { method: 'POST', body: JSON.stringify(body) }),
     })
     if (!answer.ok) throw new Error(`${path}: ${answer.status} ${await answer.text()}`)

@@ -8,7 +8,7 @@ import type { Api } from './ycsb.ts'
 const killEveryMs = 15_000
 const downMs = 3000
 /** The longest that anybody may have to wait for a timestamp, or for the next acknowledgement. */
-const gapMsMax = 5000
+const maxGapMs = 5000
 
 /**
  * Three machines with one command each, under a load of client-go. First the machine whose placement driver leads is killed, again and again,
@@ -42,8 +42,8 @@ function machineKillSuite(api: Api): Suite {
           }
           const killCount = rounds.leaderCount + rounds.machines.length
           const writesGapMs = load.gaps.takeLongestMs()
-          const text = `${killCount} kills, longest gap ${writesGapMs} ms for writes, ${watch.longestGapMs} ms for timestamps, of ${gapMsMax}`
-          const isInTime = Math.max(writesGapMs, watch.longestGapMs) <= gapMsMax
+          const text = `${killCount} kills, longest gap ${writesGapMs} ms for writes, ${watch.longestGapMs} ms for timestamps, of ${maxGapMs}`
+          const isInTime = Math.max(writesGapMs, watch.longestGapMs) <= maxGapMs
           if (!judgesTimes || isInTime) tally.pass(`${name}/service`, text)
           else tally.fail(`${name}/service`, text)
           const [first] = watch.faults

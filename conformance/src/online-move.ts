@@ -6,14 +6,14 @@ import { type LoadPhase, MoveLoad } from './move-load.ts'
 import { commandPath } from './ready-program.ts'
 import { type ClusterProcess, StrataCluster } from './strata-cluster.ts'
 
-const commandMsMax = 15 * 60_000
+const maxCommandMs = 15 * 60_000
 /** A commit that was given up because a store was away is tried again. */
 const commitTryCount = 10
 /** Clients of API V1 have to be silent for this long before a commit. */
 const quietMs = 11_000
 const downMs = 2000
 /** A phase without kills may be this much slower than before the move. */
-const p99RatioMax = 2
+const maxP99Ratio = 2
 
 interface Size {
   readonly recordCount: number
@@ -31,7 +31,7 @@ async function migrate(
   ...words: string[]
 ): Promise<{ readonly code: number; readonly text: string }> {
   const args = [commandPath(), 'migrate', 'api-v2', ...words, '--pd', pdAddress]
-  const { code, lines } = await runProgram(process.execPath, args, commandMsMax)
+  const { code, lines } = await runProgram(process.execPath, args, maxCommandMs)
   return { code: code ?? 1, text: lines.join(' | ') }
 }
 
@@ -123,10 +123,10 @@ function judge(
   for (const { phase, requests, failed, firstFailure, wrong, firstWrong, p50Ms, p99Ms, maxMs } of phases) {
     const check = `${name}/${phase.replaceAll(',', '').replaceAll(' ', '-')}`
     const text = `${requests} requests, p50 ${p50Ms} ms, p99 ${p99Ms} ms, longest ${maxMs} ms`
-    const isSlow = !phase.includes('killed') && p99Ms > p99RatioMax * p99MsBefore
+    const isSlow = !phase.includes('killed') && p99Ms > maxP99Ratio * p99MsBefore
     if (wrong > 0) tally.fail(check, `${wrong} reads are wrong, the first: ${firstWrong}`)
     else if (failed > 0) tally.fail(check, `${failed} requests failed, the first: ${firstFailure}`)
-    else if (isSlow && judgesTimes) tally.fail(check, `${text}: more than ${p99RatioMax}x of ${p99MsBefore} ms before`)
+    else if (isSlow && judgesTimes) tally.fail(check, `${text}: more than ${maxP99Ratio}x of ${p99MsBefore} ms before`)
     else tally.pass(check, text)
   }
 }

@@ -4,9 +4,9 @@ import { underClusterLoad } from './cluster-load.ts'
 import { commandPath } from './ready-program.ts'
 import type { Api } from './ycsb.ts'
 
-const commandMsMax = 120_000
+const maxCommandMs = 120_000
 /** No second may pass without an acknowledged write. */
-const gapMsMax = 1000
+const maxGapMs = 1000
 
 /** Many small regions, so that each store has leaders to give away. */
 const smallRegions = `split-region-check-tick-interval = "1s"
@@ -32,7 +32,7 @@ function plannedRestartSuite(api: Api): Suite {
         const drain = async (address: string, how: '--wait' | '--until-back') => {
           const startedAt = clock.now()
           const args = [commandPath(), 'drain', address, '--pd', cluster.pdAddress, how]
-          const { code, lines } = await runProgram(process.execPath, args, commandMsMax)
+          const { code, lines } = await runProgram(process.execPath, args, maxCommandMs)
           if (code !== 0) throw new Error(`stratakv drain ${how} ended with ${code}: ${lines.join(' | ')}`)
           return Math.round(clock.now() - startedAt)
         }
@@ -47,7 +47,7 @@ function plannedRestartSuite(api: Api): Suite {
             const backMs = await drain(address, '--until-back')
             const restartGapMs = gaps.takeLongestMs()
             const text = `drained in ${drainMs} ms, back after ${backMs} ms, longest gaps ${drainGapMs} and ${restartGapMs} ms`
-            const isInTime = Math.max(drainGapMs, restartGapMs) <= gapMsMax
+            const isInTime = Math.max(drainGapMs, restartGapMs) <= maxGapMs
             const check = `${name}/round-${round}-${store.name.replace(' ', '-')}`
             if (end === '0' && (!judgesTimes || isInTime)) tally.pass(check, text)
             else tally.fail(check, `${text}; the store ended with ${end}`)

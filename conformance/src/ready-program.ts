@@ -4,9 +4,9 @@ import { type Clock, systemClock } from '@stratakv/core'
 import { ChildProgram, ProgramFailedError, type ProgramOptions } from './child-program.ts'
 
 /** A process is up in well under a second; a slow machine and a long recovery fit in. */
-export const startMsMax = 60_000
+export const maxStartMs = 60_000
 /** A clean end flushes; what takes longer is killed, which counts as a failure of the caller's check. */
-export const stopMsMax = 30_000
+export const maxStopMs = 30_000
 
 /** The built command, found as an installed package would be. */
 export function commandPath(): string {
@@ -43,7 +43,7 @@ export async function startReady(
     },
   })
   options.onSpawn?.(program)
-  const late = clock.after(startMsMax, () => program.signal('SIGKILL'))
+  const late = clock.after(maxStartMs, () => program.signal('SIGKILL'))
   const ended = program.ended.then((end) => {
     throw new ProgramFailedError(name, `ended (${end.signal ?? end.code}) before it was ready\n${log.text}`)
   })
@@ -59,16 +59,16 @@ export async function startReady(
 /** Kept of a process's own log, to be shown when something fails. */
 export class LastLines {
   readonly #lines: string[] = []
-  readonly #countMax: number
+  readonly #maxCount: number
 
-  constructor(countMax = 6) {
-    this.#countMax = countMax
+  constructor(maxCount = 6) {
+    this.#maxCount = maxCount
   }
 
   take(line: string): void {
     if (line.trim() === '') return
     this.#lines.push(line)
-    if (this.#lines.length > this.#countMax) this.#lines.shift()
+    if (this.#lines.length > this.#maxCount) this.#lines.shift()
   }
 
   get all(): readonly string[] {

@@ -3,9 +3,9 @@ import { underClusterLoad } from './cluster-load.ts'
 import type { Api } from './ycsb.ts'
 
 /** Supervisors such as systemd and Kubernetes wait longer than this before they kill. */
-const endMsMax = 10_000
+const maxEndMs = 10_000
 /** Less than an election takes, so leaders must have been handed over. */
-const gapMsMax = 1000
+const maxGapMs = 1000
 
 /**
  * Three stores, a process each, under a load. In each round every store in turn is ended by SIGTERM and started again. Each must end
@@ -33,7 +33,7 @@ function rollingRestartSuite(api: Api): Suite {
           }
           const gapMs = gaps.takeLongestMs()
           const text = `ended in ${endMs.join(', ')} ms, longest gap ${gapMs} ms`
-          const isInTime = Math.max(...endMs) <= endMsMax && gapMs <= gapMsMax
+          const isInTime = Math.max(...endMs) <= maxEndMs && gapMs <= maxGapMs
           if (unclean.length === 0 && (!judgesTimes || isInTime)) tally.pass(`${name}/round-${round}`, text)
           else tally.fail(`${name}/round-${round}`, [text, ...unclean].join('; '))
         }

@@ -9,7 +9,7 @@ const config = `report-min-resolved-ts-interval = "100ms"
 advance-ts-interval = "100ms"
 `
 const pollMs = 100
-const waitMsMax = 30_000
+const maxWaitMs = 30_000
 
 interface ClusterResolvedTs {
   readonly is_real_time: boolean
@@ -21,7 +21,7 @@ interface ClusterResolvedTs {
 async function checkClusterResolvedTs({ pdAddress }: StrataCluster, tally: Tally): Promise<void> {
   const name = 'stale-reads/min-resolved-ts-moves-on'
   const clock = systemClock()
-  const end = clock.now() + waitMsMax
+  const end = clock.now() + maxWaitMs
   let first = 0
   while (clock.now() < end) {
     const answer = await fetch(`http://${pdAddress}/pd/api/v1/min-resolved-ts`)
@@ -33,7 +33,7 @@ async function checkClusterResolvedTs({ pdAddress }: StrataCluster, tally: Tally
     if (isKnown && first === 0) first = resolvedTs
     await sleep(clock, pollMs)
   }
-  tally.fail(name, `it is ${first} for ${waitMsMax / 1000} s`)
+  tally.fail(name, `it is ${first} for ${maxWaitMs / 1000} s`)
 }
 
 /** client-go reads older data from any of three stores, without asking the leader. */

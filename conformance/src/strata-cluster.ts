@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { type Clock, sleep, systemClock } from '@stratakv/core'
 import { type ChildProgram, ProgramFailedError, type ProgramOptions } from './child-program.ts'
 import { freePorts } from './free-ports.ts'
-import { commandPath, LastLines, startMsMax, startReady, stopMsMax } from './ready-program.ts'
+import { commandPath, LastLines, maxStartMs, maxStopMs, startReady } from './ready-program.ts'
 
 const pollMs = 50
 
@@ -15,7 +15,7 @@ export interface ClusterProcessOptions extends ProgramOptions {
   readonly onUnexpectedExit?: (error: ProgramFailedError) => void
 }
 
-/** One of a cluster's processes, on ports and a folder that it keeps over restarts. */
+/** One of a cluster's processes, on ports and a directory that it keeps over restarts. */
 export class ClusterProcess {
   readonly name: string
   readonly #args: readonly string[]
@@ -52,7 +52,7 @@ export class ClusterProcess {
   /** @returns what it ended with */
   async end(signal: 'SIGTERM' | 'SIGKILL'): Promise<string> {
     this.#stopped = this.#program
-    const end = await this.#program?.stop(signal, stopMsMax)
+    const end = await this.#program?.stop(signal, maxStopMs)
     return String(end?.signal ?? end?.code ?? 'not started')
   }
 }
@@ -77,41 +77,41 @@ export interface StrataClusterOptions {
 /** A placement driver and stores, a process each, as an operator would run them. */
 export class StrataCluster {
   readonly pdAddress: string
-  readonly folder: string
+  readonly directory: string
   readonly stores: readonly ClusterProcess[]
   readonly #storeAddresses: readonly string[]
   readonly #pd: ClusterProcess
   readonly #clock: Clock
 
-  private constructor(folder: string, ports: readonly number[], clock: Clock) {
-    this.folder = folder
+  private constructor(directory: string, ports: readonly number[], clock: Clock) {
+    this.directory = directory
     this.#clock = clock
     const [pd, ...stores] = ports.map((port) => `127.0.0.1:${port}`)
     this.pdAddress = pd!
     this.#storeAddresses = stores
-    const config = ['--config', configOf(folder)]
-    this.#pd = new ClusterProcess('pd', ['pd', '--addr', pd!, '--data-dir', join(folder, 'pd'), ...config])
+    const config = ['--config', configOf(directory)]
+    this.#pd = new ClusterProcess('pd', ['pd', '--addr', pd!, '--data-dir', join(directory, 'pd'), ...config])
     this.stores = stores.map(
       (address, at) =>
         new ClusterProcess(`store ${at + 1}`, [
           'server',
           ...['--addr', address, '--status-addr', '', '--pd-endpoints', pd!],
-          ...['--data-dir', join(folder, `store-${at + 1}`), ...config],
+          ...['--data-dir', join(directory, `store-${at + 1}`), ...config],
         ]),
     )
   }
 
   /** Resolves when the first region has a voter on every store. */
   static async start(options: StrataClusterOptions, clock: Clock = systemClock()): Promise<StrataCluster> {
-    const folder = await mkdtemp(join(tmpdir(), 'stratakv-cluster-'))
-    const cluster = new StrataCluster(folder, await freePorts(1 + options.storeCount), clock)
+    const directory = await mkdtemp(join(tmpdir(), 'stratakv-cluster-'))
+    const cluster = new StrataCluster(directory, await freePorts(1 + options.storeCount), clock)
     try {
-      await writeFile(configOf(folder), options.config ?? '')
+      await writeFile(configOf(directory), options.config ?? '')
       await cluster.#pd.start(clock)
       for (const store of cluster.stores) await store.start(clock)
-      const deadline = clock.now() + startMsMax
+      const deadline = clock.now() + maxStartMs
       while (voterCount(await cluster.#firstRegion()) < options.storeCount) {
-        if (clock.now() > deadline) throw new Error(`no ${options.storeCount} replicas within ${startMsMax / 1000} s`)
+        if (clock.now() > deadline) throw new Error(`no ${options.storeCount} replicas within ${maxStartMs / 1000} s`)
         await sleep(clock, pollMs)
       }
       return cluster
@@ -150,7 +150,7 @@ export class StrataCluster {
   /** Ends what still runs, and deletes the data. */
   async remove(): Promise<void> {
     for (const one of [...this.stores, this.#pd]) await one.end('SIGKILL').catch(() => {})
-    await rm(this.folder, { recursive: true, force: true })
+    await rm(this.directory, { recursive: true, force: true })
   }
 
   async #firstRegion(): Promise<RegionAnswer> {
@@ -170,6 +170,6 @@ export function voterCount({ peers, pending_peers = [] }: RegionAnswer): number 
   return peers.filter(({ role_name }) => role_name === 'Voter').length - pending_peers.length
 }
 
-function configOf(folder: string): string {
-  return join(folder, 'stores.toml')
+function configOf(directory: string): string {
+  return join(directory, 'stores.toml')
 }

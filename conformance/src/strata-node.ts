@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import { type Clock, systemClock } from '@stratakv/core'
 import { type ChildProgram, type ProgramEnd, ProgramFailedError } from './child-program.ts'
 import { freePorts } from './free-ports.ts'
-import { commandPath, LastLines, startReady, stopMsMax } from './ready-program.ts'
+import { commandPath, LastLines, maxStopMs, startReady } from './ready-program.ts'
 
 export interface StrataNodeOptions {
-  /** Where the temporary data folder is made. Default: the system's temporary folder. */
+  /** Where the temporary data directory is made. Default: the system's temporary directory. */
   readonly parentDir?: string
   /** Arguments for Node itself, for example `--cpu-prof`. */
   readonly nodeArgs?: readonly string[]
@@ -19,21 +19,21 @@ export interface StrataNodeOptions {
   readonly faultRules?: readonly string[]
 }
 
-/** A StrataKV node as users run it: the built command, a process of its own, a data folder and ports that it keeps over restarts. */
+/** A StrataKV node as users run it: the built command, a process of its own, a data directory and ports that it keeps over restarts. */
 export class StrataNode {
   /** The placement driver, which is the address that clients are given. */
   readonly pdAddress: string
   readonly storeAddress: string
   readonly statusAddress: string
   readonly dataDir: string
-  private readonly folder: string
+  private readonly directory: string
   private readonly options: StrataNodeOptions
   private readonly log = new LastLines()
   private process: ChildProgram | undefined
 
-  private constructor(folder: string, ports: readonly number[], options: StrataNodeOptions) {
-    this.folder = folder
-    this.dataDir = join(folder, 'data')
+  private constructor(directory: string, ports: readonly number[], options: StrataNodeOptions) {
+    this.directory = directory
+    this.dataDir = join(directory, 'data')
     this.options = options
     const [pd, store, status] = ports.map((port) => `127.0.0.1:${port}`)
     this.pdAddress = pd!
@@ -41,10 +41,10 @@ export class StrataNode {
     this.statusAddress = status!
   }
 
-  /** Starts a node on an empty data folder. */
+  /** Starts a node on an empty data directory. */
   static async start(options: StrataNodeOptions = {}): Promise<StrataNode> {
-    const folder = await mkdtemp(join(options.parentDir ?? tmpdir(), 'stratakv-'))
-    const node = new StrataNode(folder, await freePorts(3), options)
+    const directory = await mkdtemp(join(options.parentDir ?? tmpdir(), 'stratakv-'))
+    const node = new StrataNode(directory, await freePorts(3), options)
     try {
       await node.writeAddresses()
       await node.restart()
@@ -64,7 +64,7 @@ export class StrataNode {
     return this.process?.pid ?? 0
   }
 
-  /** Starts the process again on the same folder and ports. Resolves when the node says that it serves. */
+  /** Starts the process again on the same directory and ports. Resolves when the node says that it serves. */
   async restart(clock: Clock = systemClock()): Promise<void> {
     const args = [...(this.options.nodeArgs ?? []), ...this.arguments()]
     this.process = await startReady('stratakv server', args, this.log, clock)
@@ -72,12 +72,12 @@ export class StrataNode {
 
   /** The end that a power button would give the process: nothing is flushed. */
   async kill(): Promise<ProgramEnd> {
-    return this.process!.stop('SIGKILL', stopMsMax)
+    return this.process!.stop('SIGKILL', maxStopMs)
   }
 
-  /** A clean end; throws when the node does not manage one. The data folder stays. */
+  /** A clean end; throws when the node does not manage one. The data directory stays. */
   async stop(): Promise<void> {
-    const end = await this.process!.stop('SIGTERM', stopMsMax)
+    const end = await this.process!.stop('SIGTERM', maxStopMs)
     if (end.code !== 0) {
       throw new ProgramFailedError('stratakv server', `unclean end (${end.signal ?? end.code})\n${this.log.text}`)
     }
@@ -85,12 +85,12 @@ export class StrataNode {
 
   /** Ends the process if it still runs, and deletes the data. */
   async remove(): Promise<void> {
-    await this.process?.stop('SIGKILL', stopMsMax).catch(() => {})
-    await rm(this.folder, { recursive: true, force: true })
+    await this.process?.stop('SIGKILL', maxStopMs).catch(() => {})
+    await rm(this.directory, { recursive: true, force: true })
   }
 
   private get configPath(): string {
-    return join(this.folder, 'node.toml')
+    return join(this.directory, 'node.toml')
   }
 
   private async writeAddresses(): Promise<void> {

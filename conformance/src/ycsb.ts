@@ -6,7 +6,7 @@ import type { StrataNode } from './strata-node.ts'
 export type Api = 'raw' | 'txn'
 
 const threadCount = 32
-const runMsMax = 30 * 60_000
+const maxRunMs = 30 * 60_000
 /** client-go gives up on a safe point that it could not refresh for about 90 s, and a first failure shows later still. */
 const longRunSeconds = 165
 
@@ -76,7 +76,7 @@ async function runYcsb(
   const { code, signal, lines, timedOut } = await runProgram(
     context.programs.get('goYcsb').command,
     [step.command, ...args],
-    runMsMax,
+    maxRunMs,
   )
   const check = `${suite}/${step.check}`
   const outcome = readOutcome(lines)

@@ -4,11 +4,11 @@ import { StrataError } from '@stratakv/core'
 export class AllocationError extends StrataError {
   readonly code = 'FUZZ_ALLOCATION'
   readonly elementCount: number
-  readonly elementCountMax: number
-  constructor(elementCount: number, elementCountMax: number) {
-    super(`an allocation of ${elementCount} elements, where ${elementCountMax} would be much already`)
+  readonly maxElementCount: number
+  constructor(elementCount: number, maxElementCount: number) {
+    super(`an allocation of ${elementCount} elements, where ${maxElementCount} would be much already`)
     this.elementCount = elementCount
-    this.elementCountMax = elementCountMax
+    this.maxElementCount = maxElementCount
   }
 }
 
@@ -26,9 +26,9 @@ type Constructor = new (...args: never[]) => object
 
 /** Installs itself for the life of this thread: to be used where nothing but the fuzzer runs. */
 export function installAllocationGuard(): AllocationGuard {
-  let elementCountMax = Number.POSITIVE_INFINITY
+  let maxElementCount = Number.POSITIVE_INFINITY
   const check = (length: unknown) => {
-    if (typeof length === 'number' && length > elementCountMax) throw new AllocationError(length, elementCountMax)
+    if (typeof length === 'number' && length > maxElementCount) throw new AllocationError(length, maxElementCount)
   }
   const names = [
     'Array',
@@ -59,7 +59,7 @@ export function installAllocationGuard(): AllocationGuard {
   }
   return {
     expect(inputBytes) {
-      elementCountMax = elementsFloor + inputBytes * elementsPerInputByte
+      maxElementCount = elementsFloor + inputBytes * elementsPerInputByte
     },
   }
 }

@@ -15,11 +15,11 @@ export type WorkerAnswer =
   | { readonly kind: 'finding'; readonly input: Uint8Array; readonly message: string; readonly stack: string }
 
 /** The longest input that can be shown after a hang. */
-const inputBytesMax = 64 * 1024
+const maxInputBytes = 64 * 1024
 /** No decoder works on a few kilobytes for so long, on however busy a machine. */
 const hangMs = 20_000
 /** The heap of a worker: decoders of small inputs need a hundredth of it. */
-const heapMegabytesMax = 512
+const maxHeapMegabytes = 512
 
 /** Runs one target in a thread of its own, which is ended when it hangs or runs out of memory. Never rejects. */
 export function runTarget(
@@ -27,13 +27,13 @@ export function runTarget(
   task: Omit<WorkerTask, 'shared'>,
   onProgress: (doneCount: number) => void,
 ): Promise<WorkerAnswer> {
-  const shared = new SharedArrayBuffer(8 + inputBytesMax)
+  const shared = new SharedArrayBuffer(8 + maxInputBytes)
   const header = new Int32Array(shared, 0, 2)
-  const current = () => new Uint8Array(shared, 8).slice(0, Math.min(header[1]!, inputBytesMax))
+  const current = () => new Uint8Array(shared, 8).slice(0, Math.min(header[1]!, maxInputBytes))
   return new Promise((resolve) => {
     const worker = new Worker(new URL('./fuzz-worker.js', import.meta.url), {
       workerData: { ...task, shared },
-      resourceLimits: { maxOldGenerationSizeMb: heapMegabytesMax },
+      resourceLimits: { maxOldGenerationSizeMb: maxHeapMegabytes },
     })
     let seen = -1
     const settle = (answer: WorkerAnswer) => {

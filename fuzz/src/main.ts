@@ -74,11 +74,11 @@ function print(text: string): 0 {
 }
 
 async function keep(target: string, input: Uint8Array): Promise<string> {
-  const folder = join('fuzz', 'corpus', ...target.split('/'))
-  await mkdir(folder, { recursive: true })
+  const directory = join('fuzz', 'corpus', ...target.split('/'))
+  await mkdir(directory, { recursive: true })
   let hash = 0x811c9dc5
   for (const byte of input) hash = Math.imul(hash ^ byte, 0x01000193) >>> 0
-  const file = join(folder, `${hash.toString(16).padStart(8, '0')}.bin`)
+  const file = join(directory, `${hash.toString(16).padStart(8, '0')}.bin`)
   await writeFile(file, input)
   return file
 }

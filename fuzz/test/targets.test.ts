@@ -12,10 +12,10 @@ const runCount = 3000
 
 describe('fuzz targets', () => {
   it('are all listed, and none twice', () => {
-    const folders = readdirSync(join(root, 'packages')).map((name) => join(root, 'packages', name, 'test'))
-    const files = [...folders, join(root, 'wasm', 'test')]
-      .filter((folder) => existsSync(folder))
-      .flatMap((folder) => readdirSync(folder).filter((name) => name.endsWith('.fuzz.ts')))
+    const directories = readdirSync(join(root, 'packages')).map((name) => join(root, 'packages', name, 'test'))
+    const files = [...directories, join(root, 'wasm', 'test')]
+      .filter((directory) => existsSync(directory))
+      .flatMap((directory) => readdirSync(directory).filter((name) => name.endsWith('.fuzz.ts')))
     const list = readFileSync(join(root, 'fuzz', 'src', 'targets.ts'), 'utf8')
     for (const file of files) expect(list).toContain(`/${file}'`)
     expect(new Set(targets.map(({ name }) => name)).size).toBe(targets.length)
@@ -27,9 +27,9 @@ describe('fuzz targets', () => {
     it(`${target.name} decodes or refuses, also what broke it once`, { tags }, () => {
       const report = fuzz(target, { seed: 7, runCount })
       expect(report.acceptedCount).toBeGreaterThan(0)
-      const folder = join(corpus, ...target.name.split('/'))
-      if (!existsSync(folder)) return
-      for (const file of readdirSync(folder)) tryInput(target, Uint8Array.from(readFileSync(join(folder, file))))
+      const directory = join(corpus, ...target.name.split('/'))
+      if (!existsSync(directory)) return
+      for (const file of readdirSync(directory)) tryInput(target, Uint8Array.from(readFileSync(join(directory, file))))
     })
   }
 })

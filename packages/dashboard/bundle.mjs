@@ -9,12 +9,12 @@ const root = join(import.meta.dirname, '..', '..')
 const pages = join(import.meta.dirname, 'pages')
 
 /**
- * Writes the pages into a folder.
+ * Writes the pages into a directory.
  *
- * @param {string} folder
+ * @param {string} directory
  * @returns {Promise<string[]>} the files that they were made from, relative to the root of the repository
  */
-export async function bundlePages(folder) {
+export async function bundlePages(directory) {
   const { metafile, outputFiles } = await build({
     absWorkingDir: root,
     entryPoints: [
@@ -22,7 +22,7 @@ export async function bundlePages(folder) {
       { in: join(pages, 'profiles', 'profile-worker.ts'), out: 'profile-worker' },
       { in: join(pages, 'style.css'), out: 'dashboard' },
     ],
-    outdir: folder,
+    outdir: directory,
     bundle: true,
     minify: true,
     platform: 'browser',
@@ -36,10 +36,10 @@ export async function bundlePages(folder) {
     write: false,
     logLevel: 'warning',
   })
-  await mkdir(folder, { recursive: true })
+  await mkdir(directory, { recursive: true })
   for (const { path, contents } of outputFiles) await writeFile(path, contents)
   const page = join(pages, 'index.html')
-  await copyFile(page, join(folder, 'index.html'))
+  await copyFile(page, join(directory, 'index.html'))
   return [...Object.keys(metafile.inputs), relative(root, page), relative(root, import.meta.filename)]
 }
 

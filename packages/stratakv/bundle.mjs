@@ -6,9 +6,9 @@ import { fileURLToPath } from 'node:url'
 import { bundlePages } from '../dashboard/bundle.mjs'
 import { lineTable } from './line-table.mjs'
 
-const packageFolder = import.meta.dirname
-const root = join(packageFolder, '..', '..')
-const output = join(packageFolder, 'dist', 'main.js')
+const packageDirectory = import.meta.dirname
+const root = join(packageDirectory, '..', '..')
+const output = join(packageDirectory, 'dist', 'main.js')
 /** Lists the files that the bundle was made from. */
 const inputsFile = join(root, 'node_modules', '.cache', 'stratakv-bundle.json')
 
@@ -26,7 +26,7 @@ export async function bundleCommand() {
   const { build } = await import('esbuild')
   const { metafile, outputFiles } = await build({
     absWorkingDir: root,
-    entryPoints: [join(packageFolder, 'src', 'main.ts')],
+    entryPoints: [join(packageDirectory, 'src', 'main.ts')],
     outfile: output,
     bundle: true,
     platform: 'node',
@@ -41,8 +41,8 @@ export async function bundleCommand() {
     logLevel: 'warning',
   })
   // The dashboard looks for its pages beside the file that it is a part of.
-  const site = await bundlePages(join(packageFolder, 'dist', 'site'))
-  const inputs = [...Object.keys(metafile.inputs), ...site, relative(root, join(packageFolder, 'line-table.mjs'))]
+  const site = await bundlePages(join(packageDirectory, 'dist', 'site'))
+  const inputs = [...Object.keys(metafile.inputs), ...site, relative(root, join(packageDirectory, 'line-table.mjs'))]
   for (const { path, contents, text } of outputFiles) {
     await replaceFile(path, contents)
     if (path === `${output}.map`) await replaceFile(`${output}.lines`, lineTable(text, relative(root, dirname(path))))
@@ -50,7 +50,7 @@ export async function bundleCommand() {
   await chmod(output, 0o755)
   // A source may have changed since it was read. It is then newer than the bundle, which is made again the next time.
   await utimes(output, begunAt, begunAt)
-  await replaceFile(join(packageFolder, 'dist', 'THIRD-PARTY-LICENSES.txt'), await licensesOf(inputs))
+  await replaceFile(join(packageDirectory, 'dist', 'THIRD-PARTY-LICENSES.txt'), await licensesOf(inputs))
   await replaceFile(inputsFile, JSON.stringify(inputs))
   return output
 }
@@ -78,11 +78,13 @@ async function isCurrent() {
 
 /** The license texts of the bundled packages. The licenses require that their text goes with the code. */
 async function licensesOf(inputs) {
-  const folders = new Set(inputs.map((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0]).filter(Boolean))
-  const texts = [...folders].sort().map(async (folder) => {
-    const { name, version, license } = JSON.parse(await readFile(join(root, folder, 'package.json'), 'utf8'))
-    const file = (await readdir(join(root, folder))).find((entry) => /^(licen[cs]e|copying)/i.test(entry))
-    const text = file === undefined ? '' : await readFile(join(root, folder, file), 'utf8')
+  const directories = new Set(
+    inputs.map((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0]).filter(Boolean),
+  )
+  const texts = [...directories].sort().map(async (directory) => {
+    const { name, version, license } = JSON.parse(await readFile(join(root, directory, 'package.json'), 'utf8'))
+    const file = (await readdir(join(root, directory))).find((entry) => /^(licen[cs]e|copying)/i.test(entry))
+    const text = file === undefined ? '' : await readFile(join(root, directory, file), 'utf8')
     return `${name} ${version} (${license})\n\n${text.trim()}\n`
   })
   return (await Promise.all(texts)).join(`\n${'-'.repeat(80)}\n\n`)

@@ -11,9 +11,9 @@ const digits = new Map(
  * the line there in the lower one, both little-endian. 0: nothing is known.
  *
  * @param {string} mapText a source map of version 3
- * @param {string} folder of the map, relative to the root of the repository
+ * @param {string} directory of the map, relative to the root of the repository
  */
-export function lineTable(mapText, folder) {
+export function lineTable(mapText, directory) {
   const { sources, mappings } = JSON.parse(mapText)
   const lines = mappings.split(';')
   const table = new Uint32Array(lines.length)
@@ -29,7 +29,7 @@ export function lineTable(mapText, folder) {
       if (order <= 1 && line < 0xffff) table[at] = source * 0x10000 + line + 1
     }
   }
-  const names = sources.map((name) => relative('.', join(folder, name)))
+  const names = sources.map((name) => relative('.', join(directory, name)))
   return Buffer.concat([Buffer.from(`${JSON.stringify(names)}\n`), Buffer.from(table.buffer)])
 }
 

@@ -56,7 +56,7 @@ async function main(args: string[]): Promise<number> {
   if (values.bugs) {
     allowOnly('bugs', 'bug', 'seed', 'seeds')
     const bugs = values.bug?.split(',').map(bugNamed) ?? plantedBugs
-    const missed = await huntBugs(bugs, { firstSeed: first ?? 1, seedCountMax: count ?? 500 }, console.log)
+    const missed = await huntBugs(bugs, { firstSeed: first ?? 1, maxSeedCount: count ?? 500 }, console.log)
     console.log(missed.length === 0 ? `\nall ${bugs.length} bugs caught` : `\nnot caught: ${missed.join(', ')}`)
     return missed.length === 0 ? 0 : 1
   }

@@ -24,13 +24,13 @@ import { SimulatedCluster, type SimulatedClusterOptions } from './world/simulate
 export interface SeedOptions extends FeatureChoice {
   /** Faults per seed. Default 3. */
   readonly roundCount?: number | undefined
-  /** The only fault to inject, by its name in the report. Absent: any. */
+  /** The only fault to inject, by its name in the report. Default: any. */
   readonly fault?: string | undefined
   /** Prints the settings and the stores' logs on standard error. */
   readonly log?: boolean | undefined
 }
 
-/** What one seed made happen. */
+/** The results of one seed. */
 export interface SeedReport {
   readonly seed: number
   readonly features: readonly string[]
@@ -41,21 +41,21 @@ export interface SeedReport {
   readonly calls: { readonly done: number; readonly failed: number; readonly unknown: number }
   readonly messageCount: number
   readonly snapshotCount: number
-  /** Of everything the stores said to each other: the same for the same seed and the same code. */
+  /** A digest of all messages between stores. It is the same for the same seed and code. */
   readonly digest: number
-  /** What must not be. Empty: the seed is clean. */
+  /** Empty if the seed is clean. */
   readonly violations: readonly string[]
 }
 
 /** How long clients run before the first fault, and after the last. */
 const calmMs = 1000
 const progressIntervalMs = 50
-const startMsMax = 60_000
-const callMsMax = 120_000
-/** From when no client calls any more until no store has a command. */
-const commandMsMax = 15_000
-const equalMsMax = 240_000
-const throttledMsMax = 60_000
+const maxStartMs = 60_000
+const maxCallMs = 120_000
+/** Time allowed for the stores to finish their commands after the last client call. */
+const maxCommandMs = 15_000
+const maxEqualMs = 240_000
+const maxThrottledMs = 60_000
 
 /**
  * Runs one cluster from one seed. Whatever the cluster does wrong is a violation in the report.
@@ -110,7 +110,7 @@ function clusterOptions(features: readonly FeatureParts[], logger: Logger): Simu
   let options: SimulatedClusterOptions = {
     storeCount: 3,
     pdCount: 1,
-    driftMax: 0,
+    maxDrift: 0,
     logger,
     limits: {},
     config: fastStore,
@@ -147,17 +147,17 @@ async function live(
   await cluster.startPd()
   for (const machine of cluster.machines) {
     machine.start()
-    // The first makes the cluster; the others find it.
-    await until(cluster, startMsMax, async () =>
+    // The first store bootstraps the cluster, and the others join it.
+    await until(cluster, maxStartMs, async () =>
       machine.running === undefined ? `${machine.host} is not up` : undefined,
     )
   }
-  // As the first client of API V2 does. Regions are split at the borders of its keyspace.
-  if (cluster.apiVersion === 'V2') await clock.settle(cluster.pd.keyspace(simulatedKeyspace.name), startMsMax)
-  await until(cluster, startMsMax, () => unequalReplicas(cluster))
+  // As the first client of API V2 does. Regions are split at the boundaries of its keyspace.
+  if (cluster.apiVersion === 'V2') await clock.settle(cluster.pd.keyspace(simulatedKeyspace.name), maxStartMs)
+  await until(cluster, maxStartMs, () => unequalReplicas(cluster))
   for (const feature of features) await feature.prepare?.(context)
   const first = cluster.addClient()
-  for (const workload of workloads) await clock.settle(workload.prepare(first.client), startMsMax)
+  for (const workload of workloads) await clock.settle(workload.prepare(first.client), maxStartMs)
   let isOver = false
   const running = workloads.flatMap((workload) =>
     Array.from({ length: workload.clientCount }, (_, at) => at + 1).flatMap((id) => {
@@ -165,7 +165,7 @@ async function live(
       return Array.from({ length: workload.strandCount ?? 1 }, (_, strand) => {
         const by = { id, strand, client, clock: own, random: random.fork(`${workload.name} ${id} ${strand}`) }
         return runClient(workload, by, () => isOver).catch((error: unknown) => {
-          violations.push(`a client of ${workload.name} met what no client may meet: ${describe(error)}`)
+          violations.push(`a client of ${workload.name} failed unexpectedly: ${describe(error)}`)
         })
       })
     }),
@@ -175,34 +175,34 @@ async function live(
     await nemesis.round()
   nemesis.heal()
   for (const feature of features) await feature.finish?.(context)
-  await until(cluster, startMsMax, async () => {
+  await until(cluster, maxStartMs, async () => {
     const down = cluster.machines.find(({ running }) => running === undefined)
     return down && `${down.host} does not start`
   })
   await clock.advance(calmMs)
   isOver = true
-  await clock.settle(Promise.all(running), callMsMax)
-  await until(cluster, commandMsMax, () => unendedCommands(cluster))
+  await clock.settle(Promise.all(running), maxCallMs)
+  await until(cluster, maxCommandMs, () => unendedCommands(cluster))
   for (const workload of workloads) {
-    while (workload.catchUp && (await clock.settle(workload.catchUp(first.client), callMsMax)));
-    violations.push(...(await clock.settle(workload.check(first.client), callMsMax)))
+    while (workload.catchUp && (await clock.settle(workload.catchUp(first.client), maxCallMs)));
+    violations.push(...(await clock.settle(workload.check(first.client), maxCallMs)))
   }
   // Replicas that have diverged would be waited for until the deadline.
   if (violations.length > 0) return
-  await until(cluster, equalMsMax, () => unequalReplicas(cluster))
-  await until(cluster, throttledMsMax, () => unsettledFlowControl(cluster))
+  await until(cluster, maxEqualMs, () => unequalReplicas(cluster))
+  await until(cluster, maxThrottledMs, () => unsettledFlowControl(cluster))
   for (const feature of features) violations.push(...((await feature.check?.(context)) ?? []))
 }
 
-/** Lets time pass until `look` has nothing to say. @throws with what it said last */
-async function until(cluster: SimulatedCluster, msMax: number, look: () => Promise<string | undefined>): Promise<void> {
-  const deadline = cluster.clock.now() + msMax
+/** Advances time until `findProblem` returns `undefined`. @throws Error with the last problem, on timeout */
+async function until(cluster: SimulatedCluster, maxMs: number, look: () => Promise<string | undefined>): Promise<void> {
+  const deadline = cluster.clock.now() + maxMs
   for (;;) {
     if (observedViolations(cluster).length > 0) throw new Error('stopped at the first violation')
     const missing = await look()
     if (missing === undefined) return
     cluster.logger.debug(`waiting: ${missing}`)
-    if (cluster.clock.now() >= deadline) throw new Error(`after ${msMax} ms still: ${missing}`)
+    if (cluster.clock.now() >= deadline) throw new Error(`timed out after ${maxMs} ms: ${missing}`)
     // A machine whose disk has failed is started again, as its supervisor would.
     for (const machine of [...cluster.machines, ...cluster.pdMachines]) {
       if (machine.failures.length > 0) void machine.start()
@@ -217,10 +217,10 @@ function observedViolations(cluster: SimulatedCluster): string[] {
   return [...cluster.wire.violations, ...unexplained(cluster), ...(timestamp === undefined ? [] : [timestamp])]
 }
 
-/** Processes may stop for what was done to them, and for nothing else. */
+/** A process may fail only because of an injected fault. */
 function unexplained(cluster: SimulatedCluster): string[] {
   return [...cluster.machines, ...cluster.pdMachines].flatMap(({ host, failures }) =>
-    failures.filter((error) => !isExplained(error)).map((error) => `${host} failed by itself: ${describe(error)}`),
+    failures.filter((error) => !isExplained(error)).map((error) => `${host} failed without an injected fault: ${describe(error)}`),
   )
 }
 
@@ -228,7 +228,7 @@ function isExplained(error: unknown): boolean {
   if (!(error instanceof Error)) return false
   if (error instanceof FileIoError || error instanceof NoSpaceError || error instanceof RpcStatusError) return true
   if (error instanceof StrataError && error.code === 'PD_CLIENT_UNAVAILABLE') return true
-  // A write that failed and could not be taken back: all that went wrong has to be of the disk's doing.
+  // A write failed and could not be rolled back. All of its errors must be injected.
   if (error instanceof AggregateError) return error.errors.every(isExplained)
   return isExplained(error.cause)
 }
@@ -257,10 +257,13 @@ const fastPlacement = {
   removePeerPerMinute: 600,
 } as const
 
-/** A store whose life goes ten times as fast: elections in 1 to 2 s, regions told every second, logs cut after few entries. */
+/**
+ * Store settings with accelerated timers: elections in 1 to 2 s, region heartbeats every second, and log compaction
+ * after few entries.
+ */
 const fastStore = {
   'storage.engine': 'level',
-  // Caches take their size from this. By default it depends on the machine, and then so would the story of a seed.
+  // Cache sizes derive from this. Its default depends on the machine, which would make a seed irreproducible.
   'memory-usage-limit': GiB(1),
   'storage.reserve-space': 0,
   'storage.scheduler-concurrency': 4096,

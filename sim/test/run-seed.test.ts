@@ -43,6 +43,6 @@ describe('the hunt for planted bugs', { tags: 'long' }, () => {
       { ...atStartup(''), name: 'harmless' },
       { ...atStartup(''), name: 'moved', file: 'server/src/moved.ts' },
     ]
-    expect(await huntBugs(bugs, { firstSeed: 1, seedCountMax: 1 }, () => {})).toEqual(['harmless', 'moved'])
+    expect(await huntBugs(bugs, { firstSeed: 1, maxSeedCount: 1 }, () => {})).toEqual(['harmless', 'moved'])
   })
 })

@@ -5,7 +5,7 @@ import { simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
 import { completeConfig, composeNode } from '../../packages/server/src/index.ts'
 
-const commitMsMax = 60_000
+const maxCommitMs = 60_000
 
 it('a commit whose sync fails is told as undetermined, and may be there after a restart', async () => {
   const clock = simulatedClock()
@@ -34,13 +34,13 @@ it('a commit whose sync fails is told as undetermined, and may be there after a 
   // The first append holds the locks, the second the commit of the primary key.
   appendsUntilFailure = 2
   const commit = txn.commit().catch((error: unknown) => error)
-  expect(await clock.settle(commit, commitMsMax)).toMatchObject({ code: 'CLIENT_UNDETERMINED_COMMIT' })
+  expect(await clock.settle(commit, maxCommitMs)).toMatchObject({ code: 'CLIENT_UNDETERMINED_COMMIT' })
   expect(txn.state).toBe('undetermined')
-  await clock.settle(node.close(), commitMsMax)
+  await clock.settle(node.close(), maxCommitMs)
 
-  node = await clock.settle(open(), commitMsMax)
-  const snapshot = await clock.settle(node.snapshot(), commitMsMax)
-  expect(await clock.settle(snapshot.get('k'), commitMsMax)).toEqual(new TextEncoder().encode('v'))
-  await clock.settle(node.close(), commitMsMax)
+  node = await clock.settle(open(), maxCommitMs)
+  const snapshot = await clock.settle(node.snapshot(), maxCommitMs)
+  expect(await clock.settle(snapshot.get('k'), maxCommitMs)).toEqual(new TextEncoder().encode('v'))
+  await clock.settle(node.close(), maxCommitMs)
   await placementDriver.close()
 })

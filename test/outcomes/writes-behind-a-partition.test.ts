@@ -2,12 +2,12 @@ import { StaleCommandError, seededRandom } from '@stratakv/core'
 import { expect, it } from 'vitest'
 import { SimulatedCluster } from '../../packages/raftstore/test/cluster/simulated-cluster.ts'
 
-const electionMsMax = 20_000
+const maxElectionMs = 20_000
 
 it('answers every write of a leader that was cut off, although nobody writes to the region after the partition', async () => {
   const cluster = await SimulatedCluster.start(seededRandom(1), { storeCount: 3 })
   const leaderOtherThan = async (storeId?: number) => {
-    for (let waitedMs = 0; waitedMs < electionMsMax; waitedMs += 100) {
+    for (let waitedMs = 0; waitedMs < maxElectionMs; waitedMs += 100) {
       await cluster.clock.advance(100)
       const leader = cluster.stores.find(({ id, store }) => id !== storeId && store.replicas.get(1)?.isLeader)
       if (leader !== undefined) return leader
@@ -25,10 +25,10 @@ it('answers every write of a leader that was cut off, although nobody writes to 
   )
   const next = await leaderOtherThan(deposed.id)
   cluster.network.heal()
-  for (const told of await cluster.clock.settle(Promise.all(writes), electionMsMax)) {
+  for (const told of await cluster.clock.settle(Promise.all(writes), maxElectionMs)) {
     expect(told).toBeInstanceOf(StaleCommandError)
   }
-  const snapshot = await cluster.clock.settle(Promise.resolve(next.kv.snapshot({ regionId: 1 })), electionMsMax)
+  const snapshot = await cluster.clock.settle(Promise.resolve(next.kv.snapshot({ regionId: 1 })), maxElectionMs)
   expect(await snapshot.get('default', Uint8Array.of(1))).toBeUndefined()
   snapshot.release()
   await cluster.close()

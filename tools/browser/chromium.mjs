@@ -8,7 +8,7 @@ const names = ['chromium', 'chromium-browser', 'google-chrome']
 /** @returns {string | undefined} the path of the program */
 export function findChromium() {
   return process.env.PATH.split(delimiter)
-    .flatMap((folder) => names.map((name) => join(folder, name)))
+    .flatMap((directory) => names.map((name) => join(directory, name)))
     .find((path) => existsSync(path))
 }
 

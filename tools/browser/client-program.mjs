@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 const loader = fileURLToPath(new URL('../../test/run-typescript.mjs', import.meta.url))
 
 /**
- * Starts a program of this folder. It prints one line of JSON when it is ready, and ends when its input does.
+ * Starts a program of this directory. It prints one line of JSON when it is ready, and ends when its input does.
  *
  * @param {string} name such as `locked-keys.mjs`
  * @param {string} pd address of the placement driver

@@ -6,7 +6,7 @@ import { mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { dirname, join, relative, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { launchChromium } from './chromium.mjs'
-import { serveFolder } from './static-server.mjs'
+import { serveDirectory } from './static-server.mjs'
 
 const site = fileURLToPath(new URL('../../docs/site', import.meta.url))
 const pictures = fileURLToPath(new URL('../../docs/look', import.meta.url))
@@ -38,7 +38,7 @@ const browser = await launchChromium('looking at the site is')
 const pages = await readdir(site, { recursive: true }).then((files) => files.filter((file) => file.endsWith('.html')))
 const guides = pages.filter((page) => page.startsWith('documents/')).sort()
 if (guides.length === 0) faults.push('the site has no guides')
-const server = await serveFolder(site)
+const server = await serveDirectory(site)
 try {
   await rm(pictures, { recursive: true, force: true })
   for (const { name } of widths) await mkdir(join(pictures, name), { recursive: true })

@@ -1,4 +1,4 @@
-// Serves the files of one folder over HTTP on 127.0.0.1, for tests in a browser.
+// Serves the files of one directory over HTTP on 127.0.0.1, for tests in a browser.
 import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { extname, join, normalize } from 'node:path'
@@ -11,12 +11,12 @@ const types = {
 }
 
 /** @returns {Promise<{ origin: string, close(): Promise<void> }>} */
-export async function serveFolder(folder) {
+export async function serveDirectory(directory) {
   const server = createServer(async (request, response) => {
     const { pathname } = new URL(request.url, 'http://localhost')
     try {
-      // normalize() removes `..` that would lead out of the folder.
-      const path = join(folder, normalize(decodeURIComponent(pathname)))
+      // normalize() removes `..` that would lead out of the directory.
+      const path = join(directory, normalize(decodeURIComponent(pathname)))
       const body = await readFile(path.endsWith('/') ? join(path, 'index.html') : path)
       response.writeHead(200, { 'content-type': types[extname(path)] ?? 'application/octet-stream' }).end(body)
     } catch {

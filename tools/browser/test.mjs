@@ -6,13 +6,13 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { packPublished, run } from '../packages/archives.mjs'
 import { launchChromium } from './chromium.mjs'
-import { serveFolder } from './static-server.mjs'
+import { serveDirectory } from './static-server.mjs'
 
 const wanted = ['@stratakv/core', '@stratakv/memory', '@stratakv/wasm']
 
 const browser = await launchChromium('the suites in a browser are')
-const folder = await mkdtemp(join(tmpdir(), 'stratakv-browser-'))
-const server = await serveFolder(folder)
+const directory = await mkdtemp(join(tmpdir(), 'stratakv-browser-'))
+const server = await serveDirectory(directory)
 try {
   await layOut()
   const page = await browser.newPage()
@@ -31,15 +31,15 @@ try {
 } finally {
   await browser.close()
   await server.close()
-  await rm(folder, { recursive: true })
+  await rm(directory, { recursive: true })
 }
 
-/** Unpacks the archives into the served folder and writes the page that loads them. */
+/** Unpacks the archives into the served directory and writes the page that loads them. */
 async function layOut() {
-  const archives = await packPublished(folder, wanted)
+  const archives = await packPublished(directory, wanted)
   const imports = {}
   for (const { name, manifest, path } of archives) {
-    const unpacked = join(folder, 'packages', name)
+    const unpacked = join(directory, 'packages', name)
     await mkdir(unpacked, { recursive: true })
     await run('tar', ['-xzf', path, '-C', unpacked, '--strip-components', '1'])
     for (const [entry, target] of Object.entries(manifest.exports)) {
@@ -47,11 +47,11 @@ async function layOut() {
       imports[name + entry.slice(1)] = `/packages/${name}${target.default.slice(1)}`
     }
   }
-  await copyFile(fileURLToPath(new URL('test-page.js', import.meta.url)), join(folder, 'test-page.js'))
+  await copyFile(fileURLToPath(new URL('test-page.js', import.meta.url)), join(directory, 'test-page.js'))
   const html = `<!doctype html><link rel="icon" href="data:,">
 <script type="importmap">${JSON.stringify({ imports })}</script>
 <script type="module" src="/test-page.js"></script>\n`
-  await writeFile(join(folder, 'index.html'), html)
+  await writeFile(join(directory, 'index.html'), html)
 }
 
 function report(outcomes, complaints) {

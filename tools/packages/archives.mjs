@@ -20,9 +20,9 @@ export const root = fileURLToPath(new URL('../..', import.meta.url))
 
 /** Packs the published packages, or only those named in `wanted`. They must be built before. @returns {Promise<Archive[]>} */
 export async function packPublished(into, wanted) {
-  const folders = (await readdir(join(root, 'packages'))).map((name) => join(root, 'packages', name))
+  const directories = (await readdir(join(root, 'packages'))).map((name) => join(root, 'packages', name))
   const isWanted = ({ name, private: isPrivate = false }) => !isPrivate && (wanted?.includes(name) ?? true)
-  return pack([...folders, join(root, 'wasm')], into, isWanted)
+  return pack([...directories, join(root, 'wasm')], into, isWanted)
 }
 
 /** Packs the packages in examples/. @returns {Promise<Archive[]>} */
@@ -43,11 +43,11 @@ export async function readGuides() {
   )
 }
 
-async function pack(folders, into, isWanted) {
+async function pack(directories, into, isWanted) {
   const manifests = new Map()
-  for (const folder of folders) {
-    const manifest = await readManifest(folder)
-    if (manifest !== undefined && isWanted(manifest)) manifests.set(folder, manifest)
+  for (const directory of directories) {
+    const manifest = await readManifest(directory)
+    if (manifest !== undefined && isWanted(manifest)) manifests.set(directory, manifest)
   }
   if (manifests.size === 0) return []
   // One command for all packages: npm needs longer to start than to pack one of them.
@@ -55,7 +55,7 @@ async function pack(folders, into, isWanted) {
   const { stdout } = await run('npm', args, { cwd: root, maxBuffer: 16 * 1024 * 1024 })
   const packed = new Map(JSON.parse(stdout).map((result) => [result.name, result]))
   return Promise.all(
-    [...manifests].map(async ([folder, manifest]) => {
+    [...manifests].map(async ([directory, manifest]) => {
       const { filename, files } = packed.get(manifest.name)
       return {
         name: manifest.name,
@@ -63,15 +63,15 @@ async function pack(folders, into, isWanted) {
         path: join(into, filename),
         files: files.map(({ path }) => path),
         entries: entriesOf(manifest),
-        readme: await readFile(join(folder, 'README.md'), 'utf8'),
+        readme: await readFile(join(directory, 'README.md'), 'utf8'),
       }
     }),
   )
 }
 
-async function readManifest(folder) {
+async function readManifest(directory) {
   try {
-    return JSON.parse(await readFile(join(folder, 'package.json'), 'utf8'))
+    return JSON.parse(await readFile(join(directory, 'package.json'), 'utf8'))
   } catch (error) {
     if (error.code === 'ENOENT' || error.code === 'ENOTDIR') return undefined // A planned package has only a README.
     throw error

@@ -27,18 +27,18 @@ const resolutions = {
 }
 
 export class Consumer {
-  #folder
+  #directory
   #tsc
 
   /** @param {6 | 7} typescript version to compile programs with. Entry points alone are always checked with 7. */
-  constructor(folder, typescript = 7) {
-    this.#folder = folder
+  constructor(directory, typescript = 7) {
+    this.#directory = directory
     this.#tsc = compilers[typescript]
   }
 
   /** Installs the archives, and the types of Node at the version that the repository has. */
   async install(archives) {
-    await mkdir(this.#folder)
+    await mkdir(this.#directory)
     await this.#write('package.json', JSON.stringify({ private: true, type: 'module' }))
     const { devDependencies } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'))
     const types = `@types/node@${devDependencies['@types/node']}`
@@ -50,12 +50,12 @@ export class Consumer {
 
   /** Installs an archive alone, as npm would, but with links to what `other` has already installed. That takes a tenth of the time. */
   async installFrom(other, archive) {
-    await mkdir(this.#folder)
+    await mkdir(this.#directory)
     await this.#write('package.json', JSON.stringify({ private: true, type: 'module' }))
     const lock = await readFile(join(other.#folder, 'node_modules', '.package-lock.json'), 'utf8')
     for (const path of installedClosure(JSON.parse(lock).packages, [archive.name, '@types/node'])) {
-      await mkdir(dirname(join(this.#folder, path)), { recursive: true })
-      await this.#run('cp', ['-al', join(other.#folder, path), join(this.#folder, path)])
+      await mkdir(dirname(join(this.#directory, path)), { recursive: true })
+      await this.#run('cp', ['-al', join(other.#folder, path), join(this.#directory, path)])
     }
   }
 
@@ -78,28 +78,28 @@ export class Consumer {
 
   /** Type-checks and compiles all programs, then runs them one after the other. @returns a message for each that failed */
   async runPrograms(programs) {
-    await mkdir(join(this.#folder, 'programs'))
+    await mkdir(join(this.#directory, 'programs'))
     for (const { file, source } of programs) await this.#write(join('programs', `${file}.ts`), source)
     const compilerOptions = { ...strict, ...resolutions.NodeNext, rootDir: 'programs', outDir: 'compiled' }
     await this.#write('programs.json', JSON.stringify({ compilerOptions, include: ['programs'] }))
     await this.#run(this.#tsc, ['-p', 'programs.json'])
     await this.#write('run-programs.js', runnerOf(programs))
     await this.#run(process.execPath, ['run-programs.js'])
-    return JSON.parse(await readFile(join(this.#folder, 'faults.json'), 'utf8'))
+    return JSON.parse(await readFile(join(this.#directory, 'faults.json'), 'utf8'))
   }
 
   async runCommand(name, args) {
-    await this.#run(join(this.#folder, 'node_modules', '.bin', name), args)
+    await this.#run(join(this.#directory, 'node_modules', '.bin', name), args)
   }
 
   #write(name, content) {
-    return writeFile(join(this.#folder, name), content)
+    return writeFile(join(this.#directory, name), content)
   }
 
   /** Runs a command. @throws an error with all output of a command that failed */
   async #run(command, args) {
     try {
-      return await run(command, args, { cwd: this.#folder, maxBuffer: 16 * 1024 * 1024, timeout: 300_000 })
+      return await run(command, args, { cwd: this.#directory, maxBuffer: 16 * 1024 * 1024, timeout: 300_000 })
     } catch (error) {
       throw new Error(`${[error.stdout, error.stderr].join('').trim() || error.message}`, { cause: error })
     }

@@ -23,11 +23,15 @@ export function installedClosure(packages, names) {
   return [...found].filter((path) => path.lastIndexOf('node_modules/') === 0)
 }
 
-/** Looks for a package as Node does: in the folder of the package that needs it, and then in those above. */
+/** Looks for a package as Node does: in the directory of the package that needs it, and then in those above. */
 function resolve(packages, name, dependent) {
-  for (let folder = dependent; ; folder = folder.slice(0, Math.max(0, folder.lastIndexOf('/node_modules/')))) {
-    const path = folder === '' ? `node_modules/${name}` : `${folder}/node_modules/${name}`
+  for (
+    let directory = dependent;
+    ;
+    directory = directory.slice(0, Math.max(0, directory.lastIndexOf('/node_modules/')))
+  ) {
+    const path = directory === '' ? `node_modules/${name}` : `${directory}/node_modules/${name}`
     if (packages[path] !== undefined) return path
-    if (folder === '') return undefined
+    if (directory === '') return undefined
   }
 }

@@ -31,8 +31,8 @@ async function lint({ manifest, path, files, entries }) {
     if (!files.includes(wanted)) faults.push(`${wanted} is missing`)
   }
   // Libraries contain their sources for the source maps. A command is a single file, and its source map includes the sources.
-  for (const folder of entries.length > 0 ? ['dist/', 'src/'] : ['dist/']) {
-    if (!files.some((file) => file.startsWith(folder))) faults.push(`${folder} is missing`)
+  for (const directory of entries.length > 0 ? ['dist/', 'src/'] : ['dist/']) {
+    if (!files.some((file) => file.startsWith(directory))) faults.push(`${directory} is missing`)
   }
   for (const file of files) {
     if (/(^|\/)(test|bench|node_modules)\/|\.test\.|\.bench\./.test(file)) faults.push(`${file} is not for users`)

@@ -72,13 +72,13 @@ function slice(tables: usize, pointer: usize, end: usize, register: u32): u32 {
 export function crc32(pointer: usize, length: u32, seed: u32): u32 {
   const end = pointer + length
   let register = ~seed
-  if (length >= foldBytesMin) {
+  if (length >= minFoldBytes) {
     let flips0: u64 = register
     let flips1: u64 = 0
     let flips2: u64 = 0
     let flips3: u64 = 0
     let flips4: u64 = 0
-    const last = end - foldBytesMin
+    const last = end - minFoldBytes
     do {
       const first = load<u64>(pointer) ^ flips0
       const second = load<u64>(pointer, 8) ^ flips1
@@ -101,7 +101,7 @@ export function crc32(pointer: usize, length: u32, seed: u32): u32 {
 }
 
 /** Shortest input that is folded: sixteen bytes for one step, and forty that are left to the tables. */
-const foldBytesMin: u32 = 56
+const minFoldBytes: u32 = 56
 
 /**
  * The greatest distance below, 139 bytes, rounded up to whole steps. This many bytes at the end are left to
@@ -110,9 +110,9 @@ const foldBytesMin: u32 = 56
 const foldTailBytes: usize = 144
 const foldedStart: usize = foldStart + foldTailBytes
 /** Greatest number of bytes that are folded at a time. */
-const foldedBytesMax: usize = (foldBytes - 3 * foldTailBytes) & ~15
+const maxFoldedBytes: usize = (foldBytes - 3 * foldTailBytes) & ~15
 /** Length from which on folding is faster than the tables alone. */
-const crc32cFoldBytesMin: usize = 256
+const minCrc32cFoldBytes: usize = 256
 
 /** Not inlined, so that the module stays small. */
 function slice32c(pointer: usize, end: usize, register: u32): u32 {
@@ -148,8 +148,8 @@ function flips(base: usize): v128 {
 export function crc32c(pointer: usize, length: u32, seed: u32): u32 {
   const end = pointer + length
   let register = ~seed
-  while (pointer + crc32cFoldBytesMin <= end) {
-    const take = min((end - pointer - foldTailBytes) & ~15, foldedBytesMax)
+  while (pointer + minCrc32cFoldBytes <= end) {
+    const take = min((end - pointer - foldTailBytes) & ~15, maxFoldedBytes)
     const first = v128.replace_lane<u32>(i32x4.splat(0), 0, register)
     v128.store(foldedStart, v128.xor(v128.load(pointer), first))
     const shift = pointer - foldedStart

@@ -3,12 +3,12 @@ import { lz4Table, lz4TableBits } from './layout'
 export { arenaStart } from './layout'
 
 /** Shortest match, in bytes. A shorter one would cost as much as it saves. */
-const matchBytesMin: u32 = 4
+const minMatchBytes: u32 = 4
 /** The last five bytes of a block are literals, and no match begins among the last twelve. Decoders may rely on both. */
 const lastLiterals: u32 = 5
 const lastMatchStart: u32 = 12
 /** Greatest distance of a match: it is stored in two bytes. */
-const distanceMax: u32 = 65535
+const maxDistance: u32 = 65535
 /** Greatest length in one half of the token. It means that more bytes of the length follow. */
 const lengthMask: u32 = 15
 
@@ -17,7 +17,7 @@ const lengthMask: u32 = 15
  * to call. Between two calls they jump by more than the greatest distance, so matches with the data of earlier calls
  * are too far away to be used. This saves clearing the table, which would cost as much as compressing half a kilobyte.
  */
-let clock: u32 = distanceMax + 1
+let clock: u32 = maxDistance + 1
 
 /** Address of the table entry for the four bytes of `word`. */
 // @ts-ignore: a decorator of AssemblyScript.
@@ -58,12 +58,12 @@ export function lz4CompressHead(source: usize, length: u32, target: usize, accel
   const end = source + length
   let anchor = source
   if (length > lastMatchStart) {
-    if (clock > u32.MAX_VALUE - length - distanceMax) {
+    if (clock > u32.MAX_VALUE - length - maxDistance) {
       memory.fill(lz4Table, 0, 4 << lz4TableBits)
-      clock = distanceMax + 1
+      clock = maxDistance + 1
     }
     const bias = clock - <u32>source
-    clock += length + distanceMax
+    clock += length + maxDistance
     const searchEnd = end - lastMatchStart
     const matchEnd = end - lastLiterals
     store<u32>(slotOf(load<u32>(source)), <u32>source + bias)
@@ -75,7 +75,7 @@ export function lz4CompressHead(source: usize, length: u32, target: usize, accel
       const place = <u32>at + bias
       const distance = place - load<u32>(slot)
       store<u32>(slot, place)
-      if (distance > distanceMax || load<u32>(at - distance) !== word) {
+      if (distance > maxDistance || load<u32>(at - distance) !== word) {
         at += probes++ >>> 6
         continue
       }
@@ -98,8 +98,8 @@ export function lz4CompressHead(source: usize, length: u32, target: usize, accel
       store<u16>(target, distance)
       target += 2
 
-      let behind = at + matchBytesMin
-      from += matchBytesMin
+      let behind = at + minMatchBytes
+      from += minMatchBytes
       for (;;) {
         if (behind + 8 > matchEnd) {
           while (behind < matchEnd && load<u8>(behind) === load<u8>(from)) {
@@ -116,7 +116,7 @@ export function lz4CompressHead(source: usize, length: u32, target: usize, accel
         behind += 8
         from += 8
       }
-      const matched = <u32>(behind - at) - matchBytesMin
+      const matched = <u32>(behind - at) - minMatchBytes
       store<u8>(token, (min(literals, lengthMask) << 4) | min(matched, lengthMask))
       if (matched >= lengthMask) target = storeLength(target, matched - lengthMask)
       at = behind
@@ -171,7 +171,7 @@ export function lz4Decompress(source: usize, length: u32, target: usize, rawLeng
         store<u64>(to, load<u64>(from, 8), 8)
         store<u16>(to, load<u16>(from, 16), 16)
         at += 2
-        to += <usize>count + matchBytesMin
+        to += <usize>count + minMatchBytes
         continue
       }
     } else {
@@ -204,7 +204,7 @@ export function lz4Decompress(source: usize, length: u32, target: usize, rawLeng
         count += more
       } while (more === 255)
     }
-    count += matchBytesMin
+    count += minMatchBytes
     if (count > <u64>(targetEnd - to)) return fault(overlong, <u32>(sequence - source))
     const matchEnd = to + <usize>count
     let from = to - distance

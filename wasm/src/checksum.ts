@@ -6,9 +6,9 @@ import { type NativeChecksum, nativeChecksumCheck } from './native-checksum.ts'
  * Length from which on a native library is faster for CRC-32. A native call costs about 100 ns, however short
  * the input is, but then it uses carry-less multiplication. Measured with `bench wasm`: see README.
  */
-const nativeCrc32BytesMin = 512
+const minNativeCrc32Bytes = 512
 /** The same for CRC-32C. The kernel for it is faster, so it takes longer inputs until both are about level. */
-const nativeCrc32cBytesMin = 32 * 1024
+const minNativeCrc32cBytes = 32 * 1024
 
 /** The implementations that {@link createChecksum} chooses from. */
 export interface ChecksumDeps {
@@ -28,12 +28,12 @@ export function createChecksum(deps: ChecksumDeps): Checksum {
     crc32: (data, seed = 0) => {
       checkBytes('data', data)
       checkArgument('seed', seed, is.anyNumber)
-      return data.length < nativeCrc32BytesMin ? kernels.crc32(data, seed) : native.crc32(data, seed)
+      return data.length < minNativeCrc32Bytes ? kernels.crc32(data, seed) : native.crc32(data, seed)
     },
     crc32c: (data, seed = 0) => {
       checkBytes('data', data)
       checkArgument('seed', seed, is.anyNumber)
-      return data.length < nativeCrc32cBytesMin ? kernels.crc32c(data, seed) : native.crc32c(data, seed)
+      return data.length < minNativeCrc32cBytes ? kernels.crc32c(data, seed) : native.crc32c(data, seed)
     },
     crc64: kernels.crc64,
   }

@@ -12,7 +12,7 @@ const pageBytes = 65536
  * From this input length on, `compressInto` copies the last literals of a block directly from the input. If
  * the input does not compress, they are all of it, and would otherwise be copied twice.
  */
-const tailApartBytesMin = 4096
+const minTailApartBytes = 4096
 
 /** What an operator may tune. */
 export interface CompressorOptions {
@@ -20,10 +20,10 @@ export interface CompressorOptions {
    * Limit of the WebAssembly memory in bytes, at least 128 KiB. Default: 8 MiB. A call needs 80 KiB, its input
    * and room for its output. If that is above the limit, the call runs in TypeScript, at a fraction of the speed.
    */
-  readonly memoryBytesMax?: number
+  readonly maxMemoryBytes?: number
 }
 
-const compressorOptionsCheck = is.options<CompressorOptions>({ memoryBytesMax: is.nonNegative })
+const compressorOptionsCheck = is.options<CompressorOptions>({ maxMemoryBytes: is.nonNegative })
 
 /**
  * Makes an LZ4 compressor for JavaScript byte arrays. It copies them through a WebAssembly memory of its own,
@@ -32,8 +32,8 @@ const compressorOptionsCheck = is.options<CompressorOptions>({ memoryBytesMax: i
  */
 export function createCompressor(options: CompressorOptions = {}): Compressor {
   checkArgument('options', options, compressorOptionsCheck)
-  const memoryBytesMax = options.memoryBytesMax ?? 8 * 1024 * 1024
-  assert(memoryBytesMax >= 2 * pageBytes && memoryBytesMax <= 2 ** 32 - pageBytes, 'memoryBytesMax is 128 KiB and more')
+  const maxMemoryBytes = options.maxMemoryBytes ?? 8 * 1024 * 1024
+  assert(maxMemoryBytes >= 2 * pageBytes && maxMemoryBytes <= 2 ** 32 - pageBytes, 'maxMemoryBytes is 128 KiB and more')
   const api = webAssembly()
   const memory = new api.Memory({ initial: 2 })
   const lz4 = instantiateLz4(new api.Module(lz4Bytes()), memory)
@@ -46,9 +46,9 @@ export function createCompressor(options: CompressorOptions = {}): Compressor {
   const reserve = (inputBytes: number, outputBytes: number): boolean => {
     const neededBytes = source + inputBytes + outputBytes
     if (neededBytes <= view.length) return true
-    if (neededBytes > memoryBytesMax) return false
+    if (neededBytes > maxMemoryBytes) return false
     // The memory is at least doubled, so that it does not grow at every call when inputs grow slowly.
-    const memoryBytes = Math.min(Math.max(neededBytes, 2 * view.length), memoryBytesMax)
+    const memoryBytes = Math.min(Math.max(neededBytes, 2 * view.length), maxMemoryBytes)
     memory.grow(Math.ceil((memoryBytes - view.length) / pageBytes))
     view = new Uint8Array(memory.buffer)
     return true
@@ -76,7 +76,7 @@ export function createCompressor(options: CompressorOptions = {}): Compressor {
       if (!reserve(data.length, bound)) return twin.compressInto(data, target, offset, acceleration)
       view.set(data, source)
       const block = source + data.length
-      if (data.length < tailApartBytesMin) {
+      if (data.length < minTailApartBytes) {
         const length = lz4.lz4Compress(source, data.length, block, acceleration)
         target.set(view.subarray(block, block + length), offset)
         return offset + length

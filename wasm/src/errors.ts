@@ -22,12 +22,12 @@ export class KernelMemoryError extends StrataError {
   readonly code = 'WASM_MEMORY_LIMIT'
   /** Size that the memory would need. */
   readonly memoryBytes: number
-  /** The limit, `memoryBytesMax`. */
-  readonly memoryBytesMax: number
+  /** The limit, `maxMemoryBytes`. */
+  readonly maxMemoryBytes: number
 
-  constructor(memoryBytes: number, memoryBytesMax: number) {
-    super(`kernel memory of ${memoryBytes} bytes is past its limit of ${memoryBytesMax} bytes`)
+  constructor(memoryBytes: number, maxMemoryBytes: number) {
+    super(`kernel memory of ${memoryBytes} bytes is past its limit of ${maxMemoryBytes} bytes`)
     this.memoryBytes = memoryBytes
-    this.memoryBytesMax = memoryBytesMax
+    this.maxMemoryBytes = maxMemoryBytes
   }
 }

@@ -11,7 +11,7 @@ import { type WasmGlobal, type WasmMemory, type WasmModule, webAssembly } from '
 const pageBytes = 65536
 
 /** Initial size of an instance's memory. */
-const memoryBytesMin = 2 * pageBytes
+const minMemoryBytes = 2 * pageBytes
 
 /**
  * Greatest memory that an instance can have. It is one page less than 32-bit pointers reach, because a kernel
@@ -40,7 +40,7 @@ interface KernelExports {
 /** What an operator may tune. */
 export interface KernelsOptions {
   /** Limit of the linear memory in bytes, from 128 KiB to 4 GiB less 64 KiB. Default: 64 MiB. */
-  readonly memoryBytesMax?: number
+  readonly maxMemoryBytes?: number
 }
 
 /**
@@ -57,7 +57,7 @@ export interface Kernels {
   readonly arenaStart: number
   /** A view over all of `memory`, good until the memory grows. */
   view(): Uint8Array<ArrayBuffer>
-  /** Makes the arena at least this long. If that takes more than `memoryBytesMax`, throws `KernelMemoryError` and does not grow at all. */
+  /** Makes the arena at least this long. If that takes more than `maxMemoryBytes`, throws `KernelMemoryError` and does not grow at all. */
   reserveArena(arenaBytes: number): void
 
   /**
@@ -98,7 +98,7 @@ export interface Kernels {
 }
 
 export const kernelsCheck = is.implementing('Kernels', 'view', 'reserveArena')
-const kernelsOptionsCheck = is.options<KernelsOptions>({ memoryBytesMax: is.nonNegative })
+const kernelsOptionsCheck = is.options<KernelsOptions>({ maxMemoryBytes: is.nonNegative })
 
 /**
  * Compiles the kernels synchronously, in well under a millisecond. The main thread of a browser allows this
@@ -121,10 +121,10 @@ export async function loadKernels(options: KernelsOptions = {}): Promise<Kernels
 }
 
 function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: KernelsOptions): Kernels {
-  const memoryBytesMax = options.memoryBytesMax ?? 64 * 1024 * 1024
+  const maxMemoryBytes = options.maxMemoryBytes ?? 64 * 1024 * 1024
   assert(
-    memoryBytesMax >= memoryBytesMin && memoryBytesMax <= memoryBytesLimit,
-    'memoryBytesMax is 128 KiB to 4 GiB - 64 KiB',
+    maxMemoryBytes >= minMemoryBytes && maxMemoryBytes <= memoryBytesLimit,
+    'maxMemoryBytes is 128 KiB to 4 GiB - 64 KiB',
   )
   const exports = new (webAssembly().Instance)(module).exports as KernelExports
   exports.initialize()
@@ -169,7 +169,7 @@ function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: K
       const missing = arenaStart + arenaBytes - view().length
       if (missing <= 0) return
       const memoryBytes = view().length + Math.ceil(missing / pageBytes) * pageBytes
-      if (!(memoryBytes <= memoryBytesMax)) throw new KernelMemoryError(memoryBytes, memoryBytesMax)
+      if (!(memoryBytes <= maxMemoryBytes)) throw new KernelMemoryError(memoryBytes, maxMemoryBytes)
       memory.grow((memoryBytes - view().length) / pageBytes)
     },
     // `crc32` and `crc32c` each have their own code for short inputs: in a common function, the engine would

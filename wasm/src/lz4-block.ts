@@ -1,30 +1,30 @@
-import { assert, CompressedBlockError, checkArgument, compressorRawBytesMax, is } from '@stratakv/core'
+import { assert, CompressedBlockError, checkArgument, is, maxCompressorRawBytes } from '@stratakv/core'
 
 /** The shortest match, in bytes. A token's match length counts from here. */
-export const lz4MatchBytesMin = 4
+export const minLz4MatchBytes = 4
 /** The last five bytes of a block are literals, and no match begins among the last twelve. Decoders may rely on both. */
 export const lz4LastLiterals = 5
 export const lz4LastMatchStart = 12
 /** How far back a match may begin, in bytes. */
-export const lz4DistanceMax = 65535
+export const maxLz4Distance = 65535
 /** Greatest length in one half of the token. It means that more bytes of the length follow. */
 export const lz4LengthMask = 15
 /** Greatest acceleration. Greater ones would change nothing. */
-const accelerationMax = 65537
+const maxAcceleration = 65537
 
 /** Greatest length of a block with `rawLength` bytes. If no match is found, there is a length byte for every 255 literals. */
 export function lz4CompressBound(rawLength: number): number {
   checkArgument('rawLength', rawLength, is.anyNumber)
   assert(
-    Number.isInteger(rawLength) && rawLength >= 0 && rawLength <= compressorRawBytesMax,
-    'a block holds at most compressorRawBytesMax bytes',
+    Number.isInteger(rawLength) && rawLength >= 0 && rawLength <= maxCompressorRawBytes,
+    'a block holds at most maxCompressorRawBytes bytes',
   )
   return rawLength + Math.floor(rawLength / 255) + 16
 }
 
 export function assertAcceleration(acceleration: number): void {
   assert(
-    Number.isInteger(acceleration) && acceleration >= 1 && acceleration <= accelerationMax,
+    Number.isInteger(acceleration) && acceleration >= 1 && acceleration <= maxAcceleration,
     'an acceleration is 1 to 65537',
   )
 }
@@ -33,7 +33,7 @@ export function assertAcceleration(acceleration: number): void {
 export function refuseImplausible(blockLength: number, rawLength: number): void {
   assert(Number.isInteger(rawLength) && rawLength >= 0, 'a raw length is a whole number')
   // A byte of a block stands for 255 bytes at most, when it adds to the length of a match.
-  if (rawLength > blockLength * 255 || rawLength > compressorRawBytesMax) {
+  if (rawLength > blockLength * 255 || rawLength > maxCompressorRawBytes) {
     throw new CompressedBlockError('short', blockLength, blockLength, rawLength)
   }
 }

@@ -1,7 +1,7 @@
 /** Size of a slab. Whoever keeps one result keeps its whole slab in memory. */
 const slabBytes = 16 * 1024
 /** Results up to this length share a slab. Each longer one gets an array of its own, for which V8 asks the system for memory anyway. */
-const sharedBytesMax = 1024
+const maxSharedBytes = 1024
 
 /**
  * Returns a function that copies results out of WebAssembly memory. Short ones share a buffer: V8 keeps arrays over 64 bytes
@@ -12,7 +12,7 @@ export function createResultSlab(): (memory: Uint8Array, start: number, end: num
   let taken = 0
   return (memory, start, end) => {
     const length = end - start
-    if (length > sharedBytesMax) return memory.slice(start, end)
+    if (length > maxSharedBytes) return memory.slice(start, end)
     if (taken + length > slab.length) {
       slab = new Uint8Array(slabBytes)
       taken = 0

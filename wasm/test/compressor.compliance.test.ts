@@ -9,7 +9,7 @@ describe('kernels on a memory of their own', () =>
   compressorCompliance({ describe, it, expect }, { create: () => createCompressor() }))
 
 describe('kernels, and the twin for what is large', () =>
-  compressorCompliance({ describe, it, expect }, { create: () => createCompressor({ memoryBytesMax: 131_072 }) }))
+  compressorCompliance({ describe, it, expect }, { create: () => createCompressor({ maxMemoryBytes: 131_072 }) }))
 
 describe('kernels on bytes in the memory of others', () =>
   compressorCompliance({ describe, it, expect }, { create: () => inArena(createKernels()) }))

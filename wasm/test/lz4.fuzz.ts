@@ -4,7 +4,7 @@ import { createKernels } from '../src/kernels.ts'
 import { lz4CompressBound } from '../src/lz4-block.ts'
 import { createTwinCompressor } from '../src/twin/compressor.ts'
 
-const inputBytesMax = 2048
+const maxInputBytes = 2048
 /** Greatest raw length that an input can ask for: its first two bytes hold thirteen bits of length. */
 const rawLengthMask = 8191
 /** Bytes around source and target that must stay as they are. A copy in steps could go 31 bytes too far. */
@@ -13,7 +13,7 @@ const guardByte = 0xa5
 
 const kernels = createKernels()
 /** The block ends a guard before it. */
-const target = kernels.arenaStart + inputBytesMax + 2 * guardBytes
+const target = kernels.arenaStart + maxInputBytes + 2 * guardBytes
 kernels.reserveArena(target + rawLengthMask + guardBytes - kernels.arenaStart)
 const twin = createTwinCompressor()
 
@@ -72,7 +72,7 @@ function seeds(random: SeededRandom): Uint8Array[] {
 export const lz4Target: FuzzTarget<Decompressed> = {
   name: 'wasm/lz4',
   refusals: [CompressedBlockError],
-  inputBytesMax,
+  maxInputBytes,
   seeds,
   decode(input) {
     const block = input.subarray(2)

@@ -2,7 +2,7 @@ import {
   AssertionError,
   CompressedBlockError,
   type Compressor,
-  compressorRawBytesMax,
+  maxCompressorRawBytes,
   seededRandom,
   toHex,
 } from '@stratakv/core'
@@ -187,8 +187,8 @@ describe('LZ4 kernels', () => {
 
   it('have a bound for no more than a block holds', () => {
     expect([0, 1, 254, 255, 510].map(lz4CompressBound)).toEqual([16, 17, 270, 272, 528])
-    expect(lz4CompressBound(compressorRawBytesMax)).toBeGreaterThan(compressorRawBytesMax)
-    for (const wrong of [-1, 0.5, compressorRawBytesMax + 1]) {
+    expect(lz4CompressBound(maxCompressorRawBytes)).toBeGreaterThan(maxCompressorRawBytes)
+    for (const wrong of [-1, 0.5, maxCompressorRawBytes + 1]) {
       expect(() => lz4CompressBound(wrong)).toThrow(AssertionError)
     }
   })
@@ -199,7 +199,7 @@ describe('LZ4 kernels', () => {
     const sample = fromHex('00010203'.repeat(10) + '61'.repeat(60))
     const expected = toHex(createTwinCompressor().compress(sample))
 
-    const kernels = createKernels({ memoryBytesMax: 256 * 1024 * 1024 })
+    const kernels = createKernels({ maxMemoryBytes: 256 * 1024 * 1024 })
     const target = kernels.arenaStart + length
     kernels.reserveArena(length + lz4CompressBound(length))
     for (let call = 0; call < 64; call++) {

@@ -5,13 +5,13 @@ import { createKernels } from '../src/kernels.ts'
 import { type DecodedBytes, decodeBytes, encodeBytes } from '../src/memcomparable.ts'
 
 const kernels = createKernels()
-const inputBytesMax = 2048
-kernels.reserveArena(2 * inputBytesMax)
+const maxInputBytes = 2048
+kernels.reserveArena(2 * maxInputBytes)
 
 /** Decodes with the kernel: returns the key, or the fault. */
 function byKernel(input: Uint8Array): Uint8Array | { readonly offset: number; readonly reason: string } {
   const source = kernels.arenaStart
-  const target = source + inputBytesMax
+  const target = source + maxInputBytes
   kernels.view().set(input, source)
   try {
     const length = kernels.decodeBytesAt(source, input.length, target)
@@ -25,7 +25,7 @@ function byKernel(input: Uint8Array): Uint8Array | { readonly offset: number; re
 export const memcomparableTarget: FuzzTarget<DecodedBytes> = {
   name: 'wasm/memcomparable',
   refusals: [MemcomparableError],
-  inputBytesMax,
+  maxInputBytes,
   seeds: () => [0, 1, 7, 8, 9, 16, 63].map((length) => encodeBytes(Uint8Array.from({ length }, (_, at) => at * 37))),
   decode(input) {
     const found = byKernel(input)

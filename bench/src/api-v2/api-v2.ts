@@ -50,35 +50,35 @@ async function run(context: BenchContext): Promise<void> {
     report.note('Skipped: the driver is a Go program, and there is no `go` on this machine.')
     return
   }
-  const folder = mkdtempSync(join(tmpdir(), 'stratakv-bench-api-v2-'))
-  const profileFolder = process.env.STRATA_BENCH_PROFILE === undefined ? undefined : join(folder, 'profile')
+  const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-api-v2-'))
+  const profileDirectory = process.env.STRATA_BENCH_PROFILE === undefined ? undefined : join(directory, 'profile')
   const started: Side[] = []
   try {
-    for (const side of sides) started.push(await start(folder, side, profileFolder))
-    await compare(context, setting, folder, started)
+    for (const side of sides) started.push(await start(directory, side, profileDirectory))
+    await compare(context, setting, directory, started)
     report.note('Driver and server share the cores of this machine, on both sides alike. A scan reads 100 keys.')
   } finally {
     for (const side of started) await side.stop()
-    if (profileFolder !== undefined) {
+    if (profileDirectory !== undefined) {
       for (const { impl } of started) {
         report.note(`CPU profile of the node with ${impl}, own time, idle left out:`)
-        for (const line of topOfProfile(join(profileFolder, impl), 25)) report.note(line)
+        for (const line of topOfProfile(join(profileDirectory, impl), 25)) report.note(line)
       }
     }
-    rmSync(folder, { recursive: true, force: true })
+    rmSync(directory, { recursive: true, force: true })
   }
 }
 
 async function start(
-  folder: string,
+  directory: string,
   { impl, config }: (typeof sides)[number],
-  profileFolder: string | undefined,
+  profileDirectory: string | undefined,
 ): Promise<Side> {
-  const place = join(folder, impl)
+  const place = join(directory, impl)
   mkdirSync(place)
   const configPath = join(place, 'node.toml')
   writeFileSync(configPath, config)
-  const profile = profileFolder === undefined ? {} : { profileFolder: join(profileFolder, impl) }
+  const profile = profileDirectory === undefined ? {} : { profileDirectory: join(profileDirectory, impl) }
   const server = await startStrata(place, { configPath, ...profile })
   return { ...server, impl, ...(impl === 'v2' && { apiVersion: 2 }) }
 }
@@ -92,10 +92,10 @@ interface Setting {
 async function compare(
   { report, seed }: BenchContext,
   { recordCount, roundCount, durationMs }: Setting,
-  folder: string,
+  directory: string,
   started: readonly Side[],
 ): Promise<void> {
-  const driver = await buildDriver(folder)
+  const driver = await buildDriver(directory)
   const common = { recordCount, valueBytes, durationMs }
   for (const side of started) {
     await driver.drive(side, { ...common, operation: 'load', callerCount: loadCallerCount, seed })

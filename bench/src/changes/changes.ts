@@ -30,19 +30,22 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
     durationMs,
     durability: 'every write synced before it is answered, on both sides',
   })
-  const folder = mkdtempSync(join(tmpdir(), 'stratakv-bench-changes-'))
+  const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-changes-'))
   const servers: ServerUnderTest[] = []
   try {
-    mkdirSync(join(folder, 'data'))
+    mkdirSync(join(directory, 'data'))
     // Raw keys are what etcd's keys compare to, and they have changes only in API V2.
-    const configPath = join(folder, 'api-v2.toml')
+    const configPath = join(directory, 'api-v2.toml')
     writeFileSync(configPath, '[storage]\napi-version = 2\n')
-    const profileFolder = process.env.STRATA_BENCH_PROFILE
-    const store = await startStrata(join(folder, 'data'), { configPath, profileFolder })
+    const profileDirectory = process.env.STRATA_BENCH_PROFILE
+    const store = await startStrata(join(directory, 'data'), { configPath, profileDirectory })
     servers.push(store)
-    const turns = Array.from({ length: roundCount }, (_, round): Turn => ({ seed: seed + round, durationMs, folder }))
+    const turns = Array.from(
+      { length: roundCount },
+      (_, round): Turn => ({ seed: seed + round, durationMs, directory }),
+    )
     if (wants('changes-throughput') || wants('changes-lag')) {
-      if (await hasProgram('etcd', '--version')) servers.push(await startEtcd(join(folder, 'data')))
+      if (await hasProgram('etcd', '--version')) servers.push(await startEtcd(join(directory, 'data')))
       else report.note('No peer: install etcd (Debian: etcd-server) to compare.')
     }
     if (wants('changes-throughput')) await measureThroughput(servers, turns, report)
@@ -56,7 +59,7 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
     )
   } finally {
     for (const server of servers) await server.stop()
-    rmSync(folder, { recursive: true, force: true })
+    rmSync(directory, { recursive: true, force: true })
   }
 }
 

@@ -10,13 +10,13 @@ import { openWatchedStore } from './watched-store.ts'
 
 /** The CPU time of a store with many regions and no writes: without a subscriber, and with one that follows all regions. */
 export async function measureIdle(
-  { folder }: Turn,
+  { directory }: Turn,
   { configPath, regionCount, seconds }: { configPath: string; regionCount: number; seconds: number },
   report: Report,
 ): Promise<void> {
-  const data = join(folder, 'idle')
+  const data = join(directory, 'idle')
   mkdirSync(data)
-  const server = await startStrata(data, { configPath, profileFolder: process.env.STRATA_BENCH_PROFILE })
+  const server = await startStrata(data, { configPath, profileDirectory: process.env.STRATA_BENCH_PROFILE })
   try {
     const borders = Array.from({ length: regionCount - 1 }, (_, at) => String(at).padStart(8, '0'))
     await splitRegions(

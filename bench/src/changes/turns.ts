@@ -12,7 +12,7 @@ export const callerCount = 32
 export interface Turn {
   readonly seed: number
   readonly durationMs: number
-  readonly folder: string
+  readonly directory: string
 }
 
 /** Follows the store while it is written to as fast as it goes, and then reads the same changes again. */
@@ -95,7 +95,7 @@ export function countRows(store: WatchedStore, from: Position, onKey: (key: Uint
 
 export async function write(
   { target, address }: ServerUnderTest,
-  { seed, durationMs, folder }: Turn,
+  { seed, durationMs, directory }: Turn,
   load: { readonly rowsPerWrite: number; readonly rate: number; readonly kind?: WriteKind },
 ): Promise<Written> {
   const output = await runProgram(
@@ -106,7 +106,7 @@ export async function write(
       ...['--rows-per-write', `${load.rowsPerWrite}`, '--rate', `${load.rate}`, '--kind', load.kind ?? 'raw'],
       ...['--duration', `${durationMs}`, '--seed', `${seed}`],
     ],
-    folder,
+    directory,
   )
   return JSON.parse(output) as Written
 }

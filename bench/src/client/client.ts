@@ -39,7 +39,7 @@ export const clientBench: Bench = {
 
 interface Setting {
   readonly report: Report
-  readonly folder: string
+  readonly directory: string
   readonly goDriver: Driver | undefined
   readonly seed: number
   readonly roundCount: number
@@ -63,34 +63,34 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
     engine: 'level',
     durability: 'every write synced before it is answered',
   })
-  const folder = mkdtempSync(join(tmpdir(), 'stratakv-bench-client-'))
+  const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-client-'))
   try {
     const hasGo = await hasProgram('go', 'version')
     if (!hasGo) report.note('No peer: client-go needs `go`, which is not on this machine.')
-    const goDriver = hasGo ? await buildDriver(folder) : undefined
+    const goDriver = hasGo ? await buildDriver(directory) : undefined
     for (const each of cases) {
-      await compare(each, { report, folder, goDriver, seed, roundCount, durationMs, warmupMs, recordCount })
+      await compare(each, { report, directory, goDriver, seed, roundCount, durationMs, warmupMs, recordCount })
     }
     report.note(
       'ops/cpu-s: operations a second of CPU time of the client process (for in-process: of node and client together).',
     )
     report.note('Client and server share the cores of this machine, on all sides alike.')
   } finally {
-    rmSync(folder, { recursive: true, force: true })
+    rmSync(directory, { recursive: true, force: true })
   }
 }
 
 /** Fresh data for each case; the sides take turns in each round, so that a drift of the machine meets all. */
 async function compare(each: Case, setting: Setting): Promise<void> {
   const { report, goDriver, seed, roundCount } = setting
-  const folder = join(setting.folder, each.name)
-  mkdirSync(folder)
-  const server = await startStrata(folder)
+  const directory = join(setting.directory, each.name)
+  mkdirSync(directory)
+  const server = await startStrata(directory)
   const sides: readonly Side[] = goDriver === undefined ? ['in-process', 'grpc'] : ['in-process', 'grpc', 'client-go']
   const results = callerCounts.map(() => new Map<Side, DriveResult[]>(sides.map((side) => [side, []])))
   try {
     const drive = (side: Side, operation: Operation, callerCount: number, driveSeed: number) =>
-      driveOnce(side, { operation, callerCount, seed: driveSeed }, { ...setting, folder, server })
+      driveOnce(side, { operation, callerCount, seed: driveSeed }, { ...setting, directory, server })
     await drive('in-process', each.load, loadCallerCount, seed)
     await drive('grpc', each.load, loadCallerCount, seed)
     for (let round = 0; round < roundCount; round++) {
@@ -118,11 +118,11 @@ async function driveOnce(
   { operation, callerCount, seed }: Turn,
   setting: Setting & { readonly server: ServerUnderTest },
 ): Promise<DriveResult> {
-  const { durationMs, warmupMs, recordCount, server, folder } = setting
+  const { durationMs, warmupMs, recordCount, server, directory } = setting
   const isLoad = operation === 'load' || operation === 'txn-load'
   const common = { callerCount, durationMs, warmupMs: isLoad ? 0 : warmupMs, recordCount, valueBytes, seed }
   if (side === 'client-go') return setting.goDriver!.drive(server, { ...common, operation })
-  const target = side === 'grpc' ? ['--address', server.address] : ['--data-dir', join(folder, 'in-process')]
+  const target = side === 'grpc' ? ['--address', server.address] : ['--data-dir', join(directory, 'in-process')]
   const output = await runProgram(
     process.execPath,
     [
@@ -132,7 +132,7 @@ async function driveOnce(
       ...['--warmup', `${common.warmupMs}`, '--records', `${recordCount}`],
       ...['--value-size', `${valueBytes}`, '--seed', `${seed}`],
     ],
-    folder,
+    directory,
   )
   return JSON.parse(output) as DriveResult
 }

@@ -53,19 +53,19 @@ async function run({ quick, report, seed }: BenchContext): Promise<void> {
     besideZlib: `${deflateCount} deflates of 1 MiB kept running on libuv's threads`,
   })
   const random = seededRandom(seed)
-  const folder = await mkdtemp(join(tmpdir(), 'stratakv-bench-file-io-'))
+  const directory = await mkdtemp(join(tmpdir(), 'stratakv-bench-file-io-'))
   const sides: Side[] = []
   try {
     for (const backend of ['native', 'native-direct', 'native-uring'] as const) {
       try {
-        sides.push(await openNative(backend, folder))
+        sides.push(await openNative(backend, directory))
       } catch (error) {
         if (!(error instanceof NativeUnavailableError)) throw error
         report.note(`Left out: ${error.message}`)
       }
     }
     const fs = createNodeFileSystem()
-    sides.push({ impl: 'node', fs, file: await filledFile(fs, join(folder, 'node')), end: async () => {} })
+    sides.push({ impl: 'node', fs, file: await filledFile(fs, join(directory, 'node')), end: async () => {} })
     for (const surrounding of surroundings) {
       for (const [label, sizeBytes] of sizes) {
         const samples = await measure(sides, { surrounding, sizeBytes, roundCount, turnMs, random })
@@ -85,13 +85,13 @@ async function run({ quick, report, seed }: BenchContext): Promise<void> {
       await side.file.close()
       await side.end()
     }
-    await rm(folder, { recursive: true, force: true })
+    await rm(directory, { recursive: true, force: true })
   }
 }
 
-async function openNative(backend: NativeBackend, folder: string): Promise<Side> {
+async function openNative(backend: NativeBackend, directory: string): Promise<Side> {
   const fs = openNativeFileSystem({ backend })
-  return { impl: backend, fs, file: await filledFile(fs, join(folder, backend)), end: () => fs.close() }
+  return { impl: backend, fs, file: await filledFile(fs, join(directory, backend)), end: () => fs.close() }
 }
 
 async function filledFile(fs: FileSystem, path: string): Promise<File> {

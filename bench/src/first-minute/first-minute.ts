@@ -27,7 +27,7 @@ type Case = keyof typeof cases
 /** Much depends on it, and it depends on much. */
 const changedFile = 'packages/raftstore/src/peer/lease.ts'
 /** The oldest commits build for minutes before they start. */
-const startMsMax = 600_000
+const maxStartMs = 600_000
 
 async function run({ report, quick, against }: BenchContext): Promise<void> {
   const commits = against === undefined ? ['HEAD'] : ['HEAD', against]
@@ -94,7 +94,7 @@ async function measure(
   if (extent === 'start') return
   if (extent !== 'build') await time('test', () => clone.npm('test'))
   if (extent === 'all') {
-    appendFileSync(join(clone.folder, changedFile), '\n/** Nothing. */\nexport type Nothing = undefined\n')
+    appendFileSync(join(clone.directory, changedFile), '\n/** Nothing. */\nexport type Nothing = undefined\n')
     await time('test-again', () => clone.npm('test'))
   }
   await time('build-all', () => clone.npm('run', 'build', '--', '--force'))
@@ -103,13 +103,22 @@ async function measure(
 /** @returns what stops the node */
 async function startAndAsk(clone: Clone): Promise<() => Promise<void>> {
   const anyPort = '127.0.0.1:0'
-  const flags = ['--addr', anyPort, '--pd-addr', anyPort, '--status-addr', '', '--data-dir', join(clone.folder, 'data')]
+  const flags = [
+    '--addr',
+    anyPort,
+    '--pd-addr',
+    anyPort,
+    '--status-addr',
+    '',
+    '--data-dir',
+    join(clone.directory, 'data'),
+  ]
   const server = await startServer({
     command: 'env',
     args: [...withoutNpm(), 'npm', 'start', '--', ...flags],
-    cwd: clone.folder,
+    cwd: clone.directory,
     readyText: 'Ctrl-C stops it',
-    readyMsMax: startMsMax,
+    maxReadyMs: maxStartMs,
     isGroup: true,
   })
   await putAndGetTikv(/placement driver\s+(\S+)/.exec(server.output)![1]!)

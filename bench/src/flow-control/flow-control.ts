@@ -46,7 +46,7 @@ const recordCount = 4096
 const mergedFileCount = 4
 /** A store that still writes to the engine fills a memtable more often than this. */
 const quietMs = 15_000
-const restMsMax = 600_000
+const maxRestMs = 600_000
 
 const chartFile = fileURLToPath(new URL('../../../docs/flow-control.svg', import.meta.url))
 
@@ -116,17 +116,17 @@ async function run(context: BenchContext): Promise<void> {
     report.note('Skipped: the driver is a Go program, and there is no `go` on this machine.')
     return
   }
-  const folder = mkdtempSync(join(tmpdir(), 'stratakv-bench-flow-'))
+  const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-flow-'))
   const running: Side[] = []
   try {
-    const slowDisk = await buildSlowDisk(folder)
+    const slowDisk = await buildSlowDisk(directory)
     if (slowDisk === undefined) {
       report.note('Skipped: it takes a C compiler on Linux to slow down a disk.')
       return
     }
-    const drive = await buildTimelineDriver(folder)
+    const drive = await buildTimelineDriver(directory)
     for (const { impl, config } of chosenSides) {
-      const place = join(folder, impl)
+      const place = join(directory, impl)
       mkdirSync(place)
       const cluster = await startStrataCluster(place, storeCount, {
         storeEnv: slowDisk.limitTables(tableBytesPerSecond, diskBytes),
@@ -161,7 +161,7 @@ async function run(context: BenchContext): Promise<void> {
   } finally {
     // To end in order, a store would write all that it has answered to the slow disk.
     for (const { cluster } of running) await cluster.stop('SIGKILL')
-    rmSync(folder, { recursive: true, force: true })
+    rmSync(directory, { recursive: true, force: true })
   }
 }
 
@@ -183,21 +183,21 @@ async function measure({ impl, cluster }: Side, drive: DriveTimeline, load: Time
   return { ...timeline, impl, elections, level0Files }
 }
 
-function level0CountsOf({ dataFolder }: StrataCluster['stores'][number]) {
-  return level0Counts(readFileSync(join(dataFolder, 'kv', 'LOG'), 'utf8'))
+function level0CountsOf({ dataDirectory }: StrataCluster['stores'][number]) {
+  return level0Counts(readFileSync(join(dataDirectory, 'kv', 'LOG'), 'utf8'))
 }
 
 /** Resolves when all stores have written what was left of the load before, and compaction has caught up. */
 async function awaitRest({ stores }: StrataCluster): Promise<void> {
   const clock = systemClock()
-  const end = clock.now() + restMsMax
+  const end = clock.now() + maxRestMs
   const isAtRest = () =>
     stores.every((store) => {
       const last = level0CountsOf(store).at(-1)
       return last === undefined || (last.count < mergedFileCount && last.at < Date.now() - quietMs)
     })
   while (!isAtRest()) {
-    if (clock.now() > end) throw new Error(`compaction has not caught up within ${restMsMax / 1000} s`)
+    if (clock.now() > end) throw new Error(`compaction has not caught up within ${maxRestMs / 1000} s`)
     await sleep(clock, 1000)
   }
 }

@@ -43,8 +43,8 @@ export interface Timeline {
 /** Loads the cluster of the placement driver at `address`. */
 export type DriveTimeline = (address: string, load: TimelineLoad) => Promise<Timeline>
 
-/** @param folder where the program runs */
-export async function buildTimelineDriver(folder: string): Promise<DriveTimeline> {
+/** @param directory where the program runs */
+export async function buildTimelineDriver(directory: string): Promise<DriveTimeline> {
   const program = await buildGoProgram('./timeline')
   return async (address, { writesPerSecond, warmupSeconds, seconds, recordCount, valueBytes, seed }) => {
     const flags = {
@@ -57,6 +57,6 @@ export async function buildTimelineDriver(folder: string): Promise<DriveTimeline
       seed,
     }
     const args = Object.entries(flags).map(([name, value]) => `-${name}=${value}`)
-    return JSON.parse(await runProgram(program, args, folder)) as Timeline
+    return JSON.parse(await runProgram(program, args, directory)) as Timeline
   }
 }

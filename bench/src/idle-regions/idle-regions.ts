@@ -30,9 +30,9 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
   report.begin({ regions: regionCount, idleSeconds, engine: 'leveldb', log: 'raft-engine', tickMs })
   for (const [name, replicaCount] of Object.entries(cases)) {
     if (!wants(name)) continue
-    const folder = mkdtempSync(join(tmpdir(), 'stratakv-bench-idle-'))
+    const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-idle-'))
     try {
-      const figures = await measure({ folder, replicaCount, regionCount, idleSeconds, tickMs, seed })
+      const figures = await measure({ directory, replicaCount, regionCount, idleSeconds, tickMs, seed })
       const measured = [
         ['cpu', figures.cpuPercent, '% of a core'],
         ['memory', figures.bytesPerReplica / 1024, 'KiB/replica'],
@@ -42,7 +42,7 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
         report.measure({ case: `${name}/${what}`, impl: 'stratakv', value, unit, better: 'lower' })
       }
     } finally {
-      rmSync(folder, { recursive: true, force: true })
+      rmSync(directory, { recursive: true, force: true })
     }
   }
   report.note(
@@ -52,7 +52,7 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
 }
 
 interface IdleCase {
-  readonly folder: string
+  readonly directory: string
   readonly replicaCount: number
   readonly regionCount: number
   readonly idleSeconds: number
@@ -60,14 +60,14 @@ interface IdleCase {
   readonly seed: number
 }
 
-async function measure({ folder, replicaCount, regionCount, idleSeconds, tickMs, seed }: IdleCase) {
+async function measure({ directory, replicaCount, regionCount, idleSeconds, tickMs, seed }: IdleCase) {
   const random = seededRandom(seed)
   const placementDriver = await newPlacementDriver(random)
   const openAll = async (): Promise<IdleStore[]> => {
     const network = newNetwork()
     const stores: IdleStore[] = []
     for (let at = 0; at < replicaCount; at++) {
-      const deps = { folder: join(folder, `store-${at}`), network, placementDriver, random, tickMs }
+      const deps = { directory: join(directory, `store-${at}`), network, placementDriver, random, tickMs }
       stores.push(await openIdleStore(deps, `127.0.0.1:${20_160 + at}`))
     }
     return stores

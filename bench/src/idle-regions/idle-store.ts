@@ -24,7 +24,7 @@ export interface IdleStore {
 }
 
 export interface IdleStoreDeps {
-  readonly folder: string
+  readonly directory: string
   readonly network: InProcessNetwork
   readonly placementDriver: PlacementDriver
   readonly random: Random
@@ -35,16 +35,16 @@ export interface IdleStoreDeps {
 export const clock = systemClock()
 
 export function newNetwork(): InProcessNetwork {
-  return new InProcessNetwork({ clock }, { queueCountMax: 1_000_000 })
+  return new InProcessNetwork({ clock }, { maxQueueCount: 1_000_000 })
 }
 
 export async function openIdleStore(deps: IdleStoreDeps, address: string): Promise<IdleStore> {
-  const { folder, network, placementDriver, random, tickMs } = deps
-  mkdirSync(folder, { recursive: true })
+  const { directory, network, placementDriver, random, tickMs } = deps
+  mkdirSync(directory, { recursive: true })
   const fileSystem = createNodeFileSystem()
   const begunAt = performance.now()
-  const engine: KvEngine = await openLevelEngine({ path: `${folder}/kv` })
-  const logEngine: RaftLogEngine = await openRaftEngine({ fileSystem, clock }, { directory: `${folder}/log` })
+  const engine: KvEngine = await openLevelEngine({ path: `${directory}/kv` })
+  const logEngine: RaftLogEngine = await openRaftEngine({ fileSystem, clock }, { directory: `${directory}/log` })
   const { storeId } = await joinCluster(engine, placementDriver, storeAt(address))
   const transport: Transport = network.connect(storeId)
   const messages = new StoreMessages(transport)
@@ -52,7 +52,7 @@ export async function openIdleStore(deps: IdleStoreDeps, address: string): Promi
     { engine, logEngine, fileSystem, checksum: createTwinChecksum(), transport: messages, clock, random },
     raftStoreOptions(completeConfig({ 'raftstore.raft-base-tick-interval': tickMs }), {
       storeId,
-      snapshotDirectory: `${folder}/snapshots`,
+      snapshotDirectory: `${directory}/snapshots`,
     }),
   )
   messages.deliverTo(store)

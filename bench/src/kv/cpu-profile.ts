@@ -12,10 +12,10 @@ interface CpuProfile {
 }
 
 /** The `count` functions in which the profiled process spent most of its own time, idle time left out. */
-export function topOfProfile(folder: string, count: number): readonly string[] {
-  const files = readdirSync(folder)
+export function topOfProfile(directory: string, count: number): readonly string[] {
+  const files = readdirSync(directory)
     .filter((name) => name.endsWith('.cpuprofile'))
-    .map((name) => join(folder, name))
+    .map((name) => join(directory, name))
     .sort((left, right) => statSync(right).size - statSync(left).size)
   if (files[0] === undefined) return []
   const profile = JSON.parse(readFileSync(files[0], 'utf8')) as CpuProfile

@@ -48,8 +48,8 @@ export interface Driver {
   drive(server: ServerUnderTest, drive: Drive): Promise<DriveResult>
 }
 
-/** @param folder where the driver runs */
-export async function buildDriver(folder: string): Promise<Driver> {
+/** @param directory where the driver runs */
+export async function buildDriver(directory: string): Promise<Driver> {
   const program = await buildGoProgram('.')
   return {
     async drive(server, drive) {
@@ -69,7 +69,7 @@ export async function buildDriver(folder: string): Promise<Driver> {
           ...['-rate', `${drive.ratePerSecond ?? 0}`],
           ...['-records', `${drive.recordCount}`, '-value-size', `${drive.valueBytes}`, '-seed', `${drive.seed}`],
         ],
-        folder,
+        directory,
       )
       return JSON.parse(output) as DriveResult
     },

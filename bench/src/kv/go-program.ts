@@ -2,13 +2,13 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { runProgram } from './process.ts'
 
-const moduleFolder = fileURLToPath(new URL('../../go-kv', import.meta.url))
+const moduleDirectory = fileURLToPath(new URL('../../go-kv', import.meta.url))
 /** Programs stay here, because Go links one again only when its sources have changed. */
-const programFolder = fileURLToPath(new URL('../../.bin', import.meta.url))
+const programDirectory = fileURLToPath(new URL('../../.bin', import.meta.url))
 
 /** Builds a command of the module `go-kv`, for example `./phases`. @returns the path of the program */
 export async function buildGoProgram(command: '.' | './phases' | './timeline'): Promise<string> {
-  const program = join(programFolder, command === '.' ? 'go-kv' : command.slice('./'.length))
-  await runProgram('go', ['build', '-o', program, command], moduleFolder)
+  const program = join(programDirectory, command === '.' ? 'go-kv' : command.slice('./'.length))
+  await runProgram('go', ['build', '-o', program, command], moduleDirectory)
   return program
 }

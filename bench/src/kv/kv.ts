@@ -57,21 +57,21 @@ async function run(context: BenchContext): Promise<void> {
   if (!hasPeer) report.note('No peer: install etcd (Debian: etcd-server) to compare.')
   using clone = against === undefined ? undefined : await Clone.built(against)
   const build = clone && { commit: against!, command: clone.command }
-  const folder = mkdtempSync(join(tmpdir(), 'stratakv-bench-kv-'))
+  const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-kv-'))
   try {
-    const driver = await buildDriver(folder)
+    const driver = await buildDriver(directory)
     for (const workload of workloads) {
-      await compare({ workload, folder, driver, report, seed, build, hasPeer, roundCount, durationMs, recordCount })
+      await compare({ workload, directory, driver, report, seed, build, hasPeer, roundCount, durationMs, recordCount })
     }
     report.note('Driver and server share the cores of this machine, on both sides alike.')
   } finally {
-    rmSync(folder, { recursive: true, force: true })
+    rmSync(directory, { recursive: true, force: true })
   }
 }
 
 interface Comparison {
   readonly workload: Workload
-  readonly folder: string
+  readonly directory: string
   readonly driver: Driver
   readonly report: Report
   readonly seed: number
@@ -86,14 +86,14 @@ interface Comparison {
 /** Fresh servers for each workload, on the same disk, in turns, so that a drift of the machine meets all. */
 async function compare(comparison: Comparison): Promise<void> {
   const { workload, driver, report, seed, roundCount, durationMs, recordCount } = comparison
-  const folder = join(comparison.folder, workload.name)
-  const profileFolder = process.env.STRATA_BENCH_PROFILE === undefined ? undefined : join(folder, 'profile')
-  mkdirSync(folder)
+  const directory = join(comparison.directory, workload.name)
+  const profileDirectory = process.env.STRATA_BENCH_PROFILE === undefined ? undefined : join(directory, 'profile')
+  mkdirSync(directory)
   const servers: ServerUnderTest[] = []
   try {
-    servers.push(await startStrata(folder, { profileFolder }))
-    if (comparison.build !== undefined) servers.push(await startStrata(folder, { build: comparison.build }))
-    if (comparison.hasPeer) servers.push(await startEtcd(folder))
+    servers.push(await startStrata(directory, { profileDirectory }))
+    if (comparison.build !== undefined) servers.push(await startStrata(directory, { build: comparison.build }))
+    if (comparison.hasPeer) servers.push(await startEtcd(directory))
     const common = { recordCount, valueBytes, durationMs }
     for (const server of servers) {
       await driver.drive(server, { ...common, operation: workload.load, callerCount: loadCallerCount, seed })
@@ -114,9 +114,9 @@ async function compare(comparison: Comparison): Promise<void> {
   } finally {
     for (const server of servers) await server.stop()
   }
-  if (profileFolder !== undefined) {
+  if (profileDirectory !== undefined) {
     report.note(`CPU profile of the node under ${workload.name}, own time, idle left out:`)
-    for (const line of topOfProfile(profileFolder, 10)) report.note(line)
+    for (const line of topOfProfile(profileDirectory, 10)) report.note(line)
   }
 }
 

@@ -16,7 +16,7 @@ export interface ServerStart {
   /** Looked for in standard output and standard error. */
   readonly readyText: string
   /** A server that is not ready by then will not be. Default: 30 seconds. */
-  readonly readyMsMax?: number
+  readonly maxReadyMs?: number
   /** For npm, which runs the server in a process of its own: both are stopped. */
   readonly isGroup?: boolean
   /** Added to this process's environment. */
@@ -45,13 +45,13 @@ export async function startServer(start: ServerStart): Promise<ServerProcess> {
 }
 
 function readyOutput(child: ChildProcess, start: ServerStart): Promise<string> {
-  const { readyMsMax = 30_000 } = start
+  const { maxReadyMs = 30_000 } = start
   return new Promise((resolve, reject) => {
     let output = ''
     const timer = setTimeout(() => {
       child.kill('SIGKILL')
-      reject(new Error(`${start.command} was not ready within ${readyMsMax} ms:\n${output}`))
-    }, readyMsMax)
+      reject(new Error(`${start.command} was not ready within ${maxReadyMs} ms:\n${output}`))
+    }, maxReadyMs)
     const onData = (chunk: Buffer) => {
       output += chunk.toString()
       if (output.includes(start.readyText)) settle(() => resolve(output))

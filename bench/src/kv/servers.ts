@@ -30,7 +30,7 @@ export interface OtherBuild {
 
 export interface StrataOptions {
   /** Where a CPU profile goes at the end. */
-  readonly profileFolder?: string | undefined
+  readonly profileDirectory?: string | undefined
   /** Absent: the command of this commit. */
   readonly build?: OtherBuild | undefined
   /** A file of TOML. */
@@ -39,22 +39,22 @@ export interface StrataOptions {
 
 /** A node on free loopback ports, with its data below `folder`. */
 export async function startStrata(
-  folder: string,
-  { profileFolder, build, configPath }: StrataOptions = {},
+  directory: string,
+  { profileDirectory, build, configPath }: StrataOptions = {},
 ): Promise<SingleServer> {
   const impl = build?.commit ?? 'stratakv'
-  const profile = profileFolder === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${profileFolder}`]
+  const profile = profileDirectory === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${profileDirectory}`]
   const anyPort = '127.0.0.1:0'
   const server = await startServer({
     command: process.execPath,
     args: [
       ...profile,
       build?.command ?? commandPath,
-      ...['server', '--data-dir', join(folder, impl), '--addr', anyPort],
+      ...['server', '--data-dir', join(directory, impl), '--addr', anyPort],
       ...['--pd-addr', anyPort, '--status-addr', anyPort],
       ...(configPath === undefined ? [] : ['--config', configPath]),
     ],
-    cwd: folder,
+    cwd: directory,
     readyText: 'Ctrl-C',
   })
   const address = /placement driver\s+(\S+)/.exec(server.output)?.[1]
@@ -63,17 +63,17 @@ export async function startStrata(
 }
 
 /** etcd with its defaults: every write synced before it is answered. Its port cannot be 0, so a free one is looked up first. */
-export async function startEtcd(folder: string): Promise<SingleServer> {
+export async function startEtcd(directory: string): Promise<SingleServer> {
   const [client, peer] = [await freeAddress(), await freeAddress()]
   const server = await startServer({
     command: 'etcd',
     args: [
-      ...['--name', 'peer', '--data-dir', join(folder, 'etcd')],
+      ...['--name', 'peer', '--data-dir', join(directory, 'etcd')],
       ...['--listen-client-urls', `http://${client}`, '--advertise-client-urls', `http://${client}`],
       ...['--listen-peer-urls', `http://${peer}`, '--initial-advertise-peer-urls', `http://${peer}`],
       ...['--initial-cluster', `peer=http://${peer}`, '--log-level', 'info', '--logger', 'zap'],
     ],
-    cwd: folder,
+    cwd: directory,
     readyText: 'serving client traffic',
   })
   return { target: 'etcd', impl: 'etcd', address: client, pid: server.pid, stop: server.stop }

@@ -45,10 +45,10 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
       const result = await bringLeadersBack({
         ...{ storeCount, regions, transferMs, passMs, placement, settings, seed },
       })
-      const { balancedSeconds, moveCount, leastMoveCount, repeatedCount, inFlightMax, usPerMove } = result
+      const { balancedSeconds, moveCount, leastMoveCount, repeatedCount, maxInFlight, usPerMove } = result
       report.measure({
         ...{ case: `time-to-balance/${name}`, impl, value: balancedSeconds, unit: 's', better: 'lower' },
-        shown: { 'transfers at a time': inFlightMax.toString() },
+        shown: { 'transfers at a time': maxInFlight.toString() },
       })
       report.measure({
         ...{ case: `moves/${name}`, impl, value: moveCount / leastMoveCount, unit: 'x least', better: 'lower' },

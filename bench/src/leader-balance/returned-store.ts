@@ -27,7 +27,7 @@ export interface ReturnedStoreResult {
   /** Regions whose leader was moved more than once. */
   readonly repeatedCount: number
   /** Most transfers at a time. */
-  readonly inFlightMax: number
+  readonly maxInFlight: number
   /** CPU time of one move, µs: reports of regions, schedulers, and the simulated stores. */
   readonly usPerMove: number
 }
@@ -110,7 +110,7 @@ export async function bringLeadersBack(of: ReturnedStoreCase): Promise<ReturnedS
   const leastMoveCount = Math.floor([...counts.values()].reduce((sum, count) => sum + Math.max(0, count - mean), 0))
 
   let inFlightCount = 0
-  let inFlightMax = 0
+  let maxInFlight = 0
   let balancedAt: number | undefined
   let movedAt = 0
   let moveCount = 0
@@ -127,7 +127,7 @@ export async function bringLeadersBack(of: ReturnedStoreCase): Promise<ReturnedS
     if (isBalanced) balancedAt ??= movedAt
   }
   const order = (operator: RegionOperator) => {
-    inFlightMax = Math.max(inFlightMax, ++inFlightCount)
+    maxInFlight = Math.max(maxInFlight, ++inFlightCount)
     const at = loop.clock.now() + transferMs
     const last = due.at(-1)
     if (last?.at === at) {
@@ -157,7 +157,7 @@ export async function bringLeadersBack(of: ReturnedStoreCase): Promise<ReturnedS
     moveCount,
     leastMoveCount,
     repeatedCount: moveCount - moved.size,
-    inFlightMax,
+    maxInFlight,
     usPerMove: (user + system) / Math.max(1, moveCount),
   }
 }

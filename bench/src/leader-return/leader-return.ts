@@ -20,7 +20,7 @@ const valueBytes = 1024
 const recordCount = 30_000
 const balancedShare = 0.05
 const pollMs = 100
-const balanceMsMax = 300_000
+const maxBalanceMs = 300_000
 
 async function run({ report, quick, seed }: BenchContext): Promise<void> {
   const regionCount = quick ? 12 : 3000
@@ -38,9 +38,9 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
     return
   }
   const clock = systemClock()
-  const folder = await mkdtemp(join(tmpdir(), 'stratakv-leader-return-'))
+  const directory = await mkdtemp(join(tmpdir(), 'stratakv-leader-return-'))
   try {
-    const [driver, writer] = [await buildDriver(folder), await buildPhasedWriter(folder)]
+    const [driver, writer] = [await buildDriver(directory), await buildPhasedWriter(directory)]
     const cluster = await StrataCluster.start({ storeCount }, clock)
     try {
       const { pdAddress } = cluster
@@ -73,7 +73,7 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
       await cluster.remove()
     }
   } finally {
-    await rm(folder, { recursive: true, force: true })
+    await rm(directory, { recursive: true, force: true })
   }
 }
 
@@ -101,7 +101,7 @@ function tell(report: BenchContext['report'], phases: readonly Phase[], balanced
 
 /** Resolves when each store leads its share of all regions, give or take 5%. */
 async function evenLeaders(pdAddress: string, regionCount: number, clock: Clock): Promise<void> {
-  const deadline = clock.now() + balanceMsMax
+  const deadline = clock.now() + maxBalanceMs
   for (;;) {
     const answer = await fetch(`http://${pdAddress}/pd/api/v1/stores`)
     const { stores } = (await answer.json()) as { stores: readonly { status: { leader_count?: number } }[] }
@@ -110,7 +110,7 @@ async function evenLeaders(pdAddress: string, regionCount: number, clock: Clock)
     const isEven = counts.every((count) => Math.abs(count - mean) <= Math.max(1, mean * balancedShare))
     if (mean * storeCount >= regionCount && isEven) return
     if (clock.now() > deadline)
-      throw new Error(`after ${balanceMsMax / 1000} s the stores lead ${counts.join(', ')} regions`)
+      throw new Error(`after ${maxBalanceMs / 1000} s the stores lead ${counts.join(', ')} regions`)
     await sleep(clock, pollMs)
   }
 }

@@ -2,7 +2,7 @@ import { ChildProgram, ProgramFailedError } from '@stratakv/conformance'
 import { buildGoProgram } from '../kv/go-program.ts'
 import { runProgram } from '../kv/process.ts'
 
-const endMsMax = 60_000
+const maxEndMs = 60_000
 
 /** The writes that were due in one part of a run. Latencies count from when a write should have begun. */
 export interface Phase {
@@ -34,12 +34,16 @@ export interface PhasedWriter {
   write(pdAddress: string, load: SteadyLoad): PhasedWrites
 }
 
-/** @param folder where the program runs */
-export async function buildPhasedWriter(folder: string): Promise<PhasedWriter> {
+/** @param directory where the program runs */
+export async function buildPhasedWriter(directory: string): Promise<PhasedWriter> {
   const program = await buildGoProgram('./phases')
   return {
     async split(pdAddress, { regionCount, recordCount }) {
-      await runProgram(program, [`-address=${pdAddress}`, `-regions=${regionCount}`, `-records=${recordCount}`], folder)
+      await runProgram(
+        program,
+        [`-address=${pdAddress}`, `-regions=${regionCount}`, `-records=${recordCount}`],
+        directory,
+      )
     },
     write(pdAddress, { writesPerSecond, recordCount, valueBytes, seed }) {
       const lines: string[] = []
@@ -49,7 +53,7 @@ export async function buildPhasedWriter(folder: string): Promise<PhasedWriter> {
       return {
         nextPhase: () => writer.signal('SIGUSR1'),
         async end() {
-          const { code, signal } = await writer.stop('SIGTERM', endMsMax)
+          const { code, signal } = await writer.stop('SIGTERM', maxEndMs)
           if (code !== 0) throw new ProgramFailedError(program, `ended with ${signal ?? code}: ${lines.join('\n')}`)
           return JSON.parse(lines.join('\n')) as Phase[]
         },

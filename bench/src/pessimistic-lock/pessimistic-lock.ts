@@ -77,16 +77,16 @@ async function run(context: BenchContext): Promise<void> {
     report.note('Skipped: the driver is a Go program, and there is no `go` on this machine.')
     return
   }
-  const folder = mkdtempSync(join(tmpdir(), 'stratakv-bench-locks-'))
+  const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-locks-'))
   try {
-    const driver = await buildDriver(folder)
-    const slowDisk = await buildSlowDisk(folder)
+    const driver = await buildDriver(directory)
+    const slowDisk = await buildSlowDisk(directory)
     for (const { name, delayUs } of chosen) {
       if (delayUs > 0 && slowDisk === undefined) {
         report.note(`Skipped ${name}: it takes a C compiler on Linux to slow down a disk.`)
         continue
       }
-      const place = join(folder, name)
+      const place = join(directory, name)
       mkdirSync(place)
       const storeEnv = delayUs > 0 ? slowDisk!.watch(delayUs).env : {}
       const cluster = await startStrataCluster(place, replicaCount, { storeEnv })
@@ -101,7 +101,7 @@ async function run(context: BenchContext): Promise<void> {
     )
     report.note('bytes-written: by all three stores, as the kernel counts them.')
   } finally {
-    rmSync(folder, { recursive: true, force: true })
+    rmSync(directory, { recursive: true, force: true })
   }
 }
 

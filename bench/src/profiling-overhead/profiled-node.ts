@@ -23,7 +23,7 @@ export interface Farewell {
   readonly ownShare: number
 }
 
-const [folder, intervalMs] = process.argv.slice(2) as [string, string]
+const [directory, intervalMs] = process.argv.slice(2) as [string, string]
 const clock = systemClock()
 const node = await StorageNode.open({
   // Compactions and fsyncs would hide what is looked for.
@@ -35,7 +35,7 @@ let pausesMs: number[] = []
 const pauses: Histogram = { observe: (seconds) => void pausesMs.push(seconds * 1000) }
 const profiler = await startProfiler(
   { fileSystem: createNodeFileSystem(), telemetry: { ...noTelemetry(), histogram: () => pauses } },
-  { directory: join(folder, 'profiles'), isEnabled: false, intervalMs: Number(intervalMs) },
+  { directory: join(directory, 'profiles'), isEnabled: false, intervalMs: Number(intervalMs) },
 )
 
 let cpu = process.cpuUsage()

@@ -18,10 +18,10 @@ export class ProfiledProcess {
     this.client = client
   }
 
-  /** @param folder gets a folder with the profiles, named `name` */
-  static async start(folder: string, name: string, intervalMs: number): Promise<ProfiledProcess> {
+  /** @param directory gets a directory with the profiles, named `name` */
+  static async start(directory: string, name: string, intervalMs: number): Promise<ProfiledProcess> {
     const file = fileURLToPath(new URL('./profiled-node.js', import.meta.url))
-    const process = fork(file, [join(folder, name), String(intervalMs)])
+    const process = fork(file, [join(directory, name), String(intervalMs)])
     try {
       const { pd } = await nextMessage<{ pd: string }>(process)
       return new ProfiledProcess(process, await connect({ pd: [pd] }))

@@ -51,14 +51,14 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
   })
   const clock = systemClock()
   const random = seededRandom(seed)
-  const folder = mkdtempSync(join(tmpdir(), 'stratakv-bench-profiling-'))
+  const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-profiling-'))
   const pausesMs: number[] = []
   const startsMs: number[] = []
   const rounds: Record<Side, Turn>[] = []
   let ownShares: number[]
   try {
-    await using first = await ProfiledProcess.start(folder, 'first', turnMs)
-    await using second = await ProfiledProcess.start(folder, 'second', turnMs)
+    await using first = await ProfiledProcess.start(directory, 'first', turnMs)
+    await using second = await ProfiledProcess.start(directory, 'second', turnMs)
     const nodes = [first, second] as const
     const turn = async (side: Side): Promise<Turn> => {
       for (const node of nodes) {
@@ -87,7 +87,7 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
     }
     ownShares = [(await first.stop()).ownShare, (await second.stop()).ownShare]
   } finally {
-    rmSync(folder, { recursive: true, force: true })
+    rmSync(directory, { recursive: true, force: true })
   }
 
   const toPercent = (part: number) => part * 100

@@ -1,5 +1,5 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks'
-import { dataBytes, entryHeadBytesMax, splitmix32, writeEntry } from '@stratakv/conformance'
+import { dataBytes, maxEntryHeadBytes, splitmix32, writeEntry } from '@stratakv/conformance'
 import { type Clock, type RaftLogChange, type RaftLogEngine, sleep } from '@stratakv/core'
 import type { Load, LoadResult } from './load.ts'
 import { type ProcessUsage, processUsage } from './process-usage.ts'
@@ -87,7 +87,7 @@ class LoadRun {
     // Each writer has regions of its own: one region's writes have an order.
     const ownCount = Math.ceil((load.regions - writer) / load.writers)
     // Used again for each write: buffers belong to the engine until its promise settles, and then to the caller.
-    const arena = Buffer.alloc(load.entriesMax * (entryHeadBytesMax + load.entryBytes))
+    const arena = Buffer.alloc(load.maxEntries * (maxEntryHeadBytes + load.entryBytes))
     const value = Buffer.alloc(stateBytes)
     for (let turn = 0; ; turn++) {
       const { rate } = load
@@ -98,7 +98,7 @@ class LoadRun {
       const intended = paced ?? clock.now()
       if (clock.now() >= this.endsAt) return
       const region = writer + load.writers * (next() % ownCount)
-      const count = 1 + (next() % load.entriesMax)
+      const count = 1 + (next() % load.maxEntries)
       const firstIndex = lasts[region]! + 1
       const entries: Uint8Array[] = []
       let end = 0

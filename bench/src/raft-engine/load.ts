@@ -6,7 +6,7 @@ export interface Load {
   readonly entryBytes: number
   readonly kind: 'incompressible' | 'json'
   /** A write takes 1 to so many entries of one region, and a state of 20 bytes. */
-  readonly entriesMax: number
+  readonly maxEntries: number
   readonly seed: number
   readonly warmupMs: number
   readonly durationMs: number
@@ -49,7 +49,7 @@ export function loadArguments(load: Load): readonly string[] {
     ['writers', load.writers],
     ['entry-bytes', load.entryBytes],
     ['kind', load.kind],
-    ['entries-max', load.entriesMax],
+    ['entries-max', load.maxEntries],
     ['seed', load.seed],
     ['warmup-ms', load.warmupMs],
     ['duration-ms', load.durationMs],

@@ -29,16 +29,16 @@ const delayedDisk: Disk = { suffix: '/1ms-sync', syncDelayUs: 1000 }
 
 /** An index of so many live entries must fit into a gibibyte. */
 const liveEntries = 10_000_000
-const indexBytesMax = 2 ** 30
+const maxIndexBytes = 2 ** 30
 
 async function run({ report, quick, seed, wants }: BenchContext): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), 'stratakv-bench-raft-engine-'))
+  const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-raft-engine-'))
   const random = seededRandom(seed)
   const roundCount = quick ? 1 : 3
   const common = {
     regions: quick ? 100 : 1000,
     writers: 32,
-    entriesMax: 4,
+    maxEntries: 4,
     seed,
     warmupMs: quick ? 30 : 2000,
     durationMs: quick ? 250 : 8000,
@@ -60,7 +60,7 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
     const own = nodeSide('raft-engine')
     const crates = 'missing' in crate ? [] : [crate]
     const sides: readonly Side[] = [own, nodeSide('leveldb'), nodeSide('rocksdb'), ...crates]
-    const slowDisk = await buildSlowDisk(folder)
+    const slowDisk = await buildSlowDisk(directory)
     if (slowDisk === undefined) report.note('No slowed disk: that takes a C compiler (`cc`) on Linux.')
 
     const missed: string[] = []
@@ -69,7 +69,7 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
       for (const shape of !quick ? shapes : disk === delayedDisk ? shapes.slice(0, 1) : shapes.slice(-1)) {
         if (!wants(shapeName(shape, disk))) continue
         const load: Load = { ...common, ...shape, ...purgeSizes(shape.entryBytes, quick) }
-        missed.push(...(await compareWrites({ load, disk, sides, slowDisk, folder, roundCount, random, report })))
+        missed.push(...(await compareWrites({ load, disk, sides, slowDisk, directory, roundCount, random, report })))
       }
     }
     if (wants('recovery')) {
@@ -78,7 +78,7 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
           name: quick ? 'recovery/4MiB' : 'recovery/1GiB',
           fill: { regions: common.regions, entryBytes: 256, entries: (quick ? MiB(4) : MiB(1024)) / 256, seed },
           options: {
-            folder: join(folder, 'recovery'),
+            directory: join(directory, 'recovery'),
             targetFileSize: quick ? MiB(1) : MiB(128),
             purgeThreshold: MiB(10 * 1024),
             compressionThreshold: 0,
@@ -89,15 +89,15 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
           report,
         })),
       )
-      rmSync(join(folder, 'recovery'), { recursive: true, force: true })
+      rmSync(join(directory, 'recovery'), { recursive: true, force: true })
     }
-    if (wants('memory')) missed.push(...(await measureMemory(folder, quick, seed, report)))
+    if (wants('memory')) missed.push(...(await measureMemory(directory, quick, seed, report)))
     if (process.env.STRATA_BENCH_PROFILE !== undefined) {
-      await profile(folder, { ...common, ...shapes[0]!, ...purgeSizes(shapes[0]!.entryBytes, quick) }, report)
+      await profile(directory, { ...common, ...shapes[0]!, ...purgeSizes(shapes[0]!.entryBytes, quick) }, report)
     }
     if (!quick) for (const each of missed) report.note(`Below its goal: ${each}.`)
   } finally {
-    rmSync(folder, { recursive: true, force: true })
+    rmSync(directory, { recursive: true, force: true })
   }
 }
 
@@ -115,7 +115,7 @@ function purgeSizes(entryBytes: number, quick: boolean): Pick<Load, 'targetFileS
 }
 
 async function measureMemory(
-  folder: string,
+  directory: string,
   quick: boolean,
   seed: number,
   report: BenchContext['report'],
@@ -129,12 +129,12 @@ async function measureMemory(
     {
       type: 'memory',
       side: 'raft-engine',
-      options: { folder: join(folder, 'memory'), targetFileSize: MiB(128), purgeThreshold: MiB(10 * 1024) },
+      options: { directory: join(directory, 'memory'), targetFileSize: MiB(128), purgeThreshold: MiB(10 * 1024) },
       fill: { regions: 1000, entryBytes: 16, entries, seed },
     },
     { nodeArguments: ['--expose-gc'] },
   )
-  rmSync(join(folder, 'memory'), { recursive: true, force: true })
+  rmSync(join(directory, 'memory'), { recursive: true, force: true })
   report.measure({
     case: quick ? 'memory/100k-entries' : 'memory/10M-entries',
     impl: 'raft-engine',
@@ -143,14 +143,14 @@ async function measureMemory(
     better: 'lower',
     shown: { 'total MiB': `${Math.round(bytes / 2 ** 20)}`, 'resident MiB': `${Math.round(residentBytes / 2 ** 20)}` },
   })
-  if (bytes * (liveEntries / live) <= indexBytesMax) return []
-  return [`${liveEntries} live entries take more than ${indexBytesMax / 2 ** 20} MiB`]
+  if (bytes * (liveEntries / live) <= maxIndexBytes) return []
+  return [`${liveEntries} live entries take more than ${maxIndexBytes / 2 ** 20} MiB`]
 }
 
 /** Where our time goes, by a run of its own: the profiler costs a few percent. */
-async function profile(folder: string, load: Load, report: BenchContext['report']): Promise<void> {
-  const profiles = join(folder, 'profile')
-  await nodeSide('raft-engine', ['--cpu-prof', `--cpu-prof-dir=${profiles}`]).load(join(folder, 'profiled'), load)
+async function profile(directory: string, load: Load, report: BenchContext['report']): Promise<void> {
+  const profiles = join(directory, 'profile')
+  await nodeSide('raft-engine', ['--cpu-prof', `--cpu-prof-dir=${profiles}`]).load(join(directory, 'profiled'), load)
   report.note(`CPU profile of raft-engine under ${load.entryBytes} B, ${load.kind}; own time, idle left out:`)
   for (const line of topOfProfile(profiles, 12)) report.note(line)
 }

@@ -11,7 +11,7 @@ import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 export type SideName = 'raft-engine' | 'leveldb' | 'rocksdb'
 
 export interface SideOptions {
-  readonly folder: string
+  readonly directory: string
   readonly targetFileSize: number
   readonly purgeThreshold: number
   /** 0 compresses nothing; absent: the default. */
@@ -19,7 +19,7 @@ export interface SideOptions {
 }
 
 /** Entries of a region that RocksDB drops one by one at most: where a range is the cheaper way, by its page. */
-const rocksdbInlineDropCountMax = 100
+const maxRocksdbInlineDropCount = 100
 
 /**
  * How ours reaches files: natively where that is built, as a node does, or as `STRATA_BENCH_IO` says (`node`, `native`,
@@ -43,26 +43,26 @@ export function openFiles(): {
 
 /** Opens an engine in `folder`, with the defaults of its package but for the sizes at which ours purges. */
 export async function openSide(name: SideName, clock: Clock, options: SideOptions): Promise<RaftLogEngine> {
-  const { folder, targetFileSize, purgeThreshold, compressionThreshold } = options
-  mkdirSync(folder, { recursive: true })
+  const { directory, targetFileSize, purgeThreshold, compressionThreshold } = options
+  mkdirSync(directory, { recursive: true })
   switch (name) {
     case 'raft-engine':
       return openRaftEngine(
         { fileSystem: openFiles().fileSystem, clock },
         {
-          directory: folder,
+          directory,
           targetFileSize,
           purgeThreshold,
           ...(compressionThreshold === undefined ? {} : { batchCompressionThreshold: compressionThreshold }),
         },
       )
     case 'leveldb':
-      return overKv(await openLevelEngine({ path: folder }))
+      return overKv(await openLevelEngine({ path: directory }))
     case 'rocksdb':
-      return overKv(await openRocksdbEngine({ path: folder }), rocksdbInlineDropCountMax)
+      return overKv(await openRocksdbEngine({ path: directory }), maxRocksdbInlineDropCount)
   }
 }
 
-function overKv(engine: KvEngine, inlineDropCountMax?: number): Promise<RaftLogEngine> {
-  return openKvRaftLog({ engine }, inlineDropCountMax === undefined ? {} : { inlineDropCountMax })
+function overKv(engine: KvEngine, maxInlineDropCount?: number): Promise<RaftLogEngine> {
+  return openKvRaftLog({ engine }, maxInlineDropCount === undefined ? {} : { maxInlineDropCount })
 }

@@ -10,17 +10,17 @@ const turnPath = fileURLToPath(new URL('./turn-process.js', import.meta.url))
 const conformanceDir = fileURLToPath(new URL('../../../conformance', import.meta.url))
 
 /** A turn is seconds; one that hangs is ended by its process id. */
-const turnMsMax = 15 * 60_000
+const maxTurnMs = 15 * 60_000
 /**
  * What a process may take to end once it has answered. Node 20 can hang there for ever: its main thread waits for a compiler
  * thread that waits for a garbage collection, which the main thread would have to run.
  */
-const endMsMax = 3_000
+const maxEndMs = 3_000
 
 /** Who is measured. Each turn is a process of its own, so that what the kernel counts is that side's alone. */
 export interface Side {
   readonly name: string
-  load(folder: string, load: Load, watch?: SyncWatch): Promise<LoadResult>
+  load(directory: string, load: Load, watch?: SyncWatch): Promise<LoadResult>
   recover(options: SideOptions): Promise<RecoverResult>
 }
 
@@ -28,12 +28,12 @@ export interface Side {
 export function nodeSide(name: SideName, nodeArguments: readonly string[] = []): Side {
   return {
     name,
-    load: (folder, load, watch) =>
+    load: (directory, load, watch) =>
       runTurn<LoadResult>(
         {
           type: 'load',
           side: name,
-          options: { folder, targetFileSize: load.targetFileSize, purgeThreshold: load.purgeThreshold },
+          options: { directory, targetFileSize: load.targetFileSize, purgeThreshold: load.purgeThreshold },
           load,
         },
         { nodeArguments, ...(watch === undefined ? {} : { env: watch.env }) },
@@ -52,11 +52,11 @@ export async function crateSide(): Promise<Side | { readonly missing: string }> 
     answerOf<T>('raft-engine-rs', raftEngine04.command, ['bench', ...args], env)
   return {
     name: 'raft-engine-rs',
-    load: (folder, load, watch) => bench<LoadResult>(['load', folder, ...loadArguments(load)], watch?.env),
-    recover: ({ folder, targetFileSize, purgeThreshold }) =>
+    load: (directory, load, watch) => bench<LoadResult>(['load', directory, ...loadArguments(load)], watch?.env),
+    recover: ({ directory, targetFileSize, purgeThreshold }) =>
       bench<RecoverResult>([
         'recover',
-        folder,
+        directory,
         `target-file-size=${targetFileSize}`,
         `purge-threshold=${purgeThreshold}`,
       ]),
@@ -86,7 +86,7 @@ async function answerOf<T>(
   const clock = systemClock()
   const lines: string[] = []
   let answer: string | undefined
-  let deadline = clock.after(turnMsMax, () => program.signal('SIGKILL'))
+  let deadline = clock.after(maxTurnMs, () => program.signal('SIGKILL'))
   const program = new ChildProgram(command, args, {
     env,
     onLine: (line) => {
@@ -94,7 +94,7 @@ async function answerOf<T>(
       if (!line.startsWith('{')) return
       answer = line
       deadline.cancel()
-      deadline = clock.after(endMsMax, () => program.signal('SIGKILL'))
+      deadline = clock.after(maxEndMs, () => program.signal('SIGKILL'))
     },
   })
   const { code, signal } = await program.ended

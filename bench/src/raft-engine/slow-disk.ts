@@ -24,13 +24,13 @@ export interface SlowDisk {
 }
 
 /** Builds the library that is loaded ahead of libc; undefined without a C compiler, or where nothing is loaded so. */
-export async function buildSlowDisk(folder: string): Promise<SlowDisk | undefined> {
+export async function buildSlowDisk(directory: string): Promise<SlowDisk | undefined> {
   if (process.platform !== 'linux' || !(await hasProgram('cc', '--version'))) return undefined
-  const library = join(folder, 'slow-disk.so')
-  await runProgram('cc', ['-O2', '-shared', '-fPIC', '-o', library, sourcePath], folder)
+  const library = join(directory, 'slow-disk.so')
+  await runProgram('cc', ['-O2', '-shared', '-fPIC', '-o', library, sourcePath], directory)
   return {
     watch(delayUs) {
-      const countFile = join(mkdtempSync(join(folder, 'syncs-')), 'count')
+      const countFile = join(mkdtempSync(join(directory, 'syncs-')), 'count')
       return {
         env: { LD_PRELOAD: library, STRATA_SYNC_DELAY_US: `${delayUs}`, STRATA_SYNC_COUNT_FILE: countFile },
         count: () => Number(readFileSync(countFile).readBigUInt64LE()),

@@ -19,7 +19,7 @@ export interface WriteCase {
   readonly disk: Disk
   readonly sides: readonly Side[]
   readonly slowDisk: SlowDisk | undefined
-  readonly folder: string
+  readonly directory: string
   readonly roundCount: number
   readonly random: SeededRandom
   readonly report: Report
@@ -133,15 +133,15 @@ function figureOf(metric: Metric, shape: string, results: ReadonlyMap<string, re
   }
 }
 
-/** Each side on a folder of its own, in turns whose order is drawn anew each round. */
+/** Each side on a directory of its own, in turns whose order is drawn anew each round. */
 async function measureRounds(test: WriteCase, load: Load): Promise<ReadonlyMap<string, readonly Measured[]>> {
   const results = new Map<string, Measured[]>(test.sides.map(({ name }) => [name, []]))
   for (let round = 0; round < test.roundCount; round++) {
     for (const side of shuffled(test.sides, test.random)) {
-      const folder = mkdtempSync(join(test.folder, 'log-'))
+      const directory = mkdtempSync(join(test.directory, 'log-'))
       const watch = test.slowDisk?.watch(test.disk.syncDelayUs)
-      const result = await side.load(folder, { ...load, seed: load.seed + round }, watch)
-      rmSync(folder, { recursive: true })
+      const result = await side.load(directory, { ...load, seed: load.seed + round }, watch)
+      rmSync(directory, { recursive: true })
       const syncs = watch?.count()
       if (result.operations === 0) throw new Error(`${side.name} did nothing`)
       // A sync can answer for what all writers wait for, and for no more.

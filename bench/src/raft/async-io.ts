@@ -60,9 +60,9 @@ async function run(context: BenchContext): Promise<void> {
     disks: chosen.map(({ name }) => name),
     durability: 'a write is synced by a majority before it is answered',
   })
-  const folder = mkdtempSync(join(tmpdir(), 'stratakv-bench-async-'))
+  const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-async-'))
   try {
-    const slowDisk = await buildSlowDisk(folder)
+    const slowDisk = await buildSlowDisk(directory)
     for (const disk of chosen) {
       if (slowDisk === undefined && disk.delayUs > 0)
         report.note(`${disk.name}: skipped, as no C compiler is here to slow the disk.`)
@@ -70,7 +70,7 @@ async function run(context: BenchContext): Promise<void> {
     }
     report.note('inline is pool size 0: the store stands still while its log is written.')
   } finally {
-    rmSync(folder, { recursive: true, force: true })
+    rmSync(directory, { recursive: true, force: true })
   }
 }
 

@@ -41,11 +41,16 @@ function keyOf(region: number, key: number): Uint8Array {
   return new TextEncoder().encode(`r${String(region).padStart(3, '0')} ${key}`)
 }
 
-async function openStore(folder: string, storeId: number, network: InProcessNetwork, poolSize: number): Promise<Store> {
+async function openStore(
+  directory: string,
+  storeId: number,
+  network: InProcessNetwork,
+  poolSize: number,
+): Promise<Store> {
   const [clock, fileSystem] = [systemClock(), createNodeFileSystem()]
-  const engine = await openLevelEngine({ path: join(folder, `kv-${storeId}`) })
+  const engine = await openLevelEngine({ path: join(directory, `kv-${storeId}`) })
   await prepareRegions(engine, regions)
-  const logEngine = await openRaftEngine({ fileSystem, clock }, { directory: join(folder, `log-${storeId}`) })
+  const logEngine = await openRaftEngine({ fileSystem, clock }, { directory: join(directory, `log-${storeId}`) })
   const config = completeConfig({
     'raftstore.raft-base-tick-interval': 100,
     'raftstore.store-io-pool-size': poolSize,
@@ -62,7 +67,7 @@ async function openStore(folder: string, storeId: number, network: InProcessNetw
       checksum: createChecksum({ kernels: createKernels(), native: findNativeChecksum() }),
       transport: messages,
     },
-    raftStoreOptions(config, { storeId, snapshotDirectory: join(folder, `snap-${storeId}`) }),
+    raftStoreOptions(config, { storeId, snapshotDirectory: join(directory, `snap-${storeId}`) }),
   )
   messages.deliverTo(store)
   const diskSpace = new DiskSpaceGate({ reserveBytes: 0 })
@@ -90,11 +95,11 @@ async function run(): Promise<AsyncTurnResult> {
   const [poolSize, seconds, rate] = [Number(values.pool), Number(values.seconds), Number(values.rate)]
   const random = seededRandom(Number(values.seed))
   const clock = systemClock()
-  const folder = await mkdtemp(join(tmpdir(), 'stratakv-async-'))
+  const directory = await mkdtemp(join(tmpdir(), 'stratakv-async-'))
   const network = new InProcessNetwork({ clock, schedule: (deliver) => setImmediate(deliver) })
   const stores: Store[] = []
   try {
-    for (let id = 1; id <= storeCount; id++) stores.push(await openStore(folder, id, network, poolSize))
+    for (let id = 1; id <= storeCount; id++) stores.push(await openStore(directory, id, network, poolSize))
     const leaderOf = (regionId: number) => stores.find(({ store }) => store.replicas.get(regionId)?.isLeader)
     while (regions.some(({ id }) => leaderOf(id) === undefined)) await sleep(clock, 50)
     // Elections in which nobody could win at once are over, and leases are there.
@@ -157,7 +162,7 @@ async function run(): Promise<AsyncTurnResult> {
     }
   } finally {
     for (const store of stores) await store.close()
-    await rm(folder, { recursive: true })
+    await rm(directory, { recursive: true })
   }
 }
 

@@ -19,7 +19,7 @@ export interface StrataStore {
   readonly pid: number
   /** Serves its configuration, among other things. */
   readonly statusAddress: string
-  readonly dataFolder: string
+  readonly dataDirectory: string
 }
 
 export interface StrataCluster extends ServerUnderTest {
@@ -28,7 +28,7 @@ export interface StrataCluster extends ServerUnderTest {
 
 /** A placement driver and stores, a process each, once the first region has its replicas. */
 export async function startStrataCluster(
-  folder: string,
+  directory: string,
   storeCount: number,
   { build, storeEnv = {}, config: ownConfig = '' }: StrataClusterOptions = {},
 ): Promise<StrataCluster> {
@@ -44,12 +44,12 @@ ${ownConfig}`
   }
   // Each has a file of its own, because a change of the configuration is written to it.
   const start = async (name: string, args: readonly string[], env = {}) => {
-    const configPath = join(folder, `${name}.toml`)
+    const configPath = join(directory, `${name}.toml`)
     writeFileSync(configPath, config)
     const server = await startServer({
       command: process.execPath,
-      args: [build?.command ?? commandPath, ...args, '--data-dir', join(folder, name), '--config', configPath],
-      cwd: folder,
+      args: [build?.command ?? commandPath, ...args, '--data-dir', join(directory, name), '--config', configPath],
+      cwd: directory,
       readyText: 'Ctrl-C',
       env,
     })
@@ -65,7 +65,7 @@ ${ownConfig}`
       const name = `store-${at}`
       const { pid, output } = await start(name, args, storeEnv)
       const statusAddress = /http:\/\/([^/]+)\/metrics/.exec(output)![1]!
-      stores.push({ pid, statusAddress, dataFolder: join(folder, name) })
+      stores.push({ pid, statusAddress, dataDirectory: join(directory, name) })
     }
     while ((await voterCount(address)) < storeCount) await new Promise((resolve) => setTimeout(resolve, pollMs))
     return { target: 'stratakv', impl: build?.commit ?? 'stratakv', address, stop, stores }
@@ -82,7 +82,7 @@ async function voterCount(pdAddress: string): Promise<number> {
 }
 
 /** Members of an etcd cluster, a process each; the client knows all of them. */
-export async function startEtcdCluster(folder: string, memberCount: number): Promise<ServerUnderTest> {
+export async function startEtcdCluster(directory: string, memberCount: number): Promise<ServerUnderTest> {
   const members: { name: string; client: string; peer: string }[] = []
   for (let at = 0; at < memberCount; at++) {
     members.push({ name: `m${at}`, client: await freeAddress(), peer: await freeAddress() })
@@ -92,12 +92,12 @@ export async function startEtcdCluster(folder: string, memberCount: number): Pro
     startServer({
       command: 'etcd',
       args: [
-        ...['--name', name, '--data-dir', join(folder, name), '--initial-cluster', cluster],
+        ...['--name', name, '--data-dir', join(directory, name), '--initial-cluster', cluster],
         ...['--listen-client-urls', `http://${client}`, '--advertise-client-urls', `http://${client}`],
         ...['--listen-peer-urls', `http://${peer}`, '--initial-advertise-peer-urls', `http://${peer}`],
         ...['--log-level', 'info', '--logger', 'zap'],
       ],
-      cwd: folder,
+      cwd: directory,
       readyText: 'serving client traffic',
     }),
   )

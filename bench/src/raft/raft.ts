@@ -42,15 +42,15 @@ async function run(context: BenchContext): Promise<void> {
   if (!hasPeer) report.note('No peer: install etcd (Debian: etcd-server) to compare.')
   using clone = against === undefined ? undefined : await Clone.built(against)
   const build = clone && { commit: against!, command: clone.command }
-  const folder = mkdtempSync(join(tmpdir(), 'stratakv-bench-raft-'))
+  const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-raft-'))
   try {
-    const driver = await buildDriver(folder)
-    await compare(context, driver, folder, { hasPeer, build })
+    const driver = await buildDriver(directory)
+    await compare(context, driver, directory, { hasPeer, build })
     report.note(
       'Three servers of each side, and the driver, share the cores of this machine; only one side is driven at a time.',
     )
   } finally {
-    rmSync(folder, { recursive: true, force: true })
+    rmSync(directory, { recursive: true, force: true })
   }
   if (quick) report.note('Quick: the load that is offered for write-p99 comes of a single short round.')
 }
@@ -59,7 +59,7 @@ async function run(context: BenchContext): Promise<void> {
 async function compare(
   context: BenchContext,
   driver: Driver,
-  folder: string,
+  directory: string,
   { hasPeer, build }: { readonly hasPeer: boolean; readonly build: OtherBuild | undefined },
 ): Promise<void> {
   const { quick, report, seed } = context
@@ -69,8 +69,8 @@ async function compare(
   const servers: ServerUnderTest[] = []
   try {
     const place = (name: string) => {
-      mkdirSync(join(folder, name))
-      return join(folder, name)
+      mkdirSync(join(directory, name))
+      return join(directory, name)
     }
     servers.push(await startStrataCluster(place('stratakv'), replicaCount))
     if (build !== undefined) servers.push(await startStrataCluster(place(build.commit), replicaCount, { build }))

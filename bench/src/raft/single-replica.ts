@@ -42,10 +42,10 @@ interface Side {
 
 /** The same region on the same disk, once behind Raft with its log in Raft Engine, once with each write synced by LevelDB itself. */
 export async function measureOverhead({ report, quick, seed }: BenchContext): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), 'stratakv-bench-single-'))
+  const directory = await mkdtemp(join(tmpdir(), 'stratakv-bench-single-'))
   const sides: Side[] = []
   try {
-    sides.push(await openRaft(join(folder, 'raft')), await openLocal(join(folder, 'local')))
+    sides.push(await openRaft(join(directory, 'raft')), await openLocal(join(directory, 'local')))
     const turnMs = quick ? 100 : 500
     const rounds = quick ? 2 : 21
     const random = seededRandom(seed)
@@ -70,7 +70,7 @@ export async function measureOverhead({ report, quick, seed }: BenchContext): Pr
     }
   } finally {
     for (const side of sides) await side.close()
-    await rm(folder, { recursive: true })
+    await rm(directory, { recursive: true })
   }
 }
 
@@ -116,18 +116,18 @@ async function prepared(path: string): Promise<{ engine: KvEngine; region: Regio
   return { engine, region: region!, storeId }
 }
 
-async function openLocal(folder: string): Promise<Side> {
-  const { engine, region, storeId } = await prepared(`${folder}-kv`)
+async function openLocal(directory: string): Promise<Side> {
+  const { engine, region, storeId } = await prepared(`${directory}-kv`)
   const kv = new LocalKv({ engine, storeId, regions: [region] })
   return { impl: 'local', kv, region, close: () => engine.close() }
 }
 
-async function openRaft(folder: string): Promise<Side> {
-  const { engine, region, storeId } = await prepared(`${folder}-kv`)
+async function openRaft(directory: string): Promise<Side> {
+  const { engine, region, storeId } = await prepared(`${directory}-kv`)
   // As a server chooses: writes and syncs in one call where the binary is.
   const fileSystem = findNativeFileSystem() ?? createNodeFileSystem()
   const clock = systemClock()
-  const logEngine = await openRaftEngine({ fileSystem, clock }, { directory: `${folder}-log` })
+  const logEngine = await openRaftEngine({ fileSystem, clock }, { directory: `${directory}-log` })
   const store = await RaftStore.open(
     {
       engine,
@@ -139,7 +139,7 @@ async function openRaft(folder: string): Promise<Side> {
       transport: { send() {}, sendSnapshot() {} },
       schedule: (turn) => setImmediate(turn),
     },
-    raftStoreOptions(completeConfig({}), { storeId, snapshotDirectory: `${folder}-snap` }),
+    raftStoreOptions(completeConfig({}), { storeId, snapshotDirectory: `${directory}-snap` }),
   )
   await store.awaitSoleLeaders()
   const kv = new RaftKv({ store, diskSpace: gate() }, { raftEntryMaxBytes })

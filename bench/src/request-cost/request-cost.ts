@@ -25,8 +25,8 @@ type Client = Awaited<ReturnType<typeof connect>>
 async function run({ report, quick }: BenchContext): Promise<void> {
   const requestCount = quick ? 320 : 3200
   report.begin({ requestCount, callers: callerCounts, valueBytes, engine: 'leveldb', replicas: 1 })
-  const folder = mkdtempSync(join(tmpdir(), 'stratakv-bench-request-cost-'))
-  const node = fork(fileURLToPath(new URL('./counted-node.js', import.meta.url)), [folder])
+  const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-request-cost-'))
+  const node = fork(fileURLToPath(new URL('./counted-node.js', import.meta.url)), [directory])
   try {
     const { pd } = await nextMessage<{ pd: string }>(node)
     const client = await connect({ pd: [pd] })
@@ -65,7 +65,7 @@ async function run({ report, quick }: BenchContext): Promise<void> {
   } finally {
     node.send('stop')
     await once(node, 'exit')
-    rmSync(folder, { recursive: true, force: true })
+    rmSync(directory, { recursive: true, force: true })
   }
 }
 

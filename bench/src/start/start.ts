@@ -29,7 +29,7 @@ const warmupCount = 3
 
 async function run({ report, quick, seed, against }: BenchContext): Promise<void> {
   const roundCount = quick ? 2 : 15
-  const root = memoryFolder()
+  const root = memoryDirectory()
   report.begin({
     operation: 'start, one put and one get over a new gRPC connection, stop, until it has ended',
     rounds: roundCount,
@@ -39,7 +39,7 @@ async function run({ report, quick, seed, against }: BenchContext): Promise<void
   })
   const hasPeer = await hasProgram('etcd', '--version')
   if (!hasPeer) report.note('No peer: install etcd (Debian: etcd-server) to compare.')
-  const folder = mkdtempSync(join(root, 'stratakv-bench-start-'))
+  const directory = mkdtempSync(join(root, 'stratakv-bench-start-'))
   using other = against === undefined ? undefined : await Clone.built(against)
   const loadedMs: number[] = []
   /** Times until the command says that it serves: of this commit, and of the one that `--against` names. */
@@ -60,7 +60,7 @@ async function run({ report, quick, seed, against }: BenchContext): Promise<void
       }
       return turn
     },
-    etcd: () => etcdTurn(folder),
+    etcd: () => etcdTurn(directory),
   }
   const names = (Object.keys(sides) as (Case | 'etcd')[]).filter((name) => hasPeer || name !== 'etcd')
   const turns = new Map<string, Turn[]>(names.map((name) => [name, []]))
@@ -71,7 +71,7 @@ async function run({ report, quick, seed, against }: BenchContext): Promise<void
       for (const name of shuffled(names, random)) turns.get(name)!.push(await sides[name]())
     }
   } finally {
-    rmSync(folder, { recursive: true, force: true })
+    rmSync(directory, { recursive: true, force: true })
   }
   for (const name of Object.keys(cases) as Case[]) {
     const ours = tell(name, 'stratakv', turns.get(name)!)
@@ -102,8 +102,8 @@ async function run({ report, quick, seed, against }: BenchContext): Promise<void
   }
 }
 
-/** A folder in memory where there is one: the node keeps nothing on disk, so etcd should not wait for one either. */
-function memoryFolder(): string {
+/** A directory in memory where there is one: the node keeps nothing on disk, so etcd should not wait for one either. */
+function memoryDirectory(): string {
   try {
     accessSync('/dev/shm', constants.W_OK)
     return '/dev/shm'

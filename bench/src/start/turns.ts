@@ -53,8 +53,8 @@ export async function playgroundTurn(command: string): Promise<ProcessTurn> {
 }
 
 /** An etcd of one member below `folder`, which is empty at first, as the node is. */
-export async function etcdTurn(folder: string): Promise<Turn> {
-  const data = mkdtempSync(join(folder, 'etcd-'))
+export async function etcdTurn(directory: string): Promise<Turn> {
+  const data = mkdtempSync(join(directory, 'etcd-'))
   const startedAt = clock.now()
   const server = await startEtcd(data)
   await putAndGetEtcd(server.address)

@@ -16,7 +16,7 @@ export interface Usage {
 
 const clock = systemClock()
 const telemetry = noTelemetry()
-const fs = countingFileSystem(createNodeFileSystem(), { logCountMax: 1 })
+const fs = countingFileSystem(createNodeFileSystem(), { maxLogCount: 1 })
 const placementDriver = await openPlacementDriver(
   { fs, clock, random: systemRandom(), telemetry },
   { directory: `${process.argv[2]!}/pd`, clientUrls: [] },
@@ -27,7 +27,7 @@ const server = await startRpcServer(
     methods: pdServices(placementDriver, { clock, telemetry }),
     onUnexpectedError: (path, error) => console.error(path, error),
   },
-  { host: '127.0.0.1', port: 0, receiveBytesMax: MiB(150), concurrentStreamsMax: 1024 },
+  { host: '127.0.0.1', port: 0, maxReceiveBytes: MiB(150), maxConcurrentStreams: 1024 },
 )
 const address = `127.0.0.1:${server.port}`
 placementDriver.announce([`http://${address}`])

@@ -47,8 +47,8 @@ async function run({ report, quick }: BenchContext): Promise<void> {
     statistic: 'median of rounds',
     placementDriver: 'one member, a process of its own, a folder on disk',
   })
-  const folder = mkdtempSync(join(tmpdir(), 'stratakv-bench-tso-'))
-  const placementDriver = fork(fileURLToPath(new URL('./counted-placement-driver.js', import.meta.url)), [folder])
+  const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-tso-'))
+  const placementDriver = fork(fileURLToPath(new URL('./counted-placement-driver.js', import.meta.url)), [directory])
   try {
     const { address } = await nextMessage<{ address: string }>(placementDriver)
     for (const clientCount of clientCounts) {
@@ -70,7 +70,7 @@ async function run({ report, quick }: BenchContext): Promise<void> {
       placementDriver.send('stop')
       await once(placementDriver, 'exit')
     }
-    rmSync(folder, { recursive: true, force: true })
+    rmSync(directory, { recursive: true, force: true })
   }
 }
 

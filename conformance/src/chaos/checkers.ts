@@ -14,7 +14,7 @@ import {
 
 // Each checker returns its anomalies as text. A history that proves nothing is an anomaly too.
 
-const porcupineMsMax = 600_000
+const maxPorcupineMs = 600_000
 
 /** @returns the path of the program. @throws ProgramFailedError, also when Go is missing */
 export function buildPorcupine(): Promise<string> {
@@ -31,7 +31,7 @@ export async function registerAnomalies(
 ): Promise<string[]> {
   const path = join(directory, 'registers.jsonl')
   await writeRecords(path, operations)
-  const { code, signal, lines } = await runProgram(porcupine, [path, `${keyTimeoutMs}ms`], porcupineMsMax)
+  const { code, signal, lines } = await runProgram(porcupine, [path, `${keyTimeoutMs}ms`], maxPorcupineMs)
   if (code !== 0) return [`inconclusive: Porcupine ended with ${signal ?? code}: ${lines.at(-1)}`]
   const verdicts = new Set(lines)
   const anomalies = [...new Set(operations.map(({ key }) => key))]
@@ -53,8 +53,8 @@ export function* txnAnomalies(txns: readonly RecordedTxn[], lists: FinalState['l
       yield `${type} on ${key ?? 'several keys'}, transactions ${ids.join(', ')}: ${detail}`
     }
   }
-  for (const { id, startTs, startTsMin } of txns) {
-    if (startTs < startTsMin) yield `transaction ${id} started at ${startTs}, after a commit at ${startTsMin}`
+  for (const { id, startTs, minStartTs } of txns) {
+    if (startTs < minStartTs) yield `transaction ${id} started at ${startTs}, after a commit at ${minStartTs}`
   }
   if (!txns.some(({ commitTs }) => commitTs !== undefined)) yield 'no progress: no transaction committed'
 }

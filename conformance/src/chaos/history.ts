@@ -19,7 +19,7 @@ export interface RegisterOperation {
 
 export interface RecordedTxn extends HistoryTxn {
   /** The greatest commit timestamp that was acknowledged before this transaction began; 0 for stale reads. */
-  readonly startTsMin: Timestamp
+  readonly minStartTs: Timestamp
 }
 
 /** A batch of `changes()`, with keys and values as text. */

@@ -20,7 +20,7 @@ import { Workloads } from './workloads.ts'
 
 const clientCount = 4
 /** Generous, because this detects a cluster that stays down and must not fire on a busy machine. */
-const recoveryMsMax = 120_000
+const maxRecoveryMs = 120_000
 /** A short Raft log makes restarted nodes catch up by snapshot. */
 const config = `${quickElections}raft-log-gc-count-limit = 100
 [resolved-ts]
@@ -36,7 +36,7 @@ const porcupine = await buildPorcupine()
 const clock = systemClock()
 const random = seededRandom(seed)
 const cluster = await MachineCluster.create(config, clock)
-console.log(`chaos: ${seconds} s with seed ${seed} in ${cluster.folder}`)
+console.log(`chaos: ${seconds} s with seed ${seed} in ${cluster.directory}`)
 
 let fail: (error: unknown) => void = () => {}
 const failure = new Promise<never>((_, reject) => {
@@ -44,7 +44,7 @@ const failure = new Promise<never>((_, reject) => {
 })
 // A crash inside the client is an anomaly too, and must leave the history behind.
 process.on('uncaughtException', (error) => fail(error.stack ?? error))
-const nodes = cluster.machines.map((machine) => new ChaosNode(machine, cluster.folder, clock, fail))
+const nodes = cluster.machines.map((machine) => new ChaosNode(machine, cluster.directory, clock, fail))
 const workloads = new Workloads(clock, random)
 const nemesis = new Nemesis({ cluster, nodes, clock, random, log, recovered })
 const tally = new Tally(console.log)
@@ -56,12 +56,12 @@ try {
   tally.pass('cluster', `longest recovery ${(longestRecoveryMs / 1000).toFixed(1)} s`)
 } catch (error) {
   tally.fail('cluster', String(error))
-  await writeRecords(join(cluster.folder, 'regions.jsonl'), await cluster.regions().catch(() => []))
+  await writeRecords(join(cluster.directory, 'regions.jsonl'), await cluster.regions().catch(() => []))
 }
 await check()
 if (tally.exitCode === 0) await cluster.remove()
 console.log(tally.summary())
-if (tally.exitCode !== 0) console.log(`seed ${seed}: logs, history and data are kept in ${cluster.folder}`)
+if (tally.exitCode !== 0) console.log(`seed ${seed}: logs, history and data are kept in ${cluster.directory}`)
 // After a failure, calls and faults are still in flight. Exiting kills all child processes.
 process.exit(tally.exitCode)
 
@@ -69,26 +69,26 @@ async function run(): Promise<void> {
   for (const node of nodes) await node.route(nodes)
   await cluster.start()
   const pd = cluster.machines.map(({ pdAddress }) => pdAddress)
-  const open = () => poll(clock, recoveryMsMax, 'no client connected', () => connect({ pd, keyspace: 'DEFAULT' }))
+  const open = () => poll(clock, maxRecoveryMs, 'no client connected', () => connect({ pd, keyspace: 'DEFAULT' }))
   workloads.follow(await open()).catch(fail)
-  await poll(clock, recoveryMsMax, 'the change stream did not start', () => workloads.assertDelivered(0n))
+  await poll(clock, maxRecoveryMs, 'the change stream did not start', () => workloads.assertDelivered(0n))
   workloads.start(await Promise.all(Array.from({ length: clientCount }, open)))
   const timestamps = new TimestampWatch(pd, clock, 100)
   await replicated()
   await recovered()
   await nemesis.run(seconds * 1000)
   await recovered()
-  await within(clock, recoveryMsMax, 'calls did not return', Promise.all([workloads.stop(), timestamps.stop()]))
+  await within(clock, maxRecoveryMs, 'calls did not return', Promise.all([workloads.stop(), timestamps.stop()]))
   report('timestamps', String(timestamps.count), timestamps.count > 0 ? timestamps.faults : ['no progress'])
-  final = await within(clock, recoveryMsMax, 'the final scan did not end', workloads.readFinalState(await open()))
+  final = await within(clock, maxRecoveryMs, 'the final scan did not end', workloads.readFinalState(await open()))
   const { timestamp } = final
-  await poll(clock, recoveryMsMax, 'the change stream did not catch up', () => workloads.assertDelivered(timestamp))
+  await poll(clock, maxRecoveryMs, 'the change stream did not catch up', () => workloads.assertDelivered(timestamp))
   await replicated()
 }
 
 async function recovered(): Promise<void> {
   const [since, { lastCommitTs }] = [clock.now(), workloads]
-  await poll(clock, recoveryMsMax, 'the cluster did not recover', () => {
+  await poll(clock, maxRecoveryMs, 'the cluster did not recover', () => {
     workloads.assertWritten(since)
     workloads.assertDelivered(lastCommitTs)
   })
@@ -98,7 +98,7 @@ async function recovered(): Promise<void> {
 
 /** Two nodes can serve all requests, so only this notices a third that never catches up. */
 function replicated(): Promise<void> {
-  return poll(clock, recoveryMsMax, 'the replicas did not catch up', async () => {
+  return poll(clock, maxRecoveryMs, 'the replicas did not catch up', async () => {
     for (const machine of cluster.machines) {
       const regions = await cluster.regions(machine)
       assert(regions.length > 0, 'PD knows no region')
@@ -109,7 +109,7 @@ function replicated(): Promise<void> {
 
 async function check(): Promise<void> {
   // A swap in flight is not in the history yet, although others may have read its value.
-  await within(clock, recoveryMsMax, 'calls did not return', workloads.stop()).catch((error) =>
+  await within(clock, maxRecoveryMs, 'calls did not return', workloads.stop()).catch((error) =>
     tally.fail('workloads', String(error)),
   )
   const { history, unexpectedErrors } = workloads
@@ -120,14 +120,14 @@ async function check(): Promise<void> {
     nemesis.missingKinds.map((kind) => `no ${kind} took effect`),
   )
   report('errors', countsText(workloads.errorCounts), unexpectedErrors)
-  report('registers', outcomesText(registers), await registerAnomalies(porcupine, cluster.folder, registers))
+  report('registers', outcomesText(registers), await registerAnomalies(porcupine, cluster.directory, registers))
   const inconclusive = ['inconclusive: the final state was not read']
   report('transactions', outcomesText(txns), final ? txnAnomalies(txns, final.lists) : inconclusive)
   const changeCount = batches.reduce((sum, { changes }) => sum + changes.length, 0)
   report('changes', `${changeCount} delivered`, final ? changeAnomalies(history, final) : inconclusive)
   if (tally.exitCode === 0) return
   for (const [name, records] of Object.entries({ transactions: txns, changes: batches, final: final ? [final] : [] })) {
-    await writeRecords(join(cluster.folder, `${name}.jsonl`), records)
+    await writeRecords(join(cluster.directory, `${name}.jsonl`), records)
   }
 }
 
@@ -139,7 +139,7 @@ function report(name: string, counts: string, found: Iterable<string>): void {
 }
 
 function log(line: string): void {
-  appendFileSync(join(cluster.folder, 'chaos.log'), `${(clock.now() / 1000).toFixed(3)} ${line}\n`)
+  appendFileSync(join(cluster.directory, 'chaos.log'), `${(clock.now() / 1000).toFixed(3)} ${line}\n`)
 }
 
 function outcomesText(operations: readonly { readonly outcome: string }[]): string {

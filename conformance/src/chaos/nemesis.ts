@@ -11,8 +11,8 @@ type OutageKind = (typeof outageKinds)[number]
 type FaultKind = OutageKind | 'clock-jump' | 'split' | 'merge'
 
 /** Time that rare kinds of faults get after the end of a short run. */
-const overtimeMsMax = 180_000
-const operatorMsMax = 10_000
+const maxOvertimeMs = 180_000
+const maxOperatorMs = 10_000
 
 export interface NemesisDeps {
   readonly cluster: MachineCluster
@@ -54,7 +54,7 @@ export class Nemesis {
     const end = clock.now() + durationMs
     const repeat = async (name: string, step: (random: Random) => Promise<void>) => {
       const random = this.#deps.random.fork(name)
-      while (clock.now() < end + (this.missingKinds.length > 0 ? overtimeMsMax : 0)) {
+      while (clock.now() < end + (this.missingKinds.length > 0 ? maxOvertimeMs : 0)) {
         await sleep(clock, 500 + below(random, 3000))
         await step(random)
       }
@@ -143,7 +143,7 @@ export class Nemesis {
         : { name: 'merge-region', source_region_id: source, target_region_id: target }
       await this.#inject(isSplit ? 'split' : 'merge', `at ${key}`, async () => {
         await cluster.request('operators', machine, operator)
-        return poll(clock, operatorMsMax, 'the operator did not finish', async () => {
+        return poll(clock, maxOperatorMs, 'the operator did not finish', async () => {
           assert(((await locate()).right !== undefined) === isSplit, 'the boundary is unchanged')
           return true
         })

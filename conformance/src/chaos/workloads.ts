@@ -33,10 +33,10 @@ import {
 const operationsPerGeneration = 1200
 const txnsPerGeneration = 120
 /** Callers wait up to this long between operations, which leaves CPU time for other work. */
-const thinkMsMax = { register: 100, txn: 300 }
+const maxThinkMs = { register: 100, txn: 300 }
 const timeoutMs = 20_000
 const shortTimeoutMs = 1000
-const backoffMsMax = 3000
+const maxBackoffMs = 3000
 
 /** Errors that faults and contention explain. Any other is an anomaly. */
 const expectedErrors = [
@@ -100,8 +100,8 @@ export class Workloads {
 
   /** Records the change stream. It never ends, so this can only reject. */
   async follow(client: TikvClient): Promise<never> {
-    const bufferBytesMax = below(this.#random.fork('changes'), 2) === 0 ? KiB(32) : MiB(64)
-    for await (const { changes, checkpoint } of client.changes({ bufferBytesMax }).batches()) {
+    const maxBufferBytes = below(this.#random.fork('changes'), 2) === 0 ? KiB(32) : MiB(64)
+    for await (const { changes, checkpoint } of client.changes({ maxBufferBytes }).batches()) {
       const recorded = changes.map(({ key, value, timestamp }) => ({
         key: textOf(key),
         value: textOf(value),
@@ -142,7 +142,7 @@ export class Workloads {
   }
 
   async #repeat(
-    name: keyof typeof thinkMsMax,
+    name: keyof typeof maxThinkMs,
     index: number,
     operation: (random: Random, signal: AbortSignal) => Promise<void>,
   ): Promise<void> {
@@ -159,7 +159,7 @@ export class Workloads {
         await operation(random, abort.signal)
       } catch (error) {
         // Without a backoff, transactions on a busy machine do little but abort each other.
-        if (name === 'txn') backoffMs = Math.min(3 * (this.#clock.now() - startedAt), backoffMsMax)
+        if (name === 'txn') backoffMs = Math.min(3 * (this.#clock.now() - startedAt), maxBackoffMs)
         const type = (error as Error).name
         this.errorCounts[type] = (this.errorCounts[type] ?? 0) + 1
         if (!expectedErrors.some((kind) => error instanceof kind)) {
@@ -167,7 +167,7 @@ export class Workloads {
         }
       }
       timer.cancel()
-      await sleep(this.#clock, fraction(random) * (thinkMsMax[name] + backoffMs))
+      await sleep(this.#clock, fraction(random) * (maxThinkMs[name] + backoffMs))
     }
   }
 
@@ -201,14 +201,14 @@ export class Workloads {
   async #snapshot(client: TikvClient, random: Random, signal: AbortSignal): Promise<void> {
     const { id, keys } = this.#nextTxn()
     const isStale = below(random, 2) === 0
-    const startTsMin = isStale ? 0n : this.#lastCommitTs
+    const minStartTs = isStale ? 0n : this.#lastCommitTs
     const snapshot = await client.snapshot({ readFrom: 'follower', signal, ...(isStale && { ageMs: 1500 }) })
     const values = await snapshot.batchGet(keys, { signal })
     const reads = new Map(keys.map((key, at) => [key, listOf(values[at])]))
     this.history.txns.push({
       id,
       startTs: snapshot.timestamp,
-      startTsMin,
+      minStartTs,
       outcome: 'committed',
       reads,
       appends: new Map(),
@@ -218,7 +218,7 @@ export class Workloads {
   async #txn(client: TikvClient, random: Random, signal: AbortSignal): Promise<void> {
     const { id, keys } = this.#nextTxn()
     const slots = new Set([id % slotCount, ...Array.from({ length: below(random, 3) }, () => below(random, slotCount))])
-    const [startedAt, startTsMin] = [this.#clock.now(), this.#lastCommitTs]
+    const [startedAt, minStartTs] = [this.#clock.now(), this.#lastCommitTs]
     const mode = below(random, 3) === 0 ? 'pessimistic' : 'optimistic'
     const txn = await client.begin({
       mode,
@@ -228,7 +228,7 @@ export class Workloads {
     })
     const [reads, appends] = [new Map<string, number[]>(), new Map<string, number>()]
     const record = (result: Pick<RecordedTxn, 'outcome' | 'commitTs'>) =>
-      this.history.txns.push({ id, startTs: txn.startTs, startTsMin, reads, appends, ...result })
+      this.history.txns.push({ id, startTs: txn.startTs, minStartTs, reads, appends, ...result })
     try {
       // Locking reads see newer data than the snapshot, so pessimistic transactions are judged by their writes alone.
       if (mode === 'optimistic') {

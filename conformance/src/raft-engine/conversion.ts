@@ -18,17 +18,17 @@ import type { Script } from './script.ts'
  * trace, since the older crate reads it. A crash ends it, and our check finds nothing wrong with it.
  */
 export async function exchangeConverted(writer: LogPeer, peers: readonly LogPeer[], seed: number): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), 'stratakv-exchange-converted-'))
+  const directory = await mkdtemp(join(tmpdir(), 'stratakv-exchange-converted-'))
   try {
     const formatVersion = writer.formatVersions.at(-1)!
-    const dir = join(folder, 'written')
+    const dir = join(directory, 'written')
     const model = new LogModel()
     const open = { formatVersion, targetFileSize: 131_072, compressionThreshold: 8192 } as const
     const script = randomScript({
       random: seededRandom(seed).fork(`convert ${writer.name}`),
       model,
       writeCount: 150,
-      dataBytesMax: 60_000,
+      maxDataBytes: 60_000,
       // The older crate does not recover those whose older file is gone.
       replacesTails: false,
       emptiesLogs: false,
@@ -38,7 +38,7 @@ export async function exchangeConverted(writer: LogPeer, peers: readonly LogPeer
     const groups: Script = writer.rewritesOnDemand
       ? [appendOf(model, 8, 50_000), { type: 'rewrite-append' }, { type: 'rewrite-rewrite' }]
       : []
-    await writer.run(dir, [...script, ...groups, { type: 'crash' }], join(folder, 'written.script'))
+    await writer.run(dir, [...script, ...groups, { type: 'crash' }], join(directory, 'written.script'))
     const { hasAtomicGroups } = await surveyDirectory(dir)
     demand(
       hasAtomicGroups === writer.rewritesOnDemand ? undefined : 'atomic groups, or none, against what was expected',
@@ -47,7 +47,7 @@ export async function exchangeConverted(writer: LogPeer, peers: readonly LogPeer
 
     const deps = { fileSystem: createNodeFileSystem() }
     for (const version of [1, 2] as const) {
-      const target = join(folder, `v${version}`)
+      const target = join(directory, `v${version}`)
       await convertLog(deps, { paths: [dir], target, version })
       for (const checked of [dir, target]) {
         const { findings } = await checkLog(deps, { paths: [checked] })
@@ -62,7 +62,7 @@ export async function exchangeConverted(writer: LogPeer, peers: readonly LogPeer
     const text = error instanceof Error ? error.message : String(error)
     throw new ExchangeError(`${text} (seed ${seed})`, { cause: error })
   } finally {
-    await rm(folder, { recursive: true, force: true })
+    await rm(directory, { recursive: true, force: true })
   }
 }
 

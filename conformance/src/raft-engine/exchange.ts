@@ -22,7 +22,7 @@ export interface History {
   readonly atomicGroups?: boolean
   readonly open?: Omit<OpenOptions, 'formatVersion' | 'compressionThreshold'>
   readonly writeCount: number
-  readonly dataBytesMax: number
+  readonly maxDataBytes: number
   readonly between?: RandomScriptOptions['between']
   /** Closed and opened again after so many writes, each time. */
   readonly reopenEvery?: number
@@ -43,7 +43,7 @@ export const histories: readonly History[] = [
     replacesTails: true,
     open: { targetFileSize: 16_384 },
     writeCount: 120,
-    dataBytesMax: 20_000,
+    maxDataBytes: 20_000,
     reopenEvery: 50,
     missing: () => undefined,
   },
@@ -54,7 +54,7 @@ export const histories: readonly History[] = [
     replacesTails: true,
     open: { targetFileSize: 16_384 },
     writeCount: 120,
-    dataBytesMax: 20_000,
+    maxDataBytes: 20_000,
     reopenEvery: 50,
     firstFormatVersion: 1,
     missing: ({ formatVersions }) => (formatVersions.has(1) ? undefined : 'no file of version 1'),
@@ -65,7 +65,7 @@ export const histories: readonly History[] = [
     copies: false,
     replacesTails: true,
     writeCount: 60,
-    dataBytesMax: 20_000,
+    maxDataBytes: 20_000,
     end: () => [{ type: 'crash' }],
     missing: ({ hasZeroTail }, { laysOutAhead }) => {
       return hasZeroTail === laysOutAhead
@@ -80,7 +80,7 @@ export const histories: readonly History[] = [
     replacesTails: false,
     open: smallFiles,
     writeCount: 400,
-    dataBytesMax: 4_000,
+    maxDataBytes: 4_000,
     between: [{ step: { type: 'purge' }, every: 10 }],
     missing: ({ isPurged, rewrittenCount }) => (isPurged && rewrittenCount > 0 ? undefined : 'nothing was purged'),
   },
@@ -91,7 +91,7 @@ export const histories: readonly History[] = [
     replacesTails: true,
     open: smallFiles,
     writeCount: 400,
-    dataBytesMax: 4_000,
+    maxDataBytes: 4_000,
     between: [{ step: { type: 'purge' }, every: 10 }],
     missing: ({ isPurged, rewrittenCount }) => (isPurged && rewrittenCount > 0 ? undefined : 'nothing was purged'),
   },
@@ -103,7 +103,7 @@ export const histories: readonly History[] = [
     // Room for all that is purged at once: spare files then adjoin the log.
     open: { ...smallFiles, purgeThreshold: 262_144 },
     writeCount: 400,
-    dataBytesMax: 4_000,
+    maxDataBytes: 4_000,
     between: [{ step: { type: 'purge' }, every: 10 }],
     end: (model) => [
       compactAll(model),
@@ -123,7 +123,7 @@ export const histories: readonly History[] = [
     copies: true,
     replacesTails: false,
     writeCount: 120,
-    dataBytesMax: 4_000,
+    maxDataBytes: 4_000,
     between: [{ step: { type: 'rewrite-append' }, every: 25 }],
     missing: ({ rewrittenCount }) => (rewrittenCount > 0 ? undefined : 'nothing was rewritten'),
   },
@@ -135,7 +135,7 @@ export const histories: readonly History[] = [
     replacesTails: true,
     atomicGroups: true,
     writeCount: 150,
-    dataBytesMax: 120_000,
+    maxDataBytes: 120_000,
     between: [
       { step: { type: 'rewrite-append' }, every: 30 },
       { step: { type: 'rewrite-rewrite' }, every: 45 },
@@ -152,7 +152,7 @@ export const histories: readonly History[] = [
     atomicGroups: true,
     open: smallFiles,
     writeCount: 100,
-    dataBytesMax: 4_000,
+    maxDataBytes: 4_000,
     between: [{ step: { type: 'purge' }, every: 10 }],
     end: groupsByPurge,
     missing: ({ hasAtomicGroups }) => (hasAtomicGroups ? undefined : 'no atomic group'),
@@ -183,14 +183,14 @@ export async function exchange(test: ExchangeCase): Promise<readonly LogPeer[]> 
   const readers = test.peers.filter((peer) => canRead(peer, history, formatVersion))
   const random = seededRandom(test.seed)
   const open: OpenOptions = { formatVersion, compressionThreshold: test.compressed ? 1 : 0 }
-  const folder = await mkdtemp(join(tmpdir(), 'stratakv-exchange-'))
+  const directory = await mkdtemp(join(tmpdir(), 'stratakv-exchange-'))
   try {
-    const dir = join(folder, 'written')
+    const dir = join(directory, 'written')
     const model = new LogModel()
     const reopen = { type: 'open' as const, options: { ...open, ...history.open } } satisfies Step
     const script = randomScript({
       writeCount: history.writeCount,
-      dataBytesMax: history.dataBytesMax,
+      maxDataBytes: history.maxDataBytes,
       replacesTails: history.replacesTails,
       emptiesLogs: !history.copies,
       between: [
@@ -203,16 +203,16 @@ export async function exchange(test: ExchangeCase): Promise<readonly LogPeer[]> 
     })
     const end = history.end?.(model) ?? []
     for (const step of end) if (step.type === 'write') for (const change of step.changes) model.apply(change)
-    await writer.run(dir, [...script, ...end], join(folder, 'written.script'))
+    await writer.run(dir, [...script, ...end], join(directory, 'written.script'))
     const survey = await surveyDirectory(dir)
     demand(history.missing(survey, writer))
     demand(survey.formatVersions.has(formatVersion) ? undefined : `no file of version ${formatVersion}`)
     const compressed = survey.compressedCount > 0
     demand(compressed === test.compressed ? undefined : `${survey.compressedCount} batches are compressed`)
-    const found = await readByAll(folder, dir, readers, model.dump(), history.copies)
+    const found = await readByAll(directory, dir, readers, model.dump(), history.copies)
 
     for (const peer of readers) {
-      const next = join(folder, `continued-${peer.name}`)
+      const next = join(directory, `continued-${peer.name}`)
       await cp(dir, next, { recursive: true })
       // What came back after a purge is part of the log for whoever goes on.
       const nextModel = LogModel.from(found)
@@ -223,17 +223,17 @@ export async function exchange(test: ExchangeCase): Promise<readonly LogPeer[]> 
         replacesTails: history.replacesTails,
         emptiesLogs: !history.copies,
         writeCount: 30,
-        dataBytesMax: 20_000,
+        maxDataBytes: 20_000,
       })
-      await peer.run(next, further, join(folder, `continued-${peer.name}.script`))
-      await readByAll(folder, next, readers, nextModel.dump(), history.copies).catch((error: unknown) => {
+      await peer.run(next, further, join(directory, `continued-${peer.name}.script`))
+      await readByAll(directory, next, readers, nextModel.dump(), history.copies).catch((error: unknown) => {
         throw new ExchangeError(`continued by ${peer.name}: ${told(error)}`, { cause: error })
       })
     }
   } catch (error) {
     throw new ExchangeError(`${told(error)} (seed ${test.seed})`, { cause: error })
   } finally {
-    await rm(folder, { recursive: true, force: true })
+    await rm(directory, { recursive: true, force: true })
   }
   return readers
 }
@@ -253,7 +253,7 @@ function canRead(peer: LogPeer, history: History, formatVersion: 1 | 2): boolean
 
 /** Each reads a copy of its own: reading may change a directory. Returns what they all found. */
 async function readByAll(
-  folder: string,
+  directory: string,
   dir: string,
   readers: readonly LogPeer[],
   expected: readonly RegionDump[],
@@ -261,7 +261,7 @@ async function readByAll(
 ): Promise<readonly RegionDump[]> {
   let agreed: readonly RegionDump[] | undefined
   for (const reader of readers) {
-    const copy = join(folder, `read-${reader.name}`)
+    const copy = join(directory, `read-${reader.name}`)
     await cp(dir, copy, { recursive: true })
     const dump = await reader.dump(copy)
     await rm(copy, { recursive: true, force: true })

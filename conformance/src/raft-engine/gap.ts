@@ -17,15 +17,15 @@ import type { Script } from './script.ts'
  * does when told to tolerate anything.
  */
 export async function exchangeGap(writer: LogPeer, seed: number): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), 'stratakv-exchange-gap-'))
+  const directory = await mkdtemp(join(tmpdir(), 'stratakv-exchange-gap-'))
   try {
-    const dir = join(folder, 'written')
+    const dir = join(directory, 'written')
     const model = new LogModel()
     const script = randomScript({
       random: seededRandom(seed).fork('gap'),
       model,
       writeCount: 400,
-      dataBytesMax: 4_000,
+      maxDataBytes: 4_000,
       replacesTails: true,
       emptiesLogs: false,
       open: { formatVersion: 2, ...smallFiles },
@@ -39,10 +39,10 @@ export async function exchangeGap(writer: LogPeer, seed: number): Promise<void> 
       putOf(10),
       { type: 'crash' },
     ]
-    await writer.run(dir, [...script, ...end], join(folder, 'written.script'))
+    await writer.run(dir, [...script, ...end], join(directory, 'written.script'))
     if (!(await surveyDirectory(dir)).hasGap) throw new ExchangeError(`no gap between the files (seed ${seed})`)
 
-    const theirs = join(folder, 'theirs')
+    const theirs = join(directory, 'theirs')
     await cp(dir, theirs, { recursive: true })
     const expected = await writer.dump(theirs)
     const refused = await dumpOurs(dir).then(
@@ -53,6 +53,6 @@ export async function exchangeGap(writer: LogPeer, seed: number): Promise<void> 
     const difference = firstDifference(expected, await dumpOurs(dir, 'tolerate-any-corruption'))
     if (difference !== undefined) throw new ExchangeError(`${difference} (seed ${seed})`)
   } finally {
-    await rm(folder, { recursive: true, force: true })
+    await rm(directory, { recursive: true, force: true })
   }
 }

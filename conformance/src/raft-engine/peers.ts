@@ -29,7 +29,7 @@ export interface LogPeer {
   dump(dir: string): Promise<readonly RegionDump[]>
 }
 
-const programMsMax = 60_000
+const maxProgramMs = 60_000
 
 /** One version of the crate, in its program. */
 export function cratePeer(
@@ -41,12 +41,12 @@ export function cratePeer(
     const { code, signal, lines, timedOut } = await runProgram(
       program.command,
       [...program.args, ...args],
-      programMsMax,
+      maxProgramMs,
       // Its panics are told in one line.
       { env: { RUST_BACKTRACE: '0' } },
     )
     if (code === 0) return lines
-    const end = timedOut ? `no end within ${programMsMax / 1000} s` : `ended with ${signal ?? code}`
+    const end = timedOut ? `no end within ${maxProgramMs / 1000} s` : `ended with ${signal ?? code}`
     throw new ProgramFailedError(name, `${args.join(' ')} ${end}: ${lines.slice(-4).join(' | ')}`)
   }
   return {

@@ -19,7 +19,7 @@ export interface RandomScriptOptions {
    */
   readonly emptiesLogs: boolean
   /** Largest data of an entry, in bytes. */
-  readonly dataBytesMax: number
+  readonly maxDataBytes: number
 }
 
 /** Numbers whose varints have different lengths, up to the largest that a `number` holds exactly. */
@@ -44,7 +44,7 @@ export function randomScript(options: RandomScriptOptions): Script {
 }
 
 function randomChange(
-  { random, dataBytesMax, replacesTails, emptiesLogs }: RandomScriptOptions,
+  { random, maxDataBytes, replacesTails, emptiesLogs }: RandomScriptOptions,
   model: LogModel,
 ): ScriptChange {
   const region = regions[below(random, regions.length)]!
@@ -62,13 +62,13 @@ function randomChange(
   const overlap = replaces ? below(random, next - first) : 0
   // A snapshot only leads forward; back below what was compacted, 0.2.0 writes but cannot recover (it panics).
   const firstIndex = next === undefined ? model.floorIndex(region) + 1 + below(random, 1_000) : next - overlap
-  const entries = Array.from({ length: 1 + below(random, 6) }, () => randomData(random, dataBytesMax))
+  const entries = Array.from({ length: 1 + below(random, 6) }, () => randomData(random, maxDataBytes))
   return { type: 'append', region, firstIndex, term: 1 + below(random, 300), entries }
 }
 
-function randomData(random: Random, bytesMax: number): Data {
+function randomData(random: Random, maxBytes: number): Data {
   // Mostly small: the large ones are there for block sizes and thresholds.
-  const length = below(random, 10) === 0 ? below(random, bytesMax) : below(random, Math.min(bytesMax, 300))
+  const length = below(random, 10) === 0 ? below(random, maxBytes) : below(random, Math.min(maxBytes, 300))
   if (length < 4) return { kind: 'bytes', bytes: new Uint8Array(length).fill(length) }
   return { kind: below(random, 2) === 0 ? 'json' : 'incompressible', seed: random.uint32(), length }
 }

@@ -214,8 +214,8 @@ const handlers: Readonly<Record<string, Handler>> = {
       skipsConfChangeChecks: args.flag('disable-conf-change-validation'),
       stepsDownOnRemoval: args.flag('step-down-on-removal'),
       ...(reads === 'lease-based' ? { reads: 'lease' as const } : {}),
-      ...(inflight === undefined ? {} : { inflightCountMax: inflight }),
-      ...(committedSize === undefined ? {} : { applyingBytesMax: committedSize }),
+      ...(inflight === undefined ? {} : { maxInflightCount: inflight }),
+      ...(committedSize === undefined ? {} : { maxApplyingBytes: committedSize }),
     }
     for (let added = 0; added < count; added++) {
       const id = environment.ids.length + 1

@@ -5,27 +5,27 @@ import { ScenarioSyntaxError } from '@stratakv/testkit'
 import { runScenarioText } from './scenario-run.ts'
 
 /** Beside a checkout, where there is one: the files are another project's. */
-const sharedFolder = fileURLToPath(new URL('../../../../shared/conformance/etcd-raft', import.meta.url))
+const sharedDirectory = fileURLToPath(new URL('../../../../shared/conformance/etcd-raft', import.meta.url))
 
 /** `npm run test:raft-scenarios -- FOLDER...`: a line a file; 1 when one fails, 2 when there is nothing to run. */
-async function main(folders: readonly string[]): Promise<number> {
-  if (folders.length === 0) {
-    if ((await stat(sharedFolder).catch(() => undefined)) === undefined) {
+async function main(directories: readonly string[]): Promise<number> {
+  if (directories.length === 0) {
+    if ((await stat(sharedDirectory).catch(() => undefined)) === undefined) {
       console.log('skipped: no folder of scenario files was named, and none is beside this checkout')
       return 0
     }
-    return main([sharedFolder])
+    return main([sharedDirectory])
   }
   let passed = 0
   let failed = 0
-  for (const folder of folders) {
-    const files = await scenarioFiles(folder)
+  for (const directory of directories) {
+    const files = await scenarioFiles(directory)
     if (files === undefined || files.length === 0) {
-      console.error(`${folder}: no scenario files (*.txt) there`)
+      console.error(`${directory}: no scenario files (*.txt) there`)
       return 2
     }
     for (const file of files) {
-      const name = relative(folder, file) || file
+      const name = relative(directory, file) || file
       if (await runFile(file, name)) passed++
       else failed++
     }
@@ -63,7 +63,7 @@ export function difference(expected: string, actual: string): string {
   return [...before, ...missing, ...extra].join('\n')
 }
 
-/** A file, or all in a folder and below, in order; undefined where there is nothing. */
+/** A file, or all in a directory and below, in order; undefined where there is nothing. */
 async function scenarioFiles(path: string): Promise<string[] | undefined> {
   const found = await stat(path).catch(() => undefined)
   if (found === undefined) return undefined

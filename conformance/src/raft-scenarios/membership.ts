@@ -15,8 +15,8 @@ export class MembershipScenario {
     const changes = parseChanges(command.input)
     const changer = new MembershipChanger({
       lastIndex: this.#lastIndex,
-      inflightCountMax: 10,
-      inflightBytesMax: Number.POSITIVE_INFINITY,
+      maxInflightCount: 10,
+      maxInflightBytes: Number.POSITIVE_INFINITY,
     })
     this.#lastIndex++
     try {

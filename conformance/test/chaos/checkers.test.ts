@@ -23,7 +23,7 @@ function swap(
 function append(id: number, seen: number[], more: Partial<RecordedTxn> = {}): RecordedTxn {
   const startTs = BigInt(id * 10)
   const [reads, appends] = [new Map([[list, seen]]), new Map([[list, 1]])]
-  return { id, startTs, startTsMin: 0n, commitTs: startTs + 5n, outcome: 'committed', reads, appends, ...more }
+  return { id, startTs, minStartTs: 0n, commitTs: startTs + 5n, outcome: 'committed', reads, appends, ...more }
 }
 
 describe('the register checker', { tags: ['tools', 'long'] }, () => {
@@ -72,7 +72,7 @@ describe('the transaction checker', () => {
     ['lost-update', [append(1, []), append(2, [])], [2]],
     ['aborted-read', [append(1, [], { outcome: 'aborted' })], [1]],
     ['garbage-read', [], [1]],
-    ['after a commit', [append(1, [], { startTsMin: 11n })], [1]],
+    ['after a commit', [append(1, [], { minStartTs: 11n })], [1]],
     ['no progress', [], []],
   ])('reports %s', (anomaly, txns, final) => {
     expect(check(txns, final)).toContain(anomaly)

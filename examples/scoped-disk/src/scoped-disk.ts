@@ -15,12 +15,12 @@ import {
 } from '@stratakv/core'
 
 /**
- * Shows the folder `folder` of `inner` as a disk whose root it is: `/a` here is `folder/a` there. Several stores or tenants
+ * Shows the directory `folder` of `inner` as a disk whose root it is: `/a` here is `folder/a` there. Several stores or tenants
  * share a disk without seeing each other, and whoever holds only this cannot name anything outside: a path with `..` is
- * refused. Durability, locks, links and free space are the inner disk's. The folder must exist.
+ * refused. Durability, locks, links and free space are the inner disk's. The directory must exist.
  */
-export function scopedDisk(inner: FileSystem, folder: string): FileSystem {
-  return new ScopedDisk(inner, folder.replace(/\/+$/, ''))
+export function scopedDisk(inner: FileSystem, directory: string): FileSystem {
+  return new ScopedDisk(inner, directory.replace(/\/+$/, ''))
 }
 
 class ScopedDisk implements FileSystem {
@@ -29,11 +29,11 @@ class ScopedDisk implements FileSystem {
     return this.#inner.supports
   }
   readonly #inner: FileSystem
-  readonly #folder: string
+  readonly #directory: string
 
-  constructor(inner: FileSystem, folder: string) {
+  constructor(inner: FileSystem, directory: string) {
     this.#inner = inner
-    this.#folder = folder
+    this.#directory = directory
   }
 
   open(path: string, mode: OpenMode): Promise<File> {
@@ -84,14 +84,14 @@ class ScopedDisk implements FileSystem {
   async #at<T>(path: string, operation: string, call: (inside: string) => Promise<T>): Promise<T> {
     if (path.split('/').includes('..')) throw new FileIoError(path, operation, 'EACCES')
     try {
-      return await call(`${this.#folder}/${path.replace(/^\/+/, '')}`.replace(/\/+$/, ''))
+      return await call(`${this.#directory}/${path.replace(/^\/+/, '')}`.replace(/\/+$/, ''))
     } catch (error) {
       throw renamed(error, (inside) => this.#outside(inside))
     }
   }
 
   #outside(inside: string): string {
-    return inside.startsWith(this.#folder) ? inside.slice(this.#folder.length) || '/' : inside
+    return inside.startsWith(this.#directory) ? inside.slice(this.#directory.length) || '/' : inside
   }
 }
 

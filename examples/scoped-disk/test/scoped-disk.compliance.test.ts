@@ -10,7 +10,7 @@ fileSystemCompliance(
     async create() {
       const disk = createMemoryDisk({ random: systemRandom() })
       await disk.createDirectory('/tenants/a/data')
-      for (const folder of ['/', '/tenants', '/tenants/a']) await disk.syncDirectory(folder)
+      for (const directory of ['/', '/tenants', '/tenants/a']) await disk.syncDirectory(directory)
       return {
         fs: scopedDisk(disk, '/tenants/a'),
         root: '/data',

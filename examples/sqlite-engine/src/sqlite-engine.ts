@@ -23,7 +23,7 @@ import { type Statements, schema, sqlOf } from './sqlite-schema.ts'
 const sqlite = createRequire(import.meta.url)('node-sqlite3-wasm') as typeof import('node-sqlite3-wasm')
 
 /**
- * Opens, or makes, the engine in the folder `directory`. `fs` must be the real disk, where SQLite's own files are.
+ * Opens, or makes, the engine in the directory `directory`. `fs` must be the real disk, where SQLite's own files are.
  *
  * SQLite works on this thread: a synced write blocks it for as long as the disk takes.
  *
@@ -35,8 +35,8 @@ export async function openSqliteEngine(deps: { readonly fs: FileSystem }, direct
   const lock = await fs.lock(`${directory}/LOCK`)
   try {
     const path = `${directory}/engine.sqlite`
-    // The library locks by making this folder and leaves it behind when the process is killed. Ours is the lock that the
-    // kernel takes back, and we hold it: nobody can be using that folder.
+    // The library locks by making this directory and leaves it behind when the process is killed. Ours is the lock that the
+    // kernel takes back, and we hold it: nobody can be using that directory.
     await fs.removeDirectory(`${path}.lock`)
     const database = new sqlite.Database(path)
     // One connection that never lets go: SQLite's write-ahead log then needs no shared memory, which WebAssembly lacks.

@@ -12,7 +12,7 @@ import {
 import type { Statements } from './sqlite-schema.ts'
 
 /** Rows fetched at once: at most this many, and at first as many as the caller expects. */
-const readAheadCountMax = 32
+const maxReadAheadCount = 32
 
 interface Row {
   readonly key: Uint8Array
@@ -57,7 +57,7 @@ export class SqliteIterator implements EngineIterator {
     this.#lower = concatBytes(options.lowerBound ?? emptyBytes)
     this.#upper = concatBytes(options.upperBound ?? emptyBytes)
     this.#keysOnly = options.keysOnly ?? false
-    this.#expectedCount = options.expectedCount ?? readAheadCountMax
+    this.#expectedCount = options.expectedCount ?? maxReadAheadCount
     this.#onClose = onClose
   }
 
@@ -120,14 +120,14 @@ export class SqliteIterator implements EngineIterator {
       this.#at++
       return true
     }
-    return this.#load(direction, ...rest(), readAheadCountMax)
+    return this.#load(direction, ...rest(), maxReadAheadCount)
   }
 
   #load(direction: 'forward' | 'backward', start: Uint8Array, end: Uint8Array, count: number): boolean {
     if (!this.#isOpen) throw new ClosedError('engine iterator')
     const { version } = this.#pin
     const family = this.#family
-    const limit = Math.min(Math.max(count, 1), readAheadCountMax)
+    const limit = Math.min(Math.max(count, 1), maxReadAheadCount)
     const from = [family, start, ...endOf(family, end)]
     this.#rows = this.#statements[direction].all([
       this.#keysOnly ? 1 : 0,

@@ -12,11 +12,11 @@ export { type KeyMode, keyModeOf, rangeModeOf } from './key-mode.ts'
 export {
   type KeyspaceKey,
   type KeyspaceMode,
-  keyspaceIdMax,
   keyspaceKey,
   keyspacePrefix,
   keyspacePrefixBytes,
   keyspaceRange,
+  maxKeyspaceId,
   splitKeyspaceKey,
 } from './keyspace.ts'
 export { intersection, isEmpty, KeyRangeSet, subtract } from './move/key-range-set.ts'
@@ -39,9 +39,9 @@ export {
   lastingObstacles,
   lateStores,
   type MoveView,
+  minQuietSeconds,
   nextState,
   openRanges,
-  quietSecondsMin,
 } from './move/move-steps.ts'
 export {
   isReservedKey,

@@ -1,7 +1,7 @@
 import { assert, checkArgument, checkBytes, concatBytes, is, type RequestRange } from '@stratakv/core'
 
 /** Keyspace ids are below 2^24: they take three bytes of each key. */
-export const keyspaceIdMax = 0xff_ffff
+export const maxKeyspaceId = 0xff_ffff
 /** The mode's byte and the keyspace's id. */
 export const keyspacePrefixBytes = 4
 
@@ -16,7 +16,7 @@ const keyspaceModeCheck = is.keyOf<KeyspaceMode>({ raw: true, txn: true })
 export function keyspacePrefix(mode: KeyspaceMode, id: number): Uint8Array {
   checkArgument('mode', mode, keyspaceModeCheck)
   checkArgument('id', id, is.unsigned)
-  assert(Number.isInteger(id) && id >= 0 && id <= keyspaceIdMax, 'a keyspace id is a whole number below 2^24')
+  assert(Number.isInteger(id) && id >= 0 && id <= maxKeyspaceId, 'a keyspace id is a whole number below 2^24')
   return Uint8Array.of(modeBytes[mode], id >>> 16, (id >>> 8) & 0xff, id & 0xff)
 }
 
@@ -25,7 +25,7 @@ export function keyspaceRange(mode: KeyspaceMode, id: number): RequestRange {
   checkArgument('mode', mode, keyspaceModeCheck)
   checkArgument('id', id, is.unsigned)
   const start = keyspacePrefix(mode, id)
-  const end = id === keyspaceIdMax ? Uint8Array.of(modeBytes[mode] + 1, 0, 0, 0) : keyspacePrefix(mode, id + 1)
+  const end = id === maxKeyspaceId ? Uint8Array.of(modeBytes[mode] + 1, 0, 0, 0) : keyspacePrefix(mode, id + 1)
   return { start, end }
 }
 

@@ -2,7 +2,7 @@ import { emptyBytes, KeyModeError } from '@stratakv/core'
 import { encodeBytes } from '@stratakv/wasm'
 import { describe, expect, it } from 'vitest'
 import { keyModeOf, rangeModeOf } from '../src/key-mode.ts'
-import { keyspaceIdMax, keyspaceKey, keyspaceRange, splitKeyspaceKey } from '../src/keyspace.ts'
+import { keyspaceKey, keyspaceRange, maxKeyspaceId, splitKeyspaceKey } from '../src/keyspace.ts'
 import { v2 } from '../src/v2.ts'
 
 const ascii = (text: string) => new TextEncoder().encode(text)
@@ -42,7 +42,7 @@ describe('key modes', () => {
   })
 
   it('whole keyspaces have one, the last one too', () => {
-    for (const id of [0, 1, keyspaceIdMax]) {
+    for (const id of [0, 1, maxKeyspaceId]) {
       expect(rangeModeOf(keyspaceRange('txn', id))).toBe('txn')
       expect(rangeModeOf(keyspaceRange('raw', id))).toBe('raw')
     }
@@ -64,7 +64,7 @@ describe('key modes', () => {
 
 describe('keyspaces', () => {
   it('take a key apart as they put it together', () => {
-    for (const keyspaceId of [0, 1, 256, 65_536, keyspaceIdMax]) {
+    for (const keyspaceId of [0, 1, 256, 65_536, maxKeyspaceId]) {
       const userKey = ascii('key')
       expect(splitKeyspaceKey(keyspaceKey('txn', keyspaceId, userKey))).toEqual({ mode: 'txn', keyspaceId, userKey })
     }

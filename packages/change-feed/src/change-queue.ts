@@ -5,7 +5,7 @@ export interface ChangeQueueOptions {
   /** Limit for the streams of the store together. */
   readonly total: ByteQuota
   /** Limit for this stream, so that one slow reader cannot use up the total. */
-  readonly ownBytesMax: number
+  readonly maxOwnBytes: number
   /**
    * Called when events wait to be taken. `soon`: these are a few rows, and more may follow, so that sending them together saves work. `now`: there are
    * many rows, or another event. Must not throw, and must not take the events within the call.
@@ -18,12 +18,12 @@ const partWhenTight = 1 / 16
 /** Scans wait while more than this is waiting to be sent. It keeps a fast reader busy while the next page is read. */
 const scanMarkBytes = 4 * 1024 * 1024
 /** Rows of this size are worth a message of their own. */
-const gatheredBytesMax = 64 * 1024
+const maxGatheredBytes = 64 * 1024
 
 export const changeQueueCheck = is.implementing('ChangeQueue', 'tryTake', 'take')
 const changeQueueOptionsCheck = is.object<ChangeQueueOptions>({
   total: is.implementing('ByteQuota', 'tryTake', 'take'),
-  ownBytesMax: is.nonNegative,
+  maxOwnBytes: is.nonNegative,
   onEvent: is.function,
 })
 
@@ -57,9 +57,9 @@ export class ChangeQueue {
 
   /** Takes memory for rows of a write. False: there is no room, and nothing was taken. */
   tryTake(sizeBytes: number): boolean {
-    const { total, ownBytesMax } = this.#options
+    const { total, maxOwnBytes } = this.#options
     const isTight = total.usedBytes * 2 >= total.limitBytes
-    if (this.#takenBytes + sizeBytes > ownBytesMax * (isTight ? partWhenTight : 1)) return false
+    if (this.#takenBytes + sizeBytes > maxOwnBytes * (isTight ? partWhenTight : 1)) return false
     if (!total.tryTake(sizeBytes)) return false
     this.#takenBytes += sizeBytes
     return true
@@ -100,13 +100,13 @@ export class ChangeQueue {
     } else if (last?.type === 'resolved') this.#resolved.set(name, timestamp)
   }
 
-  /** Takes the oldest events out: one at least, and as many as have `bytesMax` bytes of rows. */
-  shift(bytesMax: number): readonly ChangeEvent[] {
+  /** Takes the oldest events out: one at least, and as many as have `maxBytes` bytes of rows. */
+  shift(maxBytes: number): readonly ChangeEvent[] {
     let count = 0
     let sizeBytes = 0
     for (const event of this.#events) {
       const eventBytes = event.type === 'rows' ? event.sizeBytes : 0
-      if (count > 0 && sizeBytes + eventBytes > bytesMax) break
+      if (count > 0 && sizeBytes + eventBytes > maxBytes) break
       if (event.type === 'resolved') this.#resolved = undefined
       sizeBytes += eventBytes
       count++
@@ -137,7 +137,7 @@ export class ChangeQueue {
 
   #add(event: ChangeEvent): void {
     this.#events.push(event)
-    if (event.type !== 'rows' || this.#queuedBytes >= gatheredBytesMax) this.#options.onEvent('now')
+    if (event.type !== 'rows' || this.#queuedBytes >= maxGatheredBytes) this.#options.onEvent('now')
     else if (this.#events.length === 1) this.#options.onEvent('soon')
   }
 

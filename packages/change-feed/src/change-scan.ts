@@ -11,9 +11,9 @@ export interface ChangeScan {
 }
 
 /** Records that one page looks at. A thousand of them take a few milliseconds. */
-export const pageRecordsMax = 1024
+export const maxPageRecords = 1024
 /** Size at which a page is full. The row that reaches it is still included. */
-export const pageBytesMax = 1024 * 1024
+export const maxPageBytes = 1024 * 1024
 
 /** Older versions of a key that are stepped over one by one before the cursor seeks the next key. */
 const stepsBeforeSeek = 8

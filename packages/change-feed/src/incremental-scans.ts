@@ -46,7 +46,7 @@ export interface IncrementalScansOptions {
   /** `cdc.incremental-scan-concurrency`: scans that run at the same time. */
   readonly scanConcurrency: number
   /** `cdc.incremental-scan-concurrency-limit`: scans that run or wait. Further subscriptions are refused. */
-  readonly scanCountMax: number
+  readonly maxScanCount: number
   /** `cdc.incremental-scan-speed-limit` */
   readonly scanBytesPerSecond: number
 }
@@ -72,7 +72,7 @@ export class IncrementalScans {
    * @throws RegionError, ChangesUnreadableError, ChangesCollectedError
    */
   async run(subscription: Subscription, onBegin: () => void): Promise<void> {
-    if (this.#count >= this.#options.scanCountMax) throw new ServerIsBusyError('too many pending incremental scans')
+    if (this.#count >= this.#options.maxScanCount) throw new ServerIsBusyError('too many pending incremental scans')
     this.#count++
     try {
       await this.#turns.enter()
@@ -170,6 +170,6 @@ function encodedBound(key: Uint8Array): Uint8Array {
 
 export const incrementalScansOptionsCheck = is.object<IncrementalScansOptions>({
   scanConcurrency: is.number(1),
-  scanCountMax: is.nonNegative,
+  maxScanCount: is.nonNegative,
   scanBytesPerSecond: is.nonNegative,
 })

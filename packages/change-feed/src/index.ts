@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  * @example
- * const resolved = new ResolvedTimestamps({ clock, placementDriver, leaders, writes }, { lockBytesMax: MiB(64) })
+ * const resolved = new ResolvedTimestamps({ clock, placementDriver, leaders, writes }, { maxLockBytes: MiB(64) })
  * store.observe(resolved)
  * resolved.onAdvance((regions) => console.log(regions))
  * await resolved.advance()

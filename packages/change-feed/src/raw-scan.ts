@@ -9,7 +9,7 @@ import {
 } from '@stratakv/core'
 import { runSteps, type Steps, wait } from '@stratakv/mvcc'
 import { type ChangeRow, rowBytes } from './change-row.ts'
-import { type ChangeScan, leaveKey, pageBytesMax, pageRecordsMax } from './change-scan.ts'
+import { type ChangeScan, leaveKey, maxPageBytes, maxPageRecords } from './change-scan.ts'
 import { rawRow } from './raw-rows.ts'
 import { RowMemory } from './row-memory.ts'
 
@@ -34,7 +34,7 @@ export class RawScan implements ChangeScan {
   constructor(snapshot: KvSnapshot, options: RawScanOptions) {
     this.#options = options
     const { start: lowerBound, end: upperBound } = options.range
-    this.#cursor = snapshot.iterate('default', { lowerBound, upperBound, expectedCount: pageRecordsMax })
+    this.#cursor = snapshot.iterate('default', { lowerBound, upperBound, expectedCount: maxPageRecords })
   }
 
   next(): MaybePromise<readonly ChangeRow[] | undefined> {
@@ -56,9 +56,9 @@ export class RawScan implements ChangeScan {
     const { rawVersions } = apiVersion
     assert(rawVersions !== undefined, 'raw keys of this API version have no history')
     const rows: ChangeRow[] = []
-    const memory = new RowMemory(pageBytesMax)
+    const memory = new RowMemory(maxPageBytes)
     let pageBytes = 0
-    for (let count = 0; count < pageRecordsMax && pageBytes < pageBytesMax && cursor.valid; count++) {
+    for (let count = 0; count < maxPageRecords && pageBytes < maxPageBytes && cursor.valid; count++) {
       const version = rawVersions.splitVersionKey(cursor.key)
       if (version.timestamp <= checkpoint) {
         yield* leaveKey(cursor, version.key)

@@ -34,7 +34,7 @@ export interface ResolvedTimestampsDeps {
 
 export interface ResolvedTimestampsOptions {
   /** Memory for the locks of all regions. A region whose locks do not fit stands still, and is scanned again with each step until they do. */
-  readonly lockBytesMax: number
+  readonly maxLockBytes: number
 }
 
 /** A region that is led on this store, and the timestamp up to which no change of its data can come any more. */
@@ -72,7 +72,7 @@ const resolvedTimestampsDepsCheck = is.object<ResolvedTimestampsDeps>({
   writes: writesInFlightCheck,
   onError: is.function,
 })
-const resolvedTimestampsOptionsCheck = is.object<ResolvedTimestampsOptions>({ lockBytesMax: is.nonNegative })
+const resolvedTimestampsOptionsCheck = is.object<ResolvedTimestampsOptions>({ maxLockBytes: is.nonNegative })
 
 /**
  * For each region that is led on this store, the timestamp up to which no change can come any more: its resolved timestamp (TiKV
@@ -98,9 +98,9 @@ export class ResolvedTimestamps implements RegionObserver {
   constructor(deps: ResolvedTimestampsDeps, options: ResolvedTimestampsOptions) {
     checkArgument('deps', deps, resolvedTimestampsDepsCheck)
     checkArgument('options', options, resolvedTimestampsOptionsCheck)
-    const { lockBytesMax } = options
+    const { maxLockBytes } = options
     this.#deps = deps
-    this.#quota = new ByteQuota(lockBytesMax)
+    this.#quota = new ByteQuota(maxLockBytes)
   }
 
   /**
@@ -119,7 +119,7 @@ export class ResolvedTimestamps implements RegionObserver {
 
   /**
    * The regions led here whose timestamps locks may hold back, with the start timestamps of those locks. `startTimestamps` is `undefined` while
-   * the locks are unknown: they are being scanned, or exceed `lockBytesMax`.
+   * the locks are unknown: they are being scanned, or exceed `maxLockBytes`.
    */
   *lockedRegions(): Generator<{
     readonly region: Region

@@ -2,7 +2,7 @@ import type { Modify } from '@stratakv/core'
 import { copyOf, noBytes } from './change-row.ts'
 
 /** Enough for many values, and little enough that one row which is kept for long does not keep much with it. */
-const blockBytesMax = 64 * 1024
+const maxBlockBytes = 64 * 1024
 
 /**
  * Copies bytes for the rows of one write, or of one page of a scan. The copies share blocks of memory, because allocating an array for each value
@@ -15,7 +15,7 @@ export class RowMemory {
 
   /** @param expectedBytes size of all copies together, about */
   constructor(expectedBytes: number) {
-    this.#blockBytes = Math.min(expectedBytes, blockBytesMax)
+    this.#blockBytes = Math.min(expectedBytes, maxBlockBytes)
   }
 
   static for(changes: readonly Modify[]): RowMemory {

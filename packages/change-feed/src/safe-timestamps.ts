@@ -26,7 +26,7 @@ interface Progress {
 }
 
 /** States that wait for entries, for each region. A further one takes the place of the newest, so the oldest can still come true. */
-const waitingCountMax = 8
+const maxWaitingCount = 8
 
 const readStateCheck = is.having<ReadState>({ appliedIndex: is.anyNumber, safeTs: is.bigint })
 
@@ -50,7 +50,7 @@ export class SafeTimestamps implements RegionObserver {
     const { waiting } = progress
     const newest = waiting.at(-1)
     if (state.safeTs <= progress.safeTs || (newest !== undefined && newest.safeTs >= state.safeTs)) return
-    progress.waiting = [...waiting.slice(0, waitingCountMax - 1), state]
+    progress.waiting = [...waiting.slice(0, maxWaitingCount - 1), state]
   }
 
   /**

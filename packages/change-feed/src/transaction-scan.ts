@@ -8,7 +8,7 @@ import {
 } from '@stratakv/core'
 import { decodeLock, decodeWrite, keyOf, MvccReader, runSteps, type Steps, tsOf, wait } from '@stratakv/mvcc'
 import { type ChangeRow, rowBytes } from './change-row.ts'
-import { type ChangeScan, leaveKey, pageBytesMax, pageRecordsMax } from './change-scan.ts'
+import { type ChangeScan, leaveKey, maxPageBytes, maxPageRecords } from './change-scan.ts'
 import { RowMemory } from './row-memory.ts'
 import { committedRow, lockRow } from './transaction-rows.ts'
 
@@ -30,7 +30,7 @@ export class TransactionScan implements ChangeScan {
   readonly #locks: EngineIterator
   readonly #writes: EngineIterator
   /** For the rows of the present page. */
-  #memory = new RowMemory(pageBytesMax)
+  #memory = new RowMemory(maxPageBytes)
   #isStarted = false
 
   constructor(snapshot: KvSnapshot, options: TransactionScanOptions) {
@@ -60,9 +60,9 @@ export class TransactionScan implements ChangeScan {
     }
     if (!locks.valid && !writes.valid) return undefined
     const rows: ChangeRow[] = []
-    this.#memory = new RowMemory(pageBytesMax)
+    this.#memory = new RowMemory(maxPageBytes)
     let pageBytes = 0
-    for (let count = 0; count < pageRecordsMax && pageBytes < pageBytesMax; count++) {
+    for (let count = 0; count < maxPageRecords && pageBytes < maxPageBytes; count++) {
       if (!locks.valid && !writes.valid) break
       const isLock = locks.valid && (!writes.valid || compareBytes(locks.key, keyOf(writes.key)) <= 0)
       const row = yield* isLock ? this.#lock() : this.#version()

@@ -116,7 +116,7 @@ describe('resolved timestamps', () => {
   })
 
   it('stand still while the locks do not fit into the memory', async () => {
-    const { resolved, regions, told } = new LedRegions({ lockBytesMax: 300 })
+    const { resolved, regions, told } = new LedRegions({ maxLockBytes: 300 })
     const names = ['a', 'b', 'c', 'd']
     await regions.write(
       { regionId: 1 },

@@ -78,7 +78,7 @@ describe('the scan of a new subscription', () => {
   })
 
   it('is refused when too many are waiting', async () => {
-    const store = new CapturedStore({ scanCountMax: 2 })
+    const store = new CapturedStore({ maxScanCount: 2 })
     const stream = new TestStream(store)
     for (const requestId of [1, 2, 3]) store.capture.subscribe({ ...wanted, requestId }, stream.queue)
     await settled()

@@ -97,8 +97,8 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
         for await (const { key } of pairs) keys.push(textOf(key))
         return keys
       }
-      expect(await keysOf(raw.scan({}, { pageCount: 1 }))).toEqual(['', 'a', 'b'])
-      expect(await keysOf(raw.reverseScan({}, { pageCount: 1 }))).toEqual(['b', 'a', ''])
+      expect(await keysOf(raw.scan({}, { pageSize: 1 }))).toEqual(['', 'a', 'b'])
+      expect(await keysOf(raw.reverseScan({}, { pageSize: 1 }))).toEqual(['b', 'a', ''])
       await raw.delete('')
       expect(await raw.get('')).toBeUndefined()
     })
@@ -220,11 +220,11 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
 
     test('scans in order, page by page', async (client) => {
       await fill(client)
-      for (const pageCount of [1, 7, 50, 51, 10_240]) {
-        const found = await collect(client.raw.scan({}, { pageCount }))
+      for (const pageSize of [1, 7, 50, 51, 10_240]) {
+        const found = await collect(client.raw.scan({}, { pageSize }))
         expect(found.map(({ key }) => textOf(key))).toEqual(keys)
         expect(found.map(({ value }) => textOf(value))).toEqual(keys.map((key) => `v${key}`))
-        const reversed = await collect(client.raw.reverseScan({}, { pageCount }))
+        const reversed = await collect(client.raw.reverseScan({}, { pageSize }))
         expect(reversed.map(({ key }) => textOf(key))).toEqual([...keys].reverse())
       }
     })
@@ -261,7 +261,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
     test('ends where its reader stops', async (client) => {
       await fill(client)
       const seen: string[] = []
-      for await (const { key } of client.raw.scan({}, { pageCount: 3 })) {
+      for await (const { key } of client.raw.scan({}, { pageSize: 3 })) {
         seen.push(textOf(key)!)
         if (seen.length === 5) break
       }
@@ -276,8 +276,8 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
     })
 
     test('refuses a page of a size that makes no sense', async ({ raw }) => {
-      for (const pageCount of [0, -1, 1.5, 10_241, Number.NaN]) {
-        const scan = async () => raw.scan({}, { pageCount })
+      for (const pageSize of [0, -1, 1.5, 10_241, Number.NaN]) {
+        const scan = async () => raw.scan({}, { pageSize })
         expect(await failure(scan())).toBeInstanceOf(InvalidArgumentError)
       }
     })

@@ -95,7 +95,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
         txn.put('large', large)
       })
       const snapshot = await client.snapshot()
-      const pairs = await collect(snapshot.scan({ prefix: 'key ' }, { pageCount: 100 }))
+      const pairs = await collect(snapshot.scan({ prefix: 'key ' }, { pageSize: 100 }))
       expect(pairs.map(({ value }) => textOf(value))).toEqual(pairs.map((_, index) => `value ${index}`))
       expect(pairs.length).toBe(600)
       expect(bytesOf(await snapshot.get('large'))).toEqual(bytesOf(large))
@@ -140,7 +140,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
     })
 
     test('refuse what is over a limit, and go on', async (client) => {
-      const txn = await client.begin({ entryCountMax: 2, entryBytesMax: 10, transactionBytesMax: 15 })
+      const txn = await client.begin({ maxEntryCount: 2, maxEntryBytes: 10, maxTransactionBytes: 15 })
       expect(() => txn.put('k', '0123456789')).toThrow(EntryTooLargeError)
       txn.put('a', '01234567')
       expect(() => txn.put('b', '012345678')).toThrow(TransactionTooLargeError)
@@ -263,10 +263,10 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       expect(textOf(await txn.getForUpdate('a'))).toBe('new')
       expect((await txn.lock(['d', 'b', 'a', 'e'])).map(textOf)).toEqual(['new', undefined, 'new', undefined])
       expect((await txn.batchGet(['a', 'b', 'c'])).map(textOf)).toEqual(['new', undefined, 'old'])
-      for (const pageCount of [1, 100]) {
-        const seen = (await collect(txn.scan({}, { pageCount }))).map(({ key, value }) => textOf(key)! + textOf(value))
+      for (const pageSize of [1, 100]) {
+        const seen = (await collect(txn.scan({}, { pageSize }))).map(({ key, value }) => textOf(key)! + textOf(value))
         expect(seen).toEqual(['anew', 'cold', 'dnew'])
-        const back = await collect(txn.reverseScan({}, { pageCount, limitCount: 2 }))
+        const back = await collect(txn.reverseScan({}, { pageSize, limit: 2 }))
         expect(back.map(({ key }) => textOf(key))).toEqual(['d', 'c'])
       }
       txn.put('a', 'mine')
@@ -448,15 +448,15 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
     test('go both ways, in pages of any size', async (client) => {
       await fill(client)
       const snapshot = await client.snapshot()
-      for (const pageCount of [1, 2, 3, 100]) {
+      for (const pageSize of [1, 2, 3, 100]) {
         const keys = async (pairs: AsyncIterable<KeyValue>) => (await collect(pairs)).map(({ key }) => textOf(key))
-        expect(await keys(snapshot.scan({}, { pageCount }))).toEqual(['a', 'b', 'c', 'd', 'e', 'f'])
-        expect(await keys(snapshot.scan({ start: 'b', end: 'e' }, { pageCount }))).toEqual(['b', 'c', 'd'])
-        expect(await keys(snapshot.reverseScan({}, { pageCount }))).toEqual(['f', 'e', 'd', 'c', 'b', 'a'])
-        expect(await keys(snapshot.reverseScan({ start: 'b', end: 'e' }, { pageCount }))).toEqual(['d', 'c', 'b'])
-        expect(await keys(snapshot.scan({ start: 'e', end: 'b' }, { pageCount }))).toEqual([])
-        expect(await keys(snapshot.scan({ start: 'b' }, { pageCount, limitCount: 2 }))).toEqual(['b', 'c'])
-        expect(await keys(snapshot.scan({}, { pageCount, limitCount: 0 }))).toEqual([])
+        expect(await keys(snapshot.scan({}, { pageSize }))).toEqual(['a', 'b', 'c', 'd', 'e', 'f'])
+        expect(await keys(snapshot.scan({ start: 'b', end: 'e' }, { pageSize }))).toEqual(['b', 'c', 'd'])
+        expect(await keys(snapshot.reverseScan({}, { pageSize }))).toEqual(['f', 'e', 'd', 'c', 'b', 'a'])
+        expect(await keys(snapshot.reverseScan({ start: 'b', end: 'e' }, { pageSize }))).toEqual(['d', 'c', 'b'])
+        expect(await keys(snapshot.scan({ start: 'e', end: 'b' }, { pageSize }))).toEqual([])
+        expect(await keys(snapshot.scan({ start: 'b' }, { pageSize, limit: 2 }))).toEqual(['b', 'c'])
+        expect(await keys(snapshot.scan({}, { pageSize, limit: 0 }))).toEqual([])
       }
     })
 
@@ -464,7 +464,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       await fill(client)
       const snapshot = await client.snapshot()
       const seen: string[] = []
-      for await (const { key, value } of snapshot.scan({}, { keyOnly: true, pageCount: 1 })) {
+      for await (const { key, value } of snapshot.scan({}, { keyOnly: true, pageSize: 1 })) {
         expect(value.length).toBe(0)
         seen.push(textOf(key)!)
         if (seen.length === 2) break
@@ -484,12 +484,10 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       const expected = ['a=A', 'aa=new', 'b=B', 'c=changed', 'e=E', 'f=F', 'g=last']
       const show = async (pairs: AsyncIterable<KeyValue>) =>
         (await collect(pairs)).map(({ key, value }) => `${textOf(key)}=${textOf(value)}`)
-      for (const pageCount of [1, 2, 100]) {
-        expect(await show(txn.scan({}, { pageCount }))).toEqual(expected)
-        expect(await show(txn.reverseScan({}, { pageCount }))).toEqual([...expected].reverse())
-        expect(await show(txn.scan({ start: 'b', end: 'f' }, { pageCount, limitCount: 3 }))).toEqual(
-          expected.slice(2, 5),
-        )
+      for (const pageSize of [1, 2, 100]) {
+        expect(await show(txn.scan({}, { pageSize }))).toEqual(expected)
+        expect(await show(txn.reverseScan({}, { pageSize }))).toEqual([...expected].reverse())
+        expect(await show(txn.scan({ start: 'b', end: 'f' }, { pageSize, limit: 3 }))).toEqual(expected.slice(2, 5))
       }
       // A loop may change the keys that it walks over. It goes on with those that were there when it began.
       for await (const { key } of txn.scan()) txn.delete(key)
@@ -499,7 +497,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
 
     test('refuse counts that are none', async (client) => {
       const snapshot = await client.snapshot()
-      for (const options of [{ pageCount: 0 }, { pageCount: 1.5 }, { limitCount: -1 }]) {
+      for (const options of [{ pageSize: 0 }, { pageSize: 1.5 }, { limit: -1 }]) {
         const scan = async () => snapshot.scan({}, options)
         expect(await failure(scan())).toBeInstanceOf(InvalidArgumentError)
       }

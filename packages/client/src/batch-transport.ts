@@ -29,23 +29,23 @@ export interface BatchTransportDeps {
 
 export interface BatchTransportOptions {
   /** Most commands in one message. Further ones go into the next. */
-  readonly batchCountMax: number
+  readonly maxBatchCount: number
   /** Most unanswered commands of one store. Further ones wait, in order. */
-  readonly inFlightMax: number
+  readonly maxInFlight: number
   /** Most commands that wait for one store. Further ones are sent as separate calls. */
-  readonly waitingMax: number
-  /** Wait before a new stream after one has failed. It doubles, up to `reopenMsMax`, with each stream that fails without an answer. */
-  readonly reopenMsMin: number
-  readonly reopenMsMax: number
+  readonly maxWaiting: number
+  /** Wait before a new stream after one has failed. It doubles, up to `maxReopenMs`, with each stream that fails without an answer. */
+  readonly minReopenMs: number
+  readonly maxReopenMs: number
 }
 
-/** `batchCountMax` is client-go's (`max-batch-size`). */
+/** `maxBatchCount` is client-go's (`max-batch-size`). */
 export const defaultBatchTransportOptions: BatchTransportOptions = {
-  batchCountMax: 128,
-  inFlightMax: 4096,
-  waitingMax: 65_536,
-  reopenMsMin: 100,
-  reopenMsMax: 3000,
+  maxBatchCount: 128,
+  maxInFlight: 4096,
+  maxWaiting: 65_536,
+  minReopenMs: 100,
+  maxReopenMs: 3000,
 }
 
 /** A command that waits or has been sent. */
@@ -157,7 +157,7 @@ class BatchConnection {
   ): MaybePromise<unknown> {
     const now = this.#deps.clock.now()
     const hasNoStream = this.#stream === undefined && now < this.#reopenAt
-    if (hasNoStream || this.#waiting.length >= this.#options.waitingMax) {
+    if (hasNoStream || this.#waiting.length >= this.#options.maxWaiting) {
       return this.#deps.direct.send(this.#address, command, request, signal)
     }
     return new Promise((resolve, reject) => {
@@ -220,8 +220,8 @@ class BatchConnection {
 
   #flush(): void {
     while (this.#waiting.length > 0 && !this.#isBlocked) {
-      const room = this.#options.inFlightMax - this.#inFlight.size
-      const count = Math.min(room, this.#waiting.length, this.#options.batchCountMax)
+      const room = this.#options.maxInFlight - this.#inFlight.size
+      const count = Math.min(room, this.#waiting.length, this.#options.maxBatchCount)
       if (count <= 0) return
       const stream = this.#stream ?? this.#open()
       if (stream === undefined) return
@@ -300,10 +300,10 @@ class BatchConnection {
   /** Handles the end of the stream. Commands that were sent on it may have been executed. */
   #lose(cause: RpcStatusError | undefined): void {
     const { clock } = this.#deps
-    const { reopenMsMin, reopenMsMax } = this.#options
+    const { minReopenMs, maxReopenMs } = this.#options
     this.#stream = undefined
     this.#isBlocked = false
-    this.#reopenAt = clock.now() + Math.min(reopenMsMax, reopenMsMin * 2 ** this.#failureCount)
+    this.#reopenAt = clock.now() + Math.min(maxReopenMs, minReopenMs * 2 ** this.#failureCount)
     this.#failureCount++
     const [sent, waiting] = [[...this.#inFlight.values()], this.#waiting]
     this.#inFlight.clear()

@@ -35,7 +35,7 @@ function isDetached(view: Uint8Array): boolean {
 /** Size of a slab. It holds many small arrays, because an allocation for each would cost more than the copies. */
 const slabBytes = 16 * 1024
 /** An array of this size or more gets memory of its own, so that no slab is left half empty. */
-const ownBytesMin = 2048
+const minOwnBytes = 2048
 
 /**
  * Copies bytes, so that the caller may go on using the originals. Small copies share a slab of memory, which lives as long as any of them.
@@ -63,7 +63,7 @@ export class ByteSlab {
     if (typeof bytes === 'string') return this.#takeText(bytes)
     const length = bytes.length
     if (length === 0) return emptyBytes
-    if (length >= ownBytesMin) return new Uint8Array(bytes)
+    if (length >= minOwnBytes) return new Uint8Array(bytes)
     const start = this.#room(length)
     this.#slab.set(bytes, start)
     this.#used = start + length
@@ -74,7 +74,7 @@ export class ByteSlab {
     if (text === '') return emptyBytes
     // UTF-8 takes at most three bytes for a UTF-16 unit.
     const longest = text.length * 3
-    if (longest >= ownBytesMin) return this.#encoder.encode(text)
+    if (longest >= minOwnBytes) return this.#encoder.encode(text)
     const start = this.#room(longest)
     const { written } = this.#encoder.encodeInto(text, this.#slab.subarray(start))
     this.#used = start + written

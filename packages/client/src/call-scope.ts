@@ -43,7 +43,7 @@ export interface CallScopeOptions {
 }
 
 /** Most waits that a BackoffExhaustedError lists one by one. Earlier ones are only counted. */
-const historyMax = 16
+const maxHistory = 16
 
 /** Node warns about an eleventh listener on a signal. The module is looked up at run time, because the client also runs without Node. */
 const nodeEvents = globalThis.process?.getBuiltinModule?.('node:events')
@@ -158,7 +158,7 @@ class Call implements CallScope {
     waits.usedMs += waitMs
     waits.counts.set(kind, count + 1)
     waits.history.push({ kind, waitMs, cause })
-    if (waits.history.length > historyMax) waits.history.shift()
+    if (waits.history.length > maxHistory) waits.history.shift()
     this.#scopes.backoffSeconds.observe(waitMs / 1000, kind)
     await this.#wait(waitMs)
     this.check()

@@ -89,16 +89,16 @@ export const clientOptionsShape: Shape<ClientOptions> = {
   raw: validRawClientOptions,
   txn: validTxnClientOptions,
   regionCache: is.options<RegionCacheOptions>({
-    regionCountMax: is.integer(1),
-    idleMsMax: is.number(0),
+    maxRegionCount: is.integer(1),
+    maxIdleMs: is.number(0),
     idleJitterMs: is.integer(0),
   }),
   batch: is.options<BatchTransportOptions>({
-    batchCountMax: is.integer(1),
-    inFlightMax: is.integer(1),
-    waitingMax: is.integer(0),
-    reopenMsMin: is.number(0),
-    reopenMsMax: is.number(0),
+    maxBatchCount: is.integer(1),
+    maxInFlight: is.integer(1),
+    maxWaiting: is.integer(0),
+    minReopenMs: is.number(0),
+    maxReopenMs: is.number(0),
   }),
   requestSource: is.string,
 }

@@ -29,7 +29,7 @@ export interface FollowerReadsDeps {
 }
 
 /** Longest time for an attempt at a follower. After it the leader is asked, so this must leave time for that. */
-const followerTimeoutMsMax = 5_000
+const maxFollowerTimeoutMs = 5_000
 
 /** Sends reads to followers. */
 export class FollowerReads {
@@ -54,7 +54,7 @@ export class FollowerReads {
     const address = store.address ?? (await stores.load(scope, store))
     if (address === undefined) return undefined
     scope.check()
-    const timeoutMs = Math.min(command.timeoutMs, followerTimeoutMsMax)
+    const timeoutMs = Math.min(command.timeoutMs, maxFollowerTimeoutMs)
     const context = route.contextOver(request.context, timeoutMs, peer)
     try {
       const answer = transport.send(address, { ...command, timeoutMs }, { ...request, context }, scope.signal)

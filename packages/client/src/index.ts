@@ -46,6 +46,7 @@ export {
   type CompareAndSwapResult,
   defaultRawClientOptions,
   type KeyValue,
+  maxScanPageSize,
   type RawCallOptions,
   type RawChecksum,
   type RawClientOptions,
@@ -55,7 +56,6 @@ export {
   type RawReadOptions,
   type RawScanOptions,
   type RawWriteOptions,
-  scanPageCountMax,
 } from './raw-options.ts'
 export { defaultRegionCacheOptions, type RegionCacheOptions } from './region-cache.ts'
 export type { BackgroundTasksOptions } from './txn/background-tasks.ts'

@@ -4,7 +4,7 @@ import type { KeyValue } from './raw-options.ts'
 import { KeyRefusedError } from './txn/errors.ts'
 
 /** Target size of a page. Well below the limits of stores (64 MiB) and gRPC, and quick to send. */
-const pageBytesMax = 16 * 1024 * 1024
+const maxPageBytes = 16 * 1024 * 1024
 
 /**
  * A refused page is tried again with its count divided by this. A store reads a page before it refuses it, so few
@@ -17,13 +17,13 @@ const divisor = 8
  * follows from the size of the pairs in the last answer.
  */
 export class PageSize {
-  readonly #countMax: number
+  readonly #maxCount: number
   #count: number
 
-  /** @param countMax most pairs that the caller wants at once */
-  constructor(countMax: number) {
-    this.#countMax = countMax
-    this.#count = countMax
+  /** @param maxCount most pairs that the caller wants at once */
+  constructor(maxCount: number) {
+    this.#maxCount = maxCount
+    this.#count = maxCount
   }
 
   get count(): number {
@@ -33,8 +33,8 @@ export class PageSize {
   came(pairs: readonly KeyValue[]): void {
     if (pairs.length === 0) return
     const bytes = pairs.reduce((total, { key, value }) => total + key.length + value.length, 0)
-    const fittingCount = Math.floor((pageBytesMax * pairs.length) / Math.max(1, bytes))
-    this.#count = Math.max(1, Math.min(this.#countMax, fittingCount))
+    const fittingCount = Math.floor((maxPageBytes * pairs.length) / Math.max(1, bytes))
+    this.#count = Math.max(1, Math.min(this.#maxCount, fittingCount))
   }
 
   /** Lowers the count if the request may have failed because its answer was too large. True: try again with the new count. */

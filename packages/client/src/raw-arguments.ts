@@ -3,6 +3,7 @@ import { type ByteRange, type ByteSlab, type KeyRange, toByteRange, validBytes, 
 import { validReadFrom } from './follower-reads.ts'
 import {
   type CompareAndSwap,
+  maxScanPageSize,
   type RawCallOptions,
   type RawClientOptions,
   type RawDeleteRangeOptions,
@@ -11,15 +12,14 @@ import {
   type RawReadOptions,
   type RawScanOptions,
   type RawWriteOptions,
-  scanPageCountMax,
 } from './raw-options.ts'
 
 export const validCount = is.integer(0)
-const pageCount = is.integer(1, scanPageCountMax)
+const pageSize = is.integer(1, maxScanPageSize)
 const call = { signal: is.abortSignal, columnFamily: is.string }
 const read = { ...call, readFrom: validReadFrom }
 const write = { ...call, atomic: is.boolean }
-const scan = { ...read, pageCount, keyOnly: is.boolean }
+const scan = { ...read, pageSize: pageSize, keyOnly: is.boolean }
 
 /** Checks for the options of raw calls. */
 export const validOptions = {
@@ -27,8 +27,8 @@ export const validOptions = {
   read: is.options<RawReadOptions>(read),
   write: is.options<RawWriteOptions>(write),
   put: is.options<RawPutOptions>({ ...write, ttlSeconds: validCount }),
-  scan: is.options<RawScanOptions>({ ...scan, limitCount: validCount }),
-  batchScan: is.options<Omit<RawScanOptions, 'limitCount'>>(scan),
+  scan: is.options<RawScanOptions>({ ...scan, limit: validCount }),
+  batchScan: is.options<Omit<RawScanOptions, 'limit'>>(scan),
   deleteRange: is.options<RawDeleteRangeOptions>({ ...call, allowAll: is.boolean }),
   checksum: is.options<Omit<RawCallOptions, 'columnFamily'>>({ signal: is.abortSignal }),
 }
@@ -43,10 +43,10 @@ export const validRawClientOptions = is.options<RawClientOptions>({
   budgetMs: is.number(0),
   timeoutMs: is.number(1),
   rangeTimeoutMs: is.number(1),
-  parallelRequestsMax: is.integer(1),
-  batchKeyCountMax: is.integer(1),
-  batchBytesMax: is.integer(1),
-  scanPageCount: pageCount,
+  maxParallelRequests: is.integer(1),
+  maxBatchKeyCount: is.integer(1),
+  maxBatchBytes: is.integer(1),
+  scanPageSize: pageSize,
   columnFamily: is.string,
   atomic: is.boolean,
 })

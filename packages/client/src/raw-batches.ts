@@ -7,12 +7,12 @@ export interface RawChunk {
 }
 
 /**
- * Cuts groups into requests. A request is full when it has `countMax` entries or has reached `bytesMax`. The entry that reaches `bytesMax`
+ * Cuts groups into requests. A request is full when it has `maxCount` entries or has reached `maxBytes`. The entry that reaches `maxBytes`
  * still belongs to it, so that an entry of any size can be sent. `bytesOf` gives the size of the entry at a position.
  */
 export function cutIntoChunks(
   groups: readonly RegionGroup[],
-  limits: { readonly countMax: number; readonly bytesMax: number },
+  limits: { readonly maxCount: number; readonly maxBytes: number },
   bytesOf: (index: number) => number,
 ): RawChunk[] {
   const chunks: RawChunk[] = []
@@ -20,7 +20,7 @@ export function cutIntoChunks(
     let chunk: number[] = []
     let bytes = 0
     for (const index of indexes) {
-      if (chunk.length === limits.countMax || bytes >= limits.bytesMax) {
+      if (chunk.length === limits.maxCount || bytes >= limits.maxBytes) {
         chunks.push({ region, indexes: chunk })
         chunk = []
         bytes = 0
@@ -34,12 +34,12 @@ export function cutIntoChunks(
 }
 
 /**
- * Runs `work` for all items, at most `parallelMax` at a time. After a failure no new item is started. The first failure is thrown when all
+ * Runs `work` for all items, at most `maxParallel` at a time. After a failure no new item is started. The first failure is thrown when all
  * running work has ended, so that nothing of the call is under way any more.
  */
 export async function runBounded<T>(
   items: readonly T[],
-  parallelMax: number,
+  maxParallel: number,
   work: (item: T) => Promise<void>,
 ): Promise<void> {
   let next = 0
@@ -54,6 +54,6 @@ export async function runBounded<T>(
       }
     }
   }
-  await Promise.all(Array.from({ length: Math.min(parallelMax, items.length) }, runner))
+  await Promise.all(Array.from({ length: Math.min(maxParallel, items.length) }, runner))
   if (failure !== undefined) throw failure.error
 }

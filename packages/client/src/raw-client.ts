@@ -275,22 +275,22 @@ export class RawClient {
     return this.#walk(kinds.reverseScan, bytes, { ...options }, true)
   }
 
-  /** The first `limitCount` pairs of each range, in ascending order. */
+  /** The first `limit` pairs of each range, in ascending order. */
   batchScan(
     ranges: readonly KeyRange[],
-    limitCount: number,
-    options: Omit<RawScanOptions, 'limitCount'> = noOptions,
+    limit: number,
+    options: Omit<RawScanOptions, 'limit'> = noOptions,
     ...surplus: []
   ): Promise<KeyValue[][]> {
     return this.#run(kinds.batchScan, options, surplus, async (scope) => {
       checkArgument('ranges', ranges, validRanges)
-      checkArgument('limitCount', limitCount, validCount)
+      checkArgument('limit', limit, validCount)
       const scanOptions = { ...options }
       const results: KeyValue[][] = ranges.map(() => [])
       const byteRanges = ranges.map((range, index) => toByteRange(this.#callBytes, range, `ranges[${index}]`))
-      await runBounded([...byteRanges.entries()], this.#options.parallelRequestsMax, async ([index, range]) => {
+      await runBounded([...byteRanges.entries()], this.#options.maxParallelRequests, async ([index, range]) => {
         const scan = this.#scanOf(kinds.batchScan, scanOptions, false)
-        results[index] = await this.#ranges.scanUpTo(scope.fork(), range, scan, limitCount)
+        results[index] = await this.#ranges.scanUpTo(scope.fork(), range, scan, limit)
       })
       return results
     })
@@ -394,7 +394,7 @@ export class RawClient {
   ): AsyncGenerator<KeyValue, undefined> {
     const scan = this.#scanOf(kind, options, reverse)
     let rest = range
-    let leftCount = options.limitCount ?? Number.POSITIVE_INFINITY
+    let leftCount = options.limit ?? Number.POSITIVE_INFINITY
     while (leftCount > 0) {
       const page = await this.#deps.calls.run(kind, this.#options.budgetMs, options.signal, (scope) =>
         this.#ranges.page(scope, rest, scan, leftCount),
@@ -407,8 +407,7 @@ export class RawClient {
   }
 
   #scanOf(kind: CallKind, options: RawScanOptions, reverse: boolean): RawScan {
-    const pageCount = options.pageCount ?? this.#options.scanPageCount
-    const pageSize = new PageSize(pageCount)
+    const pageSize = new PageSize(options.pageSize ?? this.#options.scanPageSize)
     const { keyOnly = false, readFrom } = options
     return { kind, cf: this.#cf(options), keyOnly, readFrom, reverse, pageSize }
   }
@@ -421,14 +420,14 @@ export class RawClient {
     send: (scope: CallScope, chunk: RawChunk) => Promise<unknown>,
     positions: readonly number[] = keys.map((_, index) => index),
   ): Promise<void> {
-    const { batchKeyCountMax, batchBytesMax, parallelRequestsMax } = this.#options
+    const { maxBatchKeyCount, maxBatchBytes, maxParallelRequests } = this.#options
     const grouped = await this.#deps.requests.groupByRegion(
       scope,
       positions.map((index) => keys[index]!),
     )
     const groups = grouped.map(({ region, indexes }) => ({ region, indexes: indexes.map((at) => positions[at]!) }))
-    const chunks = cutIntoChunks(groups, { countMax: batchKeyCountMax, bytesMax: batchBytesMax }, bytesOf)
-    await runBounded(chunks, parallelRequestsMax, async (chunk) => {
+    const chunks = cutIntoChunks(groups, { maxCount: maxBatchKeyCount, maxBytes: maxBatchBytes }, bytesOf)
+    await runBounded(chunks, maxParallelRequests, async (chunk) => {
       const part = chunks.length === 1 ? scope : scope.fork()
       const outcome = await send(part, chunk)
       if (outcome === 'moved') await this.#inChunks(part, keys, bytesOf, send, chunk.indexes)

@@ -29,9 +29,9 @@ export interface RawPutOptions extends RawWriteOptions {
 
 export interface RawScanOptions extends RawReadOptions {
   /** Maximum number of pairs that the scan returns. Absent: no limit. */
-  readonly limitCount?: number | undefined
-  /** Pairs fetched at once; 1 to {@link scanPageCountMax}. */
-  readonly pageCount?: number | undefined
+  readonly limit?: number | undefined
+  /** Pairs fetched at once; 1 to {@link maxScanPageSize}. */
+  readonly pageSize?: number | undefined
   /** Values come back empty, and are not sent. */
   readonly keyOnly?: boolean | undefined
 }
@@ -77,7 +77,7 @@ export interface RawChecksum {
 }
 
 /** Most pairs that a scan may fetch at once (client-go's MaxRawKVScanLimit). */
-export const scanPageCountMax = 10_240
+export const maxScanPageSize = 10_240
 
 export interface RawClientOptions {
   /** Limit for all waits of one call together, in milliseconds. */
@@ -87,26 +87,26 @@ export interface RawClientOptions {
   /** Longest time for one attempt of commands that walk whole regions (deleteRange, checksum), in milliseconds. */
   readonly rangeTimeoutMs: number
   /** Requests of one batch call that run at the same time. Further ones wait. */
-  readonly parallelRequestsMax: number
+  readonly maxParallelRequests: number
   /** Most keys in one batchGet or batchDelete request. */
-  readonly batchKeyCountMax: number
+  readonly maxBatchKeyCount: number
   /** A batchPut request is full at this size of keys and values. The pair that reaches the limit is still included. */
-  readonly batchBytesMax: number
+  readonly maxBatchBytes: number
   /** Pairs that a scan fetches at once. */
-  readonly scanPageCount: number
+  readonly scanPageSize: number
   readonly columnFamily: string
   readonly atomic: boolean
 }
 
-/** client-go's values (`rawkv/rawkv.go`), except `parallelRequestsMax`, which client-go does not have. */
+/** client-go's values (`rawkv/rawkv.go`), except `maxParallelRequests`, which client-go does not have. */
 export const defaultRawClientOptions: RawClientOptions = {
   budgetMs: 20_000,
   timeoutMs: 30_000,
   rangeTimeoutMs: 60_000,
-  parallelRequestsMax: 32,
-  batchKeyCountMax: 512,
-  batchBytesMax: 16 * 1024,
-  scanPageCount: 512,
+  maxParallelRequests: 32,
+  maxBatchKeyCount: 512,
+  maxBatchBytes: 16 * 1024,
+  scanPageSize: 512,
   columnFamily: '',
   atomic: false,
 }

@@ -50,15 +50,15 @@ export class RawRanges {
     this.#checksum = { method: tikvMethods.rawChecksum, timeoutMs: rangeTimeoutMs }
   }
 
-  /** Reads one page: at most `countMax` pairs from the beginning of `range` (from its end, in reverse), all in one region. */
-  async page(scope: CallScope, range: ByteRange, scan: RawScan, countMax = Number.POSITIVE_INFINITY): Promise<RawPage> {
+  /** Reads one page: at most `maxCount` pairs from the beginning of `range` (from its end, in reverse), all in one region. */
+  async page(scope: CallScope, range: ByteRange, scan: RawScan, maxCount = Number.POSITIVE_INFINITY): Promise<RawPage> {
     if (isEmpty(range)) return { pairs: [], rest: undefined }
     for (;;) {
       const region = await (scan.reverse
         ? this.#deps.requests.locateBefore(scope, range.end)
         : this.#deps.requests.locate(scope, range.start))
       const { start, end } = within(region, range)
-      const limit = Math.min(scan.pageSize.count, countMax)
+      const limit = Math.min(scan.pageSize.count, maxCount)
       const request = kvrpcpb.RawScanRequest.create({
         context: contextFor(scan.readFrom),
         // In a reverse scan the protocol's start is the upper bound.
@@ -81,12 +81,12 @@ export class RawRanges {
     }
   }
 
-  /** At most `limitCount` pairs from the beginning of `range`. */
-  async scanUpTo(scope: CallScope, range: ByteRange, scan: RawScan, limitCount: number): Promise<KeyValue[]> {
+  /** At most `limit` pairs from the beginning of `range`. */
+  async scanUpTo(scope: CallScope, range: ByteRange, scan: RawScan, limit: number): Promise<KeyValue[]> {
     const found: KeyValue[] = []
     let rest: ByteRange | undefined = range
-    while (rest !== undefined && found.length < limitCount) {
-      const page: RawPage = await this.page(scope, rest, scan, limitCount - found.length)
+    while (rest !== undefined && found.length < limit) {
+      const page: RawPage = await this.page(scope, rest, scan, limit - found.length)
       found.push(...page.pairs)
       rest = page.rest
     }

@@ -27,22 +27,22 @@ export interface RegionCacheDeps {
 
 export interface RegionCacheOptions {
   /** Most regions kept. At the limit the region that was loaded longest ago is dropped. */
-  readonly regionCountMax: number
+  readonly maxRegionCount: number
   /** A region that was not used for this long is loaded again, in milliseconds. */
-  readonly idleMsMax: number
-  /** A random time up to this is added to `idleMsMax`, so that regions that were loaded together do not expire together. */
+  readonly maxIdleMs: number
+  /** A random time up to this is added to `maxIdleMs`, so that regions that were loaded together do not expire together. */
   readonly idleJitterMs: number
 }
 
 /** The times are client-go's (`internal/locate/region_cache.go`). 100,000 regions are a large cluster and take about 50 MB. */
 export const defaultRegionCacheOptions: RegionCacheOptions = {
-  regionCountMax: 100_000,
-  idleMsMax: 600_000,
+  maxRegionCount: 100_000,
+  maxIdleMs: 600_000,
   idleJitterMs: 60_000,
 }
 
 /** Most regions fetched in one request when many keys are looked up. */
-const rangeLoadCountMax = 128
+const maxRangeLoadCount = 128
 
 interface RunningLoad {
   readonly key: Uint8Array
@@ -87,7 +87,7 @@ export class RegionCache {
       return undefined
     }
     // The expiry is extended only now and then: drawing the random part costs more than the lookup.
-    if (route.expiresAt - now < this.#options.idleMsMax) route.expiresAt = this.#expiry(now)
+    if (route.expiresAt - now < this.#options.maxIdleMs) route.expiresAt = this.#expiry(now)
     return route
   }
 
@@ -128,7 +128,7 @@ export class RegionCache {
   async loadRange(scope: CallScope, start: Uint8Array, end: Uint8Array): Promise<void> {
     let routes: Awaited<ReturnType<PlacementDriver['regionsInRange']>>
     try {
-      routes = await scope.within(this.#deps.placementDriver.regionsInRange(start, end, rangeLoadCountMax))
+      routes = await scope.within(this.#deps.placementDriver.regionsInRange(start, end, maxRangeLoadCount))
     } catch (error) {
       if (error instanceof ClosedError || error instanceof CallAbortedError) throw error
       // Not thrown: when the regions are loaded one by one, the error comes again and is handled with the proper waits.
@@ -166,7 +166,7 @@ export class RegionCache {
     this.#sorted.splice(first, 0, route)
     this.#byId.set(route.id, route)
     route.expiresAt = this.#expiry(this.#deps.clock.now())
-    if (this.#sorted.length > this.#options.regionCountMax) this.#evict()
+    if (this.#sorted.length > this.#options.maxRegionCount) this.#evict()
     return route
   }
 
@@ -196,7 +196,7 @@ export class RegionCache {
   }
 
   #expiry(now: number): number {
-    return now + this.#options.idleMsMax + fraction(this.#deps.random) * this.#options.idleJitterMs
+    return now + this.#options.maxIdleMs + fraction(this.#deps.random) * this.#options.idleJitterMs
   }
 
   /** Index of the last entry that starts at or before `key`; -1 when there is none. */

@@ -123,7 +123,7 @@ describe('batch transport', () => {
   })
 
   it('cuts at the largest batch and waits at the most unanswered', async () => {
-    const { send, streams } = start({ batchCountMax: 3, inFlightMax: 5 })
+    const { send, streams } = start({ maxBatchCount: 3, maxInFlight: 5 })
     const all = Array.from({ length: 9 }, (_, index) => send(String(index)))
     await settled()
     const [stream] = streams
@@ -140,7 +140,7 @@ describe('batch transport', () => {
   })
 
   it('sends calls of their own when too many wait', async () => {
-    const { send, streams, direct } = start({ inFlightMax: 1, waitingMax: 2 })
+    const { send, streams, direct } = start({ maxInFlight: 1, maxWaiting: 2 })
     const all = ['a', 'b', 'c', 'd', 'e'].map((key) => send(key))
     await settled()
     expect(direct).toEqual(['c', 'd', 'e'])
@@ -174,7 +174,7 @@ describe('batch transport', () => {
   })
 
   it('gives up a command that waits, and one that was sent', async () => {
-    const { send, streams, clock } = start({ inFlightMax: 1 })
+    const { send, streams, clock } = start({ maxInFlight: 1 })
     const [first, second] = [new AbortController(), new AbortController()]
     const sent = failure(send('a', first.signal))
     const waiting = failure(send('b', second.signal))
@@ -193,7 +193,7 @@ describe('batch transport', () => {
   })
 
   it('ends what is not answered in time, sent or not', async () => {
-    const { send, streams, clock } = start({ inFlightMax: 1 })
+    const { send, streams, clock } = start({ maxInFlight: 1 })
     const sent = failure(send('a'))
     await clock.advance(400)
     const waiting = failure(send('b'))
@@ -212,7 +212,7 @@ describe('batch transport', () => {
   })
 
   it('ends what waits in the queue for too long as not sent', async () => {
-    const { send, clock } = start({ inFlightMax: 1 })
+    const { send, clock } = start({ maxInFlight: 1 })
     const sent = failure(send('a'))
     const waiting = failure(send('b'))
     await clock.advance(1000)
@@ -292,7 +292,7 @@ describe('batch transport', () => {
   })
 
   it('ends everything when it is closed', async () => {
-    const { send, streams, transport, clock } = start({ inFlightMax: 1 })
+    const { send, streams, transport, clock } = start({ maxInFlight: 1 })
     const sent = failure(send('a'))
     const waiting = failure(send('b'))
     await settled()

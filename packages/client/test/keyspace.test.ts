@@ -1,4 +1,4 @@
-import { keyspaceIdMax, keyspaceKey, keyspacePrefix } from '@stratakv/api-v2'
+import { keyspaceKey, keyspacePrefix, maxKeyspaceId } from '@stratakv/api-v2'
 import { type KeyspaceInfo, noTelemetry, type PlacementDriver } from '@stratakv/core'
 import { APIVersion, KvPair } from '@stratakv/proto/kvrpcpb'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
@@ -30,7 +30,7 @@ async function keysOf(pairs: AsyncIterable<{ key: Uint8Array }>): Promise<string
 for (const [name, id, cuts] of [
   ['one region', 5, []],
   ['regions that cut the cases apart', 5, ['', 'a', 'k', 'k0', 'k00005', 'k1', 'k10', 'k12', 'k4', 'k49', 'l']],
-  ['the last keyspace of all', keyspaceIdMax, ['k10']],
+  ['the last keyspace of all', maxKeyspaceId, ['k10']],
 ] as const) {
   describe(`raw client of a keyspace, with ${name}`, () => {
     rawClientCases(
@@ -75,7 +75,7 @@ describe('clients of a keyspace', () => {
     await raw.batchPut(keys.map((key) => ({ key, value: key })))
     const scan = async () => {
       const seen: string[] = []
-      for await (const { key } of raw.scan({}, { pageCount: 3 })) {
+      for await (const { key } of raw.scan({}, { pageSize: 3 })) {
         seen.push(text.decode(key))
         if (seen.length % 7 === 0) cluster.split(boundary(`k${String(seen.length + 2).padStart(2, '0')}`))
         if (seen.length % 20 === 0) cluster.merge(boundary(`k${seen.length - 10}`))
@@ -86,7 +86,7 @@ describe('clients of a keyspace', () => {
     expect(await clock.settle(scan(), 60_000)).toEqual(keys)
     const values = await clock.settle(raw.batchGet(keys), 60_000)
     expect(values.map((value) => value && text.decode(value))).toEqual(keys)
-    const backwards = keysOf(raw.reverseScan({ start: 'k5', end: 'k7' }, { pageCount: 4 }))
+    const backwards = keysOf(raw.reverseScan({ start: 'k5', end: 'k7' }, { pageSize: 4 }))
     expect(await clock.settle(backwards, 60_000)).toEqual(keys.slice(50, 70).reverse())
   })
 

@@ -123,12 +123,12 @@ describe('raw client on regions that split, merge and move', () => {
           }
           case 4: {
             const one = range()
-            expect(await texts(raw.scan(one, { pageCount: 1 + below(random, 5) }))).toEqual(inRange(one))
+            expect(await texts(raw.scan(one, { pageSize: 1 + below(random, 5) }))).toEqual(inRange(one))
             return
           }
           case 5: {
             const one = range()
-            const found = await texts(raw.reverseScan(one, { pageCount: 1 + below(random, 5) }))
+            const found = await texts(raw.reverseScan(one, { pageSize: 1 + below(random, 5) }))
             expect(found).toEqual(inRange(one).reverse())
             return
           }

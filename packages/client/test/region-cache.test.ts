@@ -187,7 +187,7 @@ describe('region cache', () => {
   it('forgets a region that nobody asked for, but none that is asked for', async () => {
     const cluster = new ScriptedCluster(1)
     cluster.split(utf8('m'))
-    const { cache, clock, makeRoute } = start(cluster, { idleMsMax: 1000, idleJitterMs: 100 })
+    const { cache, clock, makeRoute } = start(cluster, { maxIdleMs: 1000, idleJitterMs: 100 })
     for (const { region, leader } of cluster.regions) cache.insert(makeRoute(region, leader))
     for (let step = 0; step < 5; step++) {
       await clock.advance(900)
@@ -200,7 +200,7 @@ describe('region cache', () => {
   it('keeps no more regions than it may', () => {
     const cluster = new ScriptedCluster(1)
     for (const at of ['b', 'c', 'd', 'e']) cluster.split(utf8(at))
-    const { cache, makeRoute } = start(cluster, { regionCountMax: 3 })
+    const { cache, makeRoute } = start(cluster, { maxRegionCount: 3 })
     for (const { region } of cluster.regions) cache.insert(makeRoute(region, undefined))
     expect(cache.count).toBe(3)
     expect(['', 'b', 'c', 'd', 'e'].map((key) => cache.peek(utf8(key)) !== undefined)).toEqual([

@@ -217,7 +217,7 @@ export function fileNames({ expect }: TestApi, onDisk: OnDisk): void {
   })
 }
 
-/** The names in a folder. Those of folders end with a `/`. */
+/** The names in a directory. Those of directories end with a `/`. */
 async function listed(fs: FileSystem, path: string): Promise<string[]> {
   const entries = await fs.list(path)
   return entries.map((entry) => (entry.kind === 'directory' ? `${entry.name}/` : entry.name))

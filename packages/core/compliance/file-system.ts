@@ -9,7 +9,7 @@ import type { TestApi } from './test-api.ts'
 /** What a test works on. */
 export interface FileSystemUnderTest {
   readonly fs: FileSystem
-  /** Path of an empty folder that only this test uses, without a `/` at the end. If there is a `powerCut`, the folder's name is durable. */
+  /** Path of an empty directory that only this test uses, without a `/` at the end. If there is a `powerCut`, the directory's name is durable. */
   readonly root: string
   dispose(): Promise<void>
   /**

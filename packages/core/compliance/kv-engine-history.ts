@@ -26,7 +26,7 @@ interface Version {
 }
 
 /** Most snapshots that are open at a time. When there are so many, the next operation releases one. */
-const snapshotCountMax = 4
+const maxSnapshotCount = 4
 
 class History {
   /** The operation that is running, for the message of an error. */
@@ -85,8 +85,8 @@ class History {
 
   #toggleSnapshot(): void {
     this.doing = 'snapshot'
-    if (this.#snapshots.length === snapshotCountMax) {
-      const [oldest] = this.#snapshots.splice(this.#dice.below(snapshotCountMax), 1)
+    if (this.#snapshots.length === maxSnapshotCount) {
+      const [oldest] = this.#snapshots.splice(this.#dice.below(maxSnapshotCount), 1)
       oldest!.snapshot.release()
     } else {
       this.#snapshots.push({ snapshot: this.#engine.snapshot(), twin: this.#twin.snapshot() })

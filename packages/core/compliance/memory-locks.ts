@@ -76,8 +76,8 @@ export function memoryLocksCompliance(t: TestApi, options: MemoryLocksCompliance
 
     holding('scans in key order, within bounds and limit', ({ locks }) => {
       locks.acquire([5, 1, 9, 3, 7].map((at) => ({ key: key(at), lock: lock(BigInt(at)) })))
-      const found = (start: Uint8Array, end: Uint8Array, limitCount: number) =>
-        locks.scan(start, end, limitCount).map((each) => Number(each.lock.startTs))
+      const found = (start: Uint8Array, end: Uint8Array, limit: number) =>
+        locks.scan(start, end, limit).map((each) => Number(each.lock.startTs))
       expect(found(all, all, 100)).toEqual([1, 3, 5, 7, 9])
       expect(found(key(3), key(7), 100)).toEqual([3, 5])
       expect(found(key(2), key(8), 2)).toEqual([3, 5])

@@ -11,7 +11,7 @@ import {
 import type { TestApi } from './test-api.ts'
 
 /** How often a region is reported before a test stops waiting for an order. */
-const looksMax = 300
+const maxLooks = 300
 
 /** Tests of the orders that a store receives for its regions, and of `askSplit`. */
 export function placementDriverOrders(
@@ -61,7 +61,7 @@ export function placementDriverOrders(
         }
         const hear = async (of: Region, wanted: string) => {
           const heardBefore = heard.length
-          for (let look = 0; look < looksMax; look++) {
+          for (let look = 0; look < maxLooks; look++) {
             await report(of)
             await ordersArrived(subject)
             const found = heard.slice(heardBefore).find(({ epoch, order }) => {

@@ -142,9 +142,9 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       expect([await log(engine, 1), await log(engine, large), await log(engine, 256)]).toEqual([['a'], ['b'], ['c']])
     })
 
-    test('stop before the one that would pass bytesMax, but for the first', async (engine) => {
+    test('stop before the one that would pass maxBytes, but for the first', async (engine) => {
       await engine.write([append(1, 1, 'aaaa', 'bb', 'cc', 'd')], unsynced)
-      const upTo = async (bytesMax: number) => (await engine.entries(1, 1, 5, { bytesMax })).map(readable)
+      const upTo = async (maxBytes: number) => (await engine.entries(1, 1, 5, { maxBytes })).map(readable)
       expect(await upTo(0)).toEqual(['aaaa'])
       expect(await upTo(5)).toEqual(['aaaa'])
       expect(await upTo(6)).toEqual(['aaaa', 'bb'])

@@ -10,7 +10,7 @@ export interface RegionObserverComplianceOptions {
 }
 
 /** So often the suite lets time pass before it gives up waiting. */
-const passCountMax = 5_000
+const maxPassCount = 5_000
 
 const text = (string: string): Uint8Array => Uint8Array.from(string, (character) => character.charCodeAt(0))
 const readable = (bytes: Uint8Array | undefined): string | undefined =>
@@ -42,7 +42,7 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
       const { pass, settle } = fixture
 
       const firstSnapshot = async (kv: Kv, regionId: RegionId): Promise<KvSnapshot> => {
-        for (let count = 0; count < passCountMax; count++) {
+        for (let count = 0; count < maxPassCount; count++) {
           try {
             return await settle(Promise.resolve(kv.snapshot({ regionId })))
           } catch {
@@ -52,7 +52,7 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
         throw new Error(`region ${regionId} is not served`)
       }
       const until = async (condition: () => boolean) => {
-        for (let count = 0; count < passCountMax && !condition(); count++) await pass()
+        for (let count = 0; count < maxPassCount && !condition(); count++) await pass()
         expect(condition()).toBe(true)
       }
       const read = async (kv: Kv, regionId: RegionId, key: string) => {

@@ -16,7 +16,7 @@ import { rpcStreamCompliance } from './rpc-streams.ts'
 import type { TestApi } from './test-api.ts'
 
 const reconnectPollMs = 20
-const reconnectPollsMax = 1500
+const maxReconnectPolls = 1500
 
 /** Tests what every Rpc must do. The suite brings its own methods and handlers. */
 export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
@@ -201,7 +201,7 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
           // The implementation may wait a while before it connects again.
           const clock = systemClock()
           let last: unknown
-          for (let poll = 0; poll < reconnectPollsMax; poll++) {
+          for (let poll = 0; poll < maxReconnectPolls; poll++) {
             last = await failureOf(() => rpc.unary(address, echo, '-'))
             if (last === undefined) break
             expect(last).toMatchObject({ status: rpcStatus.unavailable })

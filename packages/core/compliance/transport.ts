@@ -22,9 +22,9 @@ export interface TransportComplianceOptions {
   /** Called once for each test. */
   create(): Promise<TransportFixture>
   /** How many messages may wait for one store. */
-  readonly queueCountMax: number
+  readonly maxQueueCount: number
   /** How many snapshots a store may send at a time. */
-  readonly snapshotCountMax: number
+  readonly maxSnapshotCount: number
 }
 
 /** Records everything that it receives. */
@@ -103,7 +103,7 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
     })
 
     test('of a region keep their order', async ({ one, heardByTwo, fixture }) => {
-      const all = Array.from({ length: Math.min(50, options.queueCountMax) }, (_, at) => `message ${at}`)
+      const all = Array.from({ length: Math.min(50, options.maxQueueCount) }, (_, at) => `message ${at}`)
       for (const [at, text] of all.entries()) {
         one.send(2, 7, bytes(text))
         if (at % 10 === 9) one.flush()
@@ -129,11 +129,11 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
     })
 
     test('that find the buffer full are dropped and counted', async ({ one, heardByTwo, fixture }) => {
-      const answers = Array.from({ length: options.queueCountMax + 10 }, () => one.send(2, 7, bytes('x')))
+      const answers = Array.from({ length: options.maxQueueCount + 10 }, () => one.send(2, 7, bytes('x')))
       expect(answers.filter((isTaken) => !isTaken).length).toBe(10)
       await fixture.settle()
-      expect(heardByTwo.messages.length).toBe(options.queueCountMax)
-      expect(one.counts()).toEqual({ sentCount: options.queueCountMax, droppedCount: 10 })
+      expect(heardByTwo.messages.length).toBe(options.maxQueueCount)
+      expect(one.counts()).toEqual({ sentCount: options.maxQueueCount, droppedCount: 10 })
       expect(one.send(2, 7, bytes('room again'))).toBe(true)
     })
 
@@ -246,13 +246,13 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
           yield bytes('x')
         },
       }
-      const running = Array.from({ length: options.snapshotCountMax }, (_, at) =>
+      const running = Array.from({ length: options.maxSnapshotCount }, (_, at) =>
         one.sendSnapshot(2, at + 1, bytes('head'), content),
       )
       expect(await one.sendSnapshot(2, 99, bytes('head'), content)).toBe('busy')
       release()
       expect([...new Set(await Promise.all(running))]).toEqual(['taken'])
-      expect(heardByTwo.snapshots.length).toBe(options.snapshotCountMax)
+      expect(heardByTwo.snapshots.length).toBe(options.maxSnapshotCount)
       expect(await one.sendSnapshot(2, 99, bytes('head'), content)).toBe('taken')
     })
   })

@@ -5,7 +5,7 @@ import type { TestApi } from './test-api.ts'
 type ChargeVerdict = Awaited<ReturnType<WriteAdmission['charge']>>
 
 /** Longest time that a charge may keep its command's latches. */
-const chargeWaitMsMax = 10_000
+const maxChargeWaitMs = 10_000
 
 /** Simulates an engine that is behind, for an implementation that then holds writes back. */
 export interface AdmissionPressure {
@@ -138,7 +138,7 @@ export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComp
       await pressure.raise()
       await pressure.overload?.()
       const charges = Array.from({ length: 3 }, () => begin(admission.charge(4_096, now() + 3_600_000, 'normal')))
-      await pass(chargeWaitMsMax)
+      await pass(maxChargeWaitMs)
       for (const { verdict } of charges) {
         expect(verdict === undefined).toBe(false)
         expect(verdict === 'deadline').toBe(false)
@@ -147,7 +147,7 @@ export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComp
       await pressure.relieve()
       await pass(60_000)
       const later = begin(admission.charge(4_096, now() + 3_600_000, 'normal'))
-      await pass(chargeWaitMsMax)
+      await pass(maxChargeWaitMs)
       expect(later.verdict).toBe('charged')
     })
 

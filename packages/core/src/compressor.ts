@@ -1,7 +1,7 @@
 import { StrataError } from './errors.ts'
 
 /** Longest input of an LZ4 block, in bytes; the limit of LZ4's reference implementation. */
-export const compressorRawBytesMax = 0x7e000000
+export const maxCompressorRawBytes = 0x7e000000
 
 /**
  * Compresses data to bare LZ4 blocks and back. A bare block has no frame and no checksum, and the caller must store the length of
@@ -9,7 +9,7 @@ export const compressorRawBytesMax = 0x7e000000
  * blocks of all others, but two of them may make different blocks from the same data.
  */
 export interface Compressor {
-  /** Largest size of a block made from `rawLength` bytes. `rawLength` is at most `compressorRawBytesMax`. */
+  /** Largest size of a block made from `rawLength` bytes. `rawLength` is at most `maxCompressorRawBytes`. */
   compressBound(rawLength: number): number
   /**
    * Returns the block in a new array that the caller owns; the array's `buffer` may hold other results too. `acceleration` (1 to

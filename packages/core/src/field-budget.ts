@@ -5,14 +5,14 @@ import { StrataError } from './errors.ts'
  * Most fields in one message from the network, nested ones and list elements included. It admits 600,000 pairs with a TTL each, or 500,000
  * Raft entries. Clients split batches at 16 KiB, and Raft at 1 MiB.
  */
-export const messageFieldsMax = 2_500_000
+export const maxMessageFields = 2_500_000
 
 /** A message has more fields than its {@link FieldBudget} allows. Sending it again does not help. */
 export class TooManyFieldsError extends StrataError {
   readonly code = 'TOO_MANY_FIELDS'
 
-  constructor(countMax: number) {
-    super(`the message has more than ${countMax} fields and list elements; split it into smaller batches`)
+  constructor(maxCount: number) {
+    super(`the message has more than ${maxCount} fields and list elements; split it into smaller batches`)
   }
 }
 
@@ -21,12 +21,12 @@ export class TooManyFieldsError extends StrataError {
  * on the wire can become an object of a hundred bytes.
  */
 export class FieldBudget {
-  readonly #countMax: number
+  readonly #maxCount: number
   #usedCount = 0
 
-  constructor(countMax: number = messageFieldsMax) {
-    checkArgument('countMax', countMax, is.anyNumber)
-    this.#countMax = countMax
+  constructor(maxCount: number = maxMessageFields) {
+    checkArgument('maxCount', maxCount, is.anyNumber)
+    this.#maxCount = maxCount
   }
 
   get usedCount(): number {
@@ -36,6 +36,6 @@ export class FieldBudget {
   /** Call this before allocating `count` fields or list elements. @throws TooManyFieldsError */
   take(count: number): void {
     this.#usedCount += count
-    if (this.#usedCount > this.#countMax) throw new TooManyFieldsError(this.#countMax)
+    if (this.#usedCount > this.#maxCount) throw new TooManyFieldsError(this.#maxCount)
   }
 }

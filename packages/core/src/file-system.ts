@@ -43,46 +43,46 @@ export interface FileLock {
 }
 
 /**
- * A disk with files and folders. Paths use `/`. No call blocks the caller's thread. Calls may overlap; if two of them touch the same
+ * A disk with files and directories. Paths use `/`. No call blocks the caller's thread. Calls may overlap; if two of them touch the same
  * name or the same bytes, their order is undefined.
  *
  * **Durability.** Written bytes are durable after a `File.sync` that is called when their write has resolved, or after a
- * `File.writeAt` with `sync`. A change of a name (a file or folder is created, renamed, linked or removed) is durable after
- * `syncDirectory` of the folder that contains the name. Until then a power cut may keep or lose each change, in any order, and may
+ * `File.writeAt` with `sync`. A change of a name (a file or directory is created, renamed, linked or removed) is durable after
+ * `syncDirectory` of the directory that contains the name. Until then a power cut may keep or lose each change, in any order, and may
  * leave part of a write. After a failed sync nothing is certain, even if a later sync succeeds: the system may have dropped
  * what it could not write.
  */
 export interface FileSystem {
   readonly supports: FileSystemSupports
-  /** A folder cannot be opened: FileIoError with errno `EISDIR`. @throws FileNotFoundError, FileExistsError, NoSpaceError, FileIoError */
+  /** A directory cannot be opened: FileIoError with errno `EISDIR`. @throws FileNotFoundError, FileExistsError, NoSpaceError, FileIoError */
   open(path: string, mode: OpenMode): Promise<File>
   /**
-   * Creates the folder and its missing parents. Each of them is a new name, durable after `syncDirectory` of its parent. Does
-   * nothing when the folder exists. @throws FileExistsError when a file has the name
+   * Creates the directory and its missing parents. Each of them is a new name, durable after `syncDirectory` of its parent. Does
+   * nothing when the directory exists. @throws FileExistsError when a file has the name
    */
   createDirectory(path: string): Promise<void>
   /** Entries in byte order of their names. @throws FileNotFoundError */
   list(path: string): Promise<DirectoryEntry[]>
-  /** Returns `undefined` when there is no file or folder of that name. */
+  /** Returns `undefined` when there is no file or directory of that name. */
   stat(path: string): Promise<FileStatus | undefined>
   /**
-   * Renames a file or a folder, atomically even if the power is cut. A file replaces an existing file at `to`. A folder keeps its
+   * Renames a file or a directory, atomically even if the power is cut. A file replaces an existing file at `to`. A directory keeps its
    * contents, and nothing may exist at `to`. @throws FileNotFoundError
    */
   rename(from: string, to: string): Promise<void>
   /** Gives the file a second name. @throws FileNotFoundError, FileExistsError */
   link(existing: string, path: string): Promise<void>
-  /** Removes a file's name. Open {@link File} objects stay usable. @throws FileNotFoundError, FileIoError for a folder */
+  /** Removes a file's name. Open {@link File} objects stay usable. @throws FileNotFoundError, FileIoError for a directory */
   remove(path: string): Promise<void>
   /**
-   * Removes a folder and everything below it, one name at a time, so a crash can leave part of it. Does nothing when the folder is
+   * Removes a directory and everything below it, one name at a time, so a crash can leave part of it. Does nothing when the directory is
    * missing. @throws FileIoError with errno `ENOTDIR` for a file
    */
   removeDirectory(path: string): Promise<void>
-  /** Makes all changes of names in this folder durable, but not those in folders below it. @throws FileNotFoundError */
+  /** Makes all changes of names in this directory durable, but not those in directories below it. @throws FileNotFoundError */
   syncDirectory(path: string): Promise<void>
   /**
-   * Takes the exclusive lock that `path` names; nobody else, in this or another process, can take it meanwhile. The folder of `path`
+   * Takes the exclusive lock that `path` names; nobody else, in this or another process, can take it meanwhile. The directory of `path`
    * must exist. A file may be created at `path` and stay there. @throws FileLockedError, which names the holder if it is known
    */
   lock(path: string): Promise<FileLock>
@@ -214,7 +214,7 @@ export function fileError(errno: string, path: string, operation: string, option
   }
 }
 
-/** The folder that contains `path`, to be passed to `syncDirectory`. It is `.` for a name without a folder. */
+/** The directory that contains `path`, to be passed to `syncDirectory`. It is `.` for a name without a directory. */
 export function parentDirectory(path: string): string {
   checkArgument('path', path, is.string)
   const slash = path.lastIndexOf('/')

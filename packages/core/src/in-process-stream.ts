@@ -9,7 +9,7 @@ const queuedMessagesMark = 16
 /**
  * Most messages that may wait. If a writer goes on beyond it, its call ends with RESOURCE_EXHAUSTED, because the queue fills the memory.
  */
-const queuedMessagesMax = 65_536
+const maxQueuedMessages = 65_536
 /**
  * After this many messages of a call, the next one waits for a timer. Messages are handed over in microtasks, so without these pauses two
  * sides that answer each other at once would keep all timers and sockets of the process waiting.
@@ -85,7 +85,7 @@ class Pipe<T> {
 
   write(message: T): boolean {
     if (this.#isEnded || this.#isDropped) return true
-    if (this.#queue.length >= queuedMessagesMax) {
+    if (this.#queue.length >= maxQueuedMessages) {
       this.#overflow()
       return true
     }
@@ -206,7 +206,7 @@ export class InProcessStream implements RpcCallStream<unknown, unknown> {
       this.endNow(
         new RpcStatusError(
           rpcStatus.resourceExhausted,
-          `${queuedMessagesMax} messages of a stream are waiting to be read`,
+          `${maxQueuedMessages} messages of a stream are waiting to be read`,
         ),
       )
     const pace: Pace = { messageCount: 0 }

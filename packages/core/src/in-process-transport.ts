@@ -21,9 +21,9 @@ export interface InProcessTransportDeps {
 
 export interface InProcessTransportOptions {
   /** Most messages that may wait for one store; more are dropped. Default 8192, as TiKV's `raft-client-queue-size`. */
-  readonly queueCountMax?: number
+  readonly maxQueueCount?: number
   /** Most snapshots that a store sends at a time, and most that it receives. Default 32, as TiKV's `concurrent-send-snap-limit`. */
-  readonly snapshotCountMax?: number
+  readonly maxSnapshotCount?: number
 }
 
 const inProcessTransportDepsCheck = is.object<InProcessTransportDeps>({
@@ -31,8 +31,8 @@ const inProcessTransportDepsCheck = is.object<InProcessTransportDeps>({
   schedule: is.optional(is.function),
 })
 const inProcessTransportOptionsCheck = is.options<InProcessTransportOptions>({
-  queueCountMax: is.nonNegative,
-  snapshotCountMax: is.nonNegative,
+  maxQueueCount: is.nonNegative,
+  maxSnapshotCount: is.nonNegative,
 })
 
 /** Connects stores of this process. Messages are passed on as they are, without a copy. */
@@ -45,7 +45,7 @@ export class InProcessNetwork {
     checkArgument('deps', deps, inProcessTransportDepsCheck)
     checkArgument('options', options, inProcessTransportOptionsCheck)
     this.#deps = deps
-    this.#options = { queueCountMax: options.queueCountMax ?? 8192, snapshotCountMax: options.snapshotCountMax ?? 32 }
+    this.#options = { maxQueueCount: options.maxQueueCount ?? 8192, maxSnapshotCount: options.maxSnapshotCount ?? 32 }
   }
 
   /** Makes the transport of a store. Others reach the store from the transport's `start` to its `close`; then it may be connected anew. */
@@ -97,7 +97,7 @@ class Side implements Transport {
 
   send(to: StoreId, _regionId: RegionId, message: Uint8Array): boolean {
     let queue = this.#queues.get(to)
-    if (this.#isClosed || this.#receiver === undefined || (queue?.length ?? 0) >= this.#options.queueCountMax) {
+    if (this.#isClosed || this.#receiver === undefined || (queue?.length ?? 0) >= this.#options.maxQueueCount) {
       this.#droppedCount++
       return false
     }
@@ -146,7 +146,7 @@ class Side implements Transport {
   ): Promise<SnapshotOutcome> {
     if (this.#isClosed || this.#receiver === undefined) return 'closed'
     // Counted before the first `await`, so that two callers cannot both get the last place.
-    if (this.#sendingCount >= this.#options.snapshotCountMax) return 'busy'
+    if (this.#sendingCount >= this.#options.maxSnapshotCount) return 'busy'
     this.#sendingCount++
     try {
       await new Promise<void>((resolve) => this.#schedule(resolve))
@@ -156,7 +156,7 @@ class Side implements Transport {
         this.#tellUnreachable(to)
         return 'unreachable'
       }
-      if (target.#receivingCount >= this.#options.snapshotCountMax) return 'busy'
+      if (target.#receivingCount >= this.#options.maxSnapshotCount) return 'busy'
       return await this.#handOver(target, header, content)
     } finally {
       this.#sendingCount--

@@ -45,11 +45,11 @@ export {
   CompressedBlockError,
   type CompressedBlockFault,
   type Compressor,
-  compressorRawBytesMax,
+  maxCompressorRawBytes,
 } from './compressor.ts'
 export { AssertionError, ClosedError, StrataError } from './errors.ts'
 export { fromEscapedText, InvalidEscapeError, toEscapedText } from './escaped-text.ts'
-export { FieldBudget, messageFieldsMax, TooManyFieldsError } from './field-budget.ts'
+export { FieldBudget, maxMessageFields, TooManyFieldsError } from './field-budget.ts'
 export {
   type DirectoryEntry,
   type DiskSpace,

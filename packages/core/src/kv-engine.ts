@@ -122,7 +122,7 @@ export interface KvEngine extends EngineReader {
 /** A file of the engine is damaged. */
 export class EngineCorruptionError extends StrataError {
   readonly code = 'ENGINE_CORRUPTION'
-  /** The damaged file, or the engine's folder if the file is not known. */
+  /** The damaged file, or the engine's directory if the file is not known. */
   readonly path: string
   constructor(path: string, detail: string, options?: ErrorOptions) {
     super(`${path} is corrupted: ${detail}`, options)

@@ -45,10 +45,10 @@ export interface MemoryLocks {
   /** The lock on `key`. A lock is there until its removal has finished. @throws StaleCommandError, EpochNotMatchError */
   get(key: Uint8Array): MemoryLock | undefined
   /**
-   * The first `limitCount` locks in `[start, end)`, in key order. An empty `end` is unbounded.
+   * The first `limit` locks in `[start, end)`, in key order. An empty `end` is unbounded.
    * @throws StaleCommandError, EpochNotMatchError
    */
-  scan(start: Uint8Array, end: Uint8Array, limitCount: number): readonly LockedInMemory[]
+  scan(start: Uint8Array, end: Uint8Array, limit: number): readonly LockedInMemory[]
   /**
    * Takes all locks or none. A lock replaces an earlier one on its key. `refused`: there is no room, the region is being handed over, or it
    * has changed. The caller then writes its locks to the region, which also tells it what has changed.

@@ -191,8 +191,8 @@ export interface PlacementDriver {
   /** The region directly before the one that `regionByKey` finds. Resolves to `undefined` if there is none or if it is unknown. */
   regionBefore(key: Uint8Array): Promise<RegionWithLeader | undefined>
   regionById(id: RegionId): Promise<RegionWithLeader | undefined>
-  /** The first `limitCount` regions that overlap `[start, end)`, in key order; 0 = all. */
-  regionsInRange(start: Uint8Array, end: Uint8Array, limitCount: number): Promise<readonly RegionWithLeader[]>
+  /** The first `limit` regions that overlap `[start, end)`, in key order; 0 = all. */
+  regionsInRange(start: Uint8Array, end: Uint8Array, limit: number): Promise<readonly RegionWithLeader[]>
   /** Reserves `count` consecutive timestamps and returns the last. All are greater than those given out before, also before a restart. */
   timestamps(count: number): Promise<Timestamp>
   /**

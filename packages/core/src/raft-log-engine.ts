@@ -38,7 +38,7 @@ export interface RaftLogWriteOptions {
 
 export interface RaftLogReadOptions {
   /** Largest total size of the entries that are returned, in bytes. The first entry is returned even if it is larger. */
-  readonly bytesMax?: number
+  readonly maxBytes?: number
 }
 
 /** Selects values of a region by their keys. */
@@ -212,6 +212,6 @@ export const raftLogValueRangeCheck = is.options<RaftLogValueRange>({
   reverse: is.boolean,
 })
 /** Run-time check for arguments of type {@link RaftLogReadOptions}. */
-export const raftLogReadOptionsCheck = is.options<RaftLogReadOptions>({ bytesMax: is.nonNegative })
+export const raftLogReadOptionsCheck = is.options<RaftLogReadOptions>({ maxBytes: is.nonNegative })
 /** Run-time check for arguments of type {@link RaftLogWriteOptions}. */
 export const raftLogWriteOptionsCheck = is.object<RaftLogWriteOptions>({ sync: is.boolean })

@@ -1,7 +1,7 @@
 import type { Clock, Instant, Timer } from './clock.ts'
 
 /** Longest delay that `setTimeout` can keep. With a longer one it fires at once. */
-const timeoutMsMax = 2 ** 31 - 1
+const maxTimeoutMs = 2 ** 31 - 1
 
 /** The machine's clocks and timers. No other source file may use them directly, so that tests can replace them. */
 export function systemClock(): Clock {
@@ -17,7 +17,7 @@ function startTimer(delayMs: number, fire: () => void): Timer {
   let handle = arm(delayMs)
 
   function arm(leftMs: number): ReturnType<typeof setTimeout> {
-    return setTimeout(check, Math.min(Math.ceil(leftMs), timeoutMsMax))
+    return setTimeout(check, Math.min(Math.ceil(leftMs), maxTimeoutMs))
   }
 
   // The delay may not be over yet: a timer of the machine can fire a fraction of a millisecond early, and a long delay takes several.

@@ -3,17 +3,17 @@ import { transportCompliance } from '@stratakv/core/compliance'
 import { simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 
-const queueCountMax = 64
-const snapshotCountMax = 4
+const maxQueueCount = 64
+const maxSnapshotCount = 4
 
 transportCompliance(
   { describe, it, expect },
   {
-    queueCountMax,
-    snapshotCountMax,
+    maxQueueCount,
+    maxSnapshotCount,
     async create() {
       const clock = simulatedClock()
-      const network = new InProcessNetwork({ clock }, { queueCountMax, snapshotCountMax })
+      const network = new InProcessNetwork({ clock }, { maxQueueCount, maxSnapshotCount })
       return {
         connect: async (storeId) => network.connect(storeId),
         settle: () => clock.advance(0),

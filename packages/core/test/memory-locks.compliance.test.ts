@@ -5,18 +5,18 @@ import { describe, expect, it } from 'vitest'
 // Tests the suite itself with a simple implementation that holds locks. The one in core never does, so most of the suite would not run.
 memoryLocksCompliance({ describe, it, expect }, { create: () => ({ locks: plainLocks(100), tooManyCount: 101 }) })
 
-function plainLocks(countMax: number): MemoryLocks {
+function plainLocks(maxCount: number): MemoryLocks {
   let entries: readonly LockedInMemory[] = []
   const without = (keys: readonly Uint8Array[]) =>
     entries.filter((entry) => !keys.some((key) => equalBytes(key, entry.key)))
   return {
     supports: { holds: true },
     get: (key) => entries.find((entry) => equalBytes(entry.key, key))?.lock,
-    scan: (start, end, limitCount) => entries.filter(({ key }) => keyInRange(key, start, end)).slice(0, limitCount),
+    scan: (start, end, limit) => entries.filter(({ key }) => keyInRange(key, start, end)).slice(0, limit),
     acquire(locks) {
       const taken = structuredClone(locks)
       const next = [...without(locks.map(({ key }) => key)), ...taken]
-      if (next.length > countMax) return 'refused'
+      if (next.length > maxCount) return 'refused'
       entries = next.sort((left, right) => compareBytes(left.key, right.key))
       return 'acquired'
     },

@@ -45,7 +45,7 @@ export function dashboardHttp(cluster: ClusterAccess, site?: Site): HttpHandler 
     const { method, path } = request
     if (path !== '/dashboard' && !path.startsWith('/dashboard/')) return undefined
     if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'only GET is served here\n')
-    // The pages name their files relative to their folder.
+    // The pages name their files relative to their directory.
     if (path === '/dashboard') return { ...textAnswer(308, ''), headers: { location: 'dashboard/' } }
     const name = path.slice('/dashboard/'.length)
     if (name.startsWith('api/')) return answerApi(cluster, name.slice('api/'.length), request)

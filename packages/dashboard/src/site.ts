@@ -35,15 +35,15 @@ const builtPages = fileURLToPath(new URL('site', import.meta.url))
 
 export const siteCheck = is.implementing('Site', 'answer')
 
-/** Reads the pages, less than 1 MiB. Browsers keep them and ask whether they have changed. A folder that does not exist has no files. */
-export async function openSite(folder = builtPages): Promise<Site> {
-  checkArgument('folder', folder, is.string)
-  const names = await readdir(folder).catch((error: NodeJS.ErrnoException) => {
+/** Reads the pages, less than 1 MiB. Browsers keep them and ask whether they have changed. A directory that does not exist has no files. */
+export async function openSite(directory = builtPages): Promise<Site> {
+  checkArgument('folder', directory, is.string)
+  const names = await readdir(directory).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return []
     throw error
   })
   const files = new Map(
-    await Promise.all(names.map(async (name) => [name, await openFile(join(folder, name))] as const)),
+    await Promise.all(names.map(async (name) => [name, await openFile(join(directory, name))] as const)),
   )
   return {
     answer(name, { headers }) {

@@ -19,10 +19,10 @@ async function ask(handle: HttpHandler, target: string, headers: Record<string, 
 }
 
 async function siteOf(files: Record<string, string>) {
-  const folder = await mkdtemp(join(tmpdir(), 'stratakv-site-'))
-  onTestFinished(() => rm(folder, { recursive: true }))
-  for (const [name, text] of Object.entries(files)) await writeFile(join(folder, name), text)
-  return openSite(folder)
+  const directory = await mkdtemp(join(tmpdir(), 'stratakv-site-'))
+  onTestFinished(() => rm(directory, { recursive: true }))
+  for (const [name, text] of Object.entries(files)) await writeFile(join(directory, name), text)
+  return openSite(directory)
 }
 
 describe('the pages', () => {

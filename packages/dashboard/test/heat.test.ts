@@ -64,7 +64,7 @@ describe('the model of a heat map', () => {
   it('adds up rows over time, and columns per minute', () => {
     expect([...model.rowSums]).toEqual([12, 40])
     expect([...model.columnSums]).toEqual([10, 0, 21])
-    expect(model).toMatchObject({ rateMax: 20, columns: [[10, 0], undefined, [1, 20]] })
+    expect(model).toMatchObject({ maxRate: 20, columns: [[10, 0], undefined, [1, 20]] })
   })
 
   it('lists the hottest ranges', () => {

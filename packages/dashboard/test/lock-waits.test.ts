@@ -19,8 +19,8 @@ describe('blockersOf', () => {
       wait('21', '20', 'x', 900),
     ]
     expect(blockersOf(waits)).toEqual([
-      { startTs: '10', behindCount: 3, waitedMsMax: 70, keys: ['a', 'c'] },
-      { startTs: '20', behindCount: 1, waitedMsMax: 900, keys: ['x'] },
+      { startTs: '10', behindCount: 3, maxWaitedMs: 70, keys: ['a', 'c'] },
+      { startTs: '20', behindCount: 1, maxWaitedMs: 900, keys: ['x'] },
     ])
   })
 

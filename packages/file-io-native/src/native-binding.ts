@@ -7,7 +7,7 @@ export interface NativeDisk {
   readonly hasRing: boolean
   readonly ringRefusal: string | null
   readonly hasDirect: boolean
-  readonly pendingCountMax: number
+  readonly maxPendingCount: number
   keepAlive(alive: boolean): void
   open(slot: number, path: string, mode: number): void
   isDirect(file: number): boolean
@@ -44,14 +44,14 @@ export const interfaceVersion = 1
 export type FoundBinding = { readonly binding: NativeBinding } | { readonly absence: string }
 
 /**
- * Loads the binary: the one that `npm run build:native` has built in this package's folder, or else the one in the package for this
+ * Loads the binary: the one that `npm run build:native` has built in this package's directory, or else the one in the package for this
  * platform, which npm installs as an optional dependency.
  */
-export function findBinding(packageFolder = installedFolder()): FoundBinding {
+export function findBinding(packageDirectory = installedDirectory()): FoundBinding {
   const target = platformTarget()
-  const built = fileURLToPath(new URL(`stratakv-file-io.${target}.node`, packageFolder))
+  const built = fileURLToPath(new URL(`stratakv-file-io.${target}.node`, packageDirectory))
   const published = `@stratakv/file-io-native-${target}`
-  const require = createRequire(packageFolder)
+  const require = createRequire(packageDirectory)
   const source = existsSync(built) ? built : published
   let binding: NativeBinding
   try {
@@ -67,8 +67,8 @@ export function findBinding(packageFolder = installedFolder()): FoundBinding {
   return acceptBinding(binding, target)
 }
 
-/** The folder of this package. This code may run from a bundle, whose own folder has no binaries. */
-function installedFolder(): URL {
+/** The directory of this package. This code may run from a bundle, whose own directory has no binaries. */
+function installedDirectory(): URL {
   try {
     const manifest = createRequire(import.meta.url).resolve('@stratakv/file-io-native/package.json')
     return new URL('./', pathToFileURL(manifest))

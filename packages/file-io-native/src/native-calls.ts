@@ -9,7 +9,7 @@ interface PendingCall {
 }
 
 /** Most outcomes that are read from Rust at a time. */
-const drainCountMax = 256
+const maxDrainCount = 256
 /** Numbers in the array for each outcome: the slot, 1 for a failure or else 0, and the answer. */
 const outcomeNumbers = 3
 
@@ -18,7 +18,7 @@ export class NativeCalls {
   readonly disk: NativeDisk
   readonly #pending: (PendingCall | undefined)[] = []
   readonly #freeSlots: number[] = []
-  readonly #outcomes = new Float64Array(drainCountMax * outcomeNumbers)
+  readonly #outcomes = new Float64Array(maxDrainCount * outcomeNumbers)
   #runningCount = 0
   #whenIdle: (() => void) | undefined
   #stopping: Promise<void> | undefined
@@ -39,7 +39,7 @@ export class NativeCalls {
     return new Promise((resolve, reject) => {
       if (this.#stopping !== undefined) throw new ClosedError('native file system')
       // Refused and not queued: a caller with thousands of running calls has a bug, which waiting here would hide.
-      if (this.#runningCount >= this.disk.pendingCountMax) throw new FileIoError(path, operation, 'EAGAIN')
+      if (this.#runningCount >= this.disk.maxPendingCount) throw new FileIoError(path, operation, 'EAGAIN')
       const slot = this.#freeSlots.pop() ?? this.#pending.length
       // Called before the slot is recorded: if it throws, no call has been started, and the caller gets the error.
       begin(slot)
@@ -69,7 +69,7 @@ export class NativeCalls {
     do {
       count = this.disk.drain(this.#outcomes)
       for (let index = 0; index < count; index++) this.#settle(index * outcomeNumbers)
-    } while (count === drainCountMax)
+    } while (count === maxDrainCount)
     if (this.#runningCount > 0) return
     this.disk.keepAlive(false)
     this.#whenIdle?.()

@@ -84,7 +84,7 @@ export function findNativeFileSystem(options: NativeFileSystemOptions = {}): Nat
 const modes: Readonly<Record<OpenMode, number>> = { read: 0, write: 1, create: 2, 'create-new': 3 }
 
 /**
- * Open files and the sync of a folder use Rust. All other calls go to `@stratakv/file-io`: they are rare, and a lock keeps two processes
+ * Open files and the sync of a directory use Rust. All other calls go to `@stratakv/file-io`: they are rare, and a lock keeps two processes
  * apart only if both take it in the same way.
  */
 class RustFileSystem implements NativeFileSystem {

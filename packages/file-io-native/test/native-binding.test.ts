@@ -6,7 +6,7 @@ import { NativeUnavailableError } from '@stratakv/file-io-native'
 import { expect, it } from 'vitest'
 import { acceptBinding, findBinding, interfaceVersion, platformTarget } from '../src/native-binding.ts'
 
-const packageFolder = join(import.meta.dirname, '..')
+const packageDirectory = join(import.meta.dirname, '..')
 const readJson = async (path: string) => JSON.parse(await readFile(path, 'utf8'))
 
 it('is absent, with the command that makes it, where nothing was built and nothing installed', () => {
@@ -17,12 +17,14 @@ it('is absent, with the command that makes it, where nothing was built and nothi
 })
 
 it('is absent, with the loader’s words, where the binary is broken', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'stratakv-binding-'))
+  const directory = await mkdtemp(join(tmpdir(), 'stratakv-binding-'))
   try {
-    await writeFile(join(folder, `stratakv-file-io.${platformTarget()}.node`), 'no binary')
-    expect(findBinding(pathToFileURL(`${folder}/`))).toEqual({ absence: expect.stringMatching(/cannot be loaded: ./) })
+    await writeFile(join(directory, `stratakv-file-io.${platformTarget()}.node`), 'no binary')
+    expect(findBinding(pathToFileURL(`${directory}/`))).toEqual({
+      absence: expect.stringMatching(/cannot be loaded: ./),
+    })
   } finally {
-    await rm(folder, { recursive: true })
+    await rm(directory, { recursive: true })
   }
 })
 
@@ -30,16 +32,16 @@ it('is absent, with the command that makes it anew, where it was built from othe
   const stale = { INTERFACE_VERSION: interfaceVersion + 1 } as unknown as Parameters<typeof acceptBinding>[0]
   expect(acceptBinding(stale, 'linux-x64-gnu')).toEqual({ absence: expect.stringMatching(/npm run build:native/) })
   // Both versions must be equal. Otherwise the binary is refused, and all tests that need it are skipped.
-  const rust = await readFile(join(packageFolder, 'native', 'src', 'binding.rs'), 'utf8')
+  const rust = await readFile(join(packageDirectory, 'native', 'src', 'binding.rs'), 'utf8')
   expect(rust).toContain(`INTERFACE_VERSION: u32 = ${interfaceVersion};`)
 })
 
 it('is laid out for publishing: one package a platform, each with the name that is looked for', async () => {
-  const { version, license, engines, napi } = await readJson(join(packageFolder, 'package.json'))
-  const platforms = await readdir(join(packageFolder, 'npm'))
+  const { version, license, engines, napi } = await readJson(join(packageDirectory, 'package.json'))
+  const platforms = await readdir(join(packageDirectory, 'npm'))
   expect(platforms.length).toBe(napi.targets.length)
   for (const platform of platforms) {
-    const manifest = await readJson(join(packageFolder, 'npm', platform, 'package.json'))
+    const manifest = await readJson(join(packageDirectory, 'npm', platform, 'package.json'))
     const binary = `${napi.binaryName}.${platform}.node`
     expect(manifest).toMatchObject({
       name: `@stratakv/file-io-native-${platform}`,

@@ -60,7 +60,7 @@ export interface NativeDiskUnderTest {
   dispose(): Promise<void>
 }
 
-/** Makes an empty temporary folder and opens a file system for it. */
+/** Makes an empty temporary directory and opens a file system for it. */
 export async function nativeDisk(options: NativeFileSystemOptions = {}): Promise<NativeDiskUnderTest> {
   const root = await mkdtemp(join(tmpdir(), 'stratakv-native-'))
   const fs = openNativeFileSystem(options)

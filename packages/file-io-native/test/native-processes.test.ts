@@ -13,11 +13,11 @@ const node = [process.execPath, '--conditions=stratakv-source', '--import', load
 const program = (name: string) => fileURLToPath(new URL(`./child/${name}.ts`, import.meta.url))
 const backends = [...new Set(configurations.map(({ options }) => options.backend!))]
 
-let folder: string
+let directory: string
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'stratakv-native-'))
+  directory = await mkdtemp(join(tmpdir(), 'stratakv-native-'))
 })
-afterEach(() => rm(folder, { recursive: true, force: true }))
+afterEach(() => rm(directory, { recursive: true, force: true }))
 
 /** Runs a command and returns its output. @throws with the output if the command does not end with 0 */
 async function run(command: readonly string[]): Promise<string> {
@@ -27,13 +27,13 @@ async function run(command: readonly string[]): Promise<string> {
 describeNative('a process', () => {
   for (const backend of backends) {
     it(`ends by itself with a ${backend} file system that nobody closed`, async () => {
-      const said = await run([...node, program('synced-writer'), backend, join(folder, 'a'), '3'])
+      const said = await run([...node, program('synced-writer'), backend, join(directory, 'a'), '3'])
       expect(said).toMatch(/acknowledged 2\n$/)
     })
 
     it(`survives the end of workers whose ${backend} writes run, and its own`, async () => {
-      expect(await run([...node, program('writing-worker'), backend, folder, 'worker'])).toBe('two workers ended\n')
-      expect(await run([...node, program('writing-worker'), backend, folder, 'process'])).toBe('')
+      expect(await run([...node, program('writing-worker'), backend, directory, 'worker'])).toBe('two workers ended\n')
+      expect(await run([...node, program('writing-worker'), backend, directory, 'process'])).toBe('')
     })
   }
 })
@@ -46,10 +46,10 @@ const skipped = whyNot === undefined ? '' : ` (skipped: ${whyNot})`
 describeNative('by the system calls', () => {
   /** The process's system calls for its file, and the lines that it printed, in the order in which they ended. */
   async function trace(backend: string): Promise<string[]> {
-    const output = join(folder, 'trace')
+    const output = join(directory, 'trace')
     const calls = 'trace=pwritev,pwrite64,fdatasync,fsync,io_uring_enter,write'
     const tracer = ['strace', '-f', '-qq', '-o', output, '-e', calls, '-s', '40']
-    await run([...tracer, ...node, program('synced-writer'), backend, join(folder, 'a'), '6'])
+    await run([...tracer, ...node, program('synced-writer'), backend, join(directory, 'a'), '6'])
     const lines = (await readFile(output, 'utf8')).split('\n').map((line) => line.replace(/^\d+\s+/, ''))
     const ends = lines.flatMap((line) => {
       const said = /"(acknowledged \d+|backend [\w-]+)/.exec(line)

@@ -44,7 +44,7 @@ class NodeFileSystem implements FileSystem {
     checkArgument('mode', mode, openModeCheck)
     return typed(path, 'open', async () => {
       const handle = await open(path, openFlags[mode])
-      // Linux can open a folder for reading; only a read would fail.
+      // Linux can open a directory for reading; only a read would fail.
       if (mode === 'read' && (await handle.stat()).isDirectory()) {
         await handle.close()
         throw new FileIoError(path, 'open', 'EISDIR')
@@ -55,7 +55,7 @@ class NodeFileSystem implements FileSystem {
 
   async createDirectory(path: string): Promise<void> {
     checkArgument('path', path, is.string)
-    await typed(path, 'createDirectory', () => makeFolders(path))
+    await typed(path, 'createDirectory', () => makeDirectories(path))
   }
 
   async list(path: string): Promise<DirectoryEntry[]> {
@@ -100,7 +100,7 @@ class NodeFileSystem implements FileSystem {
       await body()
     } catch (error) {
       const errno = errnoOf(error)
-      // If `existing` is there, ENOENT means that the folder of `path` is missing.
+      // If `existing` is there, ENOENT means that the directory of `path` is missing.
       const other = errno === 'EEXIST' || (errno === 'ENOENT' && (await this.stat(existing)) !== undefined)
       throw typedError(error, other ? path : existing, operation)
     }
@@ -171,17 +171,17 @@ async function describe(parent: string, entry: Dirent): Promise<DirectoryEntry> 
 }
 
 /**
- * Creates a folder and its missing parents. It does not use the option `recursive` of `mkdir`, because Node 20 would then try for ever
- * where the system allows no folders, as in /proc.
+ * Creates a directory and its missing parents. It does not use the option `recursive` of `mkdir`, because Node 20 would then try for ever
+ * where the system allows no directories, as in /proc.
  */
-async function makeFolders(path: string): Promise<void> {
+async function makeDirectories(path: string): Promise<void> {
   try {
     await mkdir(path)
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     if (code === 'EEXIST' && (await stat(path)).isDirectory()) return
     if (code !== 'ENOENT' || dirname(path) === path) throw error
-    await makeFolders(dirname(path))
+    await makeDirectories(dirname(path))
     await mkdir(path)
   }
 }

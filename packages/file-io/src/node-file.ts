@@ -5,7 +5,7 @@ import { SizeGate } from './size-gate.ts'
 import { type FileWrites, systemWrites, writeFully } from './write-fully.ts'
 
 /** Most bytes in one read. Node allows less than 2^31, and Linux transfers at most 2^31 - 4096. */
-const readBytesMax = 2 ** 30
+const maxReadBytes = 2 ** 30
 
 const syncCheck = is.oneOf('data', 'all')
 
@@ -43,7 +43,7 @@ export class NodeFile implements File {
       let filled = 0
       // A read may also end early because of a signal or a size limit. Only 0 bytes mean the end of the file.
       while (filled < target.length) {
-        const length = Math.min(target.length - filled, readBytesMax)
+        const length = Math.min(target.length - filled, maxReadBytes)
         const { bytesRead } = await this.#handle.read(target, filled, length, offset + filled)
         if (bytesRead === 0) break
         filled += bytesRead

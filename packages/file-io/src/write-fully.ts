@@ -27,9 +27,9 @@ export const systemWrites: FileWrites = {
 }
 
 /** Most buffers in one writev: IOV_MAX of Linux and macOS. */
-const vectorCountMax = 1024
+const maxVectorCount = 1024
 /** Most bytes in one write. Node allows less than 2^31, and Linux transfers at most 2^31 - 4096. */
-const writeBytesMax = 2 ** 30
+const maxWriteBytes = 2 ** 30
 
 export interface FileWrite {
   readonly fd: number
@@ -60,8 +60,8 @@ export function writeFully(writes: FileWrites, { fd, path, chunks, offset }: Fil
     }
     const next = (): void => {
       if (pending.length === 0) resolve()
-      else if (pending.length > 1) writes.writev(fd, pending.slice(0, vectorCountMax), at, written)
-      else writes.write(fd, pending[0]!, 0, Math.min(pending[0]!.length, writeBytesMax), at, written)
+      else if (pending.length > 1) writes.writev(fd, pending.slice(0, maxVectorCount), at, written)
+      else writes.write(fd, pending[0]!, 0, Math.min(pending[0]!.length, maxWriteBytes), at, written)
     }
     next()
   })

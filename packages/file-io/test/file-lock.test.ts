@@ -13,17 +13,17 @@ const holder = fileURLToPath(new URL('./child/lock-holder.ts', import.meta.url))
 
 const canUnshare = spawnSync('unshare', ['-rn', 'true']).status === 0
 
-let folder: string
+let directory: string
 const children: ChildProcess[] = []
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'stratakv-lock-'))
+  directory = await mkdtemp(join(tmpdir(), 'stratakv-lock-'))
 })
 
 afterEach(async () => {
   for (const child of children.splice(0))
     if (child.exitCode === null && child.signalCode === null) child.kill('SIGKILL')
-  await rm(folder, { recursive: true, force: true })
+  await rm(directory, { recursive: true, force: true })
 })
 
 function startHolder(path: string, what: 'stay' | 'leave', wrapper: readonly string[] = []): ChildProcess {
@@ -41,7 +41,7 @@ async function untilLocked(child: ChildProcess): Promise<void> {
 
 describe('the lock between processes', () => {
   it('is refused with the holder’s process id, and given back when the holder is killed', async () => {
-    const path = join(folder, 'LOCK')
+    const path = join(directory, 'LOCK')
     const fs = createNodeFileSystem()
     const child = startHolder(path, 'stay')
     await untilLocked(child)
@@ -59,13 +59,13 @@ describe('the lock between processes', () => {
   })
 
   it.runIf(canUnshare)('excludes a process in another network namespace', async () => {
-    const path = join(folder, 'LOCK')
+    const path = join(directory, 'LOCK')
     await untilLocked(startHolder(path, 'stay', ['unshare', '-rn']))
     await expect(createNodeFileSystem().lock(path)).rejects.toBeInstanceOf(FileLockedError)
   })
 
   it('does not keep its process alive', async () => {
-    const child = startHolder(join(folder, 'LOCK'), 'leave')
+    const child = startHolder(join(directory, 'LOCK'), 'leave')
     const gone = once(child, 'exit')
     await untilLocked(child)
     expect(await gone).toEqual([0, null])
@@ -73,16 +73,16 @@ describe('the lock between processes', () => {
 
   it('is one lock by whatever path the file is reached', async () => {
     const fs = createNodeFileSystem()
-    await mkdir(join(folder, 'data'))
-    const lock = await fs.lock(join(folder, 'data', 'LOCK'))
-    await rename(join(folder, 'data'), join(folder, 'moved'))
-    await expect(fs.lock(join(folder, 'moved', 'LOCK'))).rejects.toBeInstanceOf(FileLockedError)
+    await mkdir(join(directory, 'data'))
+    const lock = await fs.lock(join(directory, 'data', 'LOCK'))
+    await rename(join(directory, 'data'), join(directory, 'moved'))
+    await expect(fs.lock(join(directory, 'moved', 'LOCK'))).rejects.toBeInstanceOf(FileLockedError)
     await lock.release()
   })
 
   it('does not wipe the name of the next holder when released twice', async () => {
     const fs = createNodeFileSystem()
-    const path = join(folder, 'LOCK')
+    const path = join(directory, 'LOCK')
     const first = await fs.lock(path)
     await first.release()
     const second = await fs.lock(path)

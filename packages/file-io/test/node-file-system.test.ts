@@ -7,18 +7,18 @@ import { createNodeFileSystem } from '@stratakv/file-io'
 import { countingFileSystem } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
-let folder: string
+let directory: string
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'stratakv-file-io-'))
+  directory = await mkdtemp(join(tmpdir(), 'stratakv-file-io-'))
 })
 
-afterEach(() => rm(folder, { recursive: true, force: true }))
+afterEach(() => rm(directory, { recursive: true, force: true }))
 
 describe('errors', () => {
   it('keep what the system said as their cause', async () => {
     const error = await createNodeFileSystem()
-      .open(join(folder, 'missing'), 'read')
+      .open(join(directory, 'missing'), 'read')
       .catch((caught: unknown) => caught)
     expect(error).toBeInstanceOf(FileNotFoundError)
     expect((error as FileNotFoundError).cause).toMatchObject({ code: 'ENOENT', syscall: 'open' })
@@ -26,15 +26,15 @@ describe('errors', () => {
 
   it('name the operation and the errno when there is no better class', async () => {
     const fs = createNodeFileSystem()
-    await fs.createDirectory(join(folder, 'sub'))
-    const error = await fs.remove(join(folder, 'sub')).catch((caught: unknown) => caught)
+    await fs.createDirectory(join(directory, 'sub'))
+    const error = await fs.remove(join(directory, 'sub')).catch((caught: unknown) => caught)
     expect(error).toBeInstanceOf(FileIoError)
-    expect(error).toMatchObject({ operation: 'remove', path: join(folder, 'sub') })
+    expect(error).toMatchObject({ operation: 'remove', path: join(directory, 'sub') })
     expect(['EISDIR', 'EPERM']).toContain((error as FileIoError).errno)
   })
 
   it('name the argument where the caller passes what no file has', async () => {
-    const file = await createNodeFileSystem().open(join(folder, 'a'), 'create')
+    const file = await createNodeFileSystem().open(join(directory, 'a'), 'create')
     const calls = [
       () => file.readAt(new Uint8Array(1), -1),
       () => file.writeAt([], 0.5),
@@ -54,12 +54,12 @@ it.runIf(process.platform === 'linux')('a folder that the system refuses to make
 describe('list', () => {
   it('counts a link as what it leads to, and anything else that is no folder as a file', async () => {
     const fs = createNodeFileSystem()
-    await fs.createDirectory(join(folder, 'real'))
-    await symlink(join(folder, 'real'), join(folder, 'to-folder'))
-    await symlink(join(folder, 'nowhere'), join(folder, 'to-nothing'))
+    await fs.createDirectory(join(directory, 'real'))
+    await symlink(join(directory, 'real'), join(directory, 'to-folder'))
+    await symlink(join(directory, 'nowhere'), join(directory, 'to-nothing'))
     const server = createServer()
-    await new Promise<void>((resolve) => server.listen(join(folder, 'socket'), resolve))
-    expect(await fs.list(folder)).toEqual([
+    await new Promise<void>((resolve) => server.listen(join(directory, 'socket'), resolve))
+    expect(await fs.list(directory)).toEqual([
       { name: 'real', kind: 'directory' },
       { name: 'socket', kind: 'file' },
       { name: 'to-folder', kind: 'directory' },
@@ -72,8 +72,8 @@ describe('list', () => {
 describe('the seam’s own counters', () => {
   it('show one fdatasync before each acknowledgement, and the folder synced for a new name', async () => {
     const fs = countingFileSystem(createNodeFileSystem())
-    const file = await fs.open(join(folder, 'log'), 'create-new')
-    await fs.syncDirectory(folder)
+    const file = await fs.open(join(directory, 'log'), 'create-new')
+    await fs.syncDirectory(directory)
     for (let record = 0; record < 3; record++) {
       await file.append([new Uint8Array(100)])
       await file.sync('data')
@@ -93,7 +93,7 @@ describe('the seam’s own counters', () => {
 describe('large transfers', () => {
   it('go through in many partial steps without a gap', async () => {
     const fs = createNodeFileSystem()
-    const file = await fs.open(join(folder, 'big'), 'create')
+    const file = await fs.open(join(directory, 'big'), 'create')
     // 12 MiB in chunks of different lengths, which take several system calls.
     const chunks = Array.from({ length: 3_333 }, (_, index) => new Uint8Array(3_700 + (index % 7)).fill(index))
     await file.writeAt(chunks, 3)

@@ -128,17 +128,17 @@ describe('a synced write', () => {
   it.runIf(process.platform === 'linux')(
     'goes to the open file, also when its name belongs to another one',
     async () => {
-      const folder = await mkdtemp(join(tmpdir(), 'stratakv-file-io-'))
+      const directory = await mkdtemp(join(tmpdir(), 'stratakv-file-io-'))
       const fs = createNodeFileSystem()
-      const file = await fs.open(join(folder, 'old'), 'create-new')
+      const file = await fs.open(join(directory, 'old'), 'create-new')
       await file.writeAt([Uint8Array.of(1)], 0, 'data')
-      await fs.rename(join(folder, 'old'), join(folder, 'new'))
-      await (await fs.open(join(folder, 'old'), 'create-new')).close()
+      await fs.rename(join(directory, 'old'), join(directory, 'new'))
+      await (await fs.open(join(directory, 'old'), 'create-new')).close()
       await file.writeAt([Uint8Array.of(2)], 1, 'data')
       await file.close()
-      expect([...(await readFile(join(folder, 'new')))]).toEqual([1, 2])
-      expect((await readFile(join(folder, 'old'))).length).toBe(0)
-      await rm(folder, { recursive: true })
+      expect([...(await readFile(join(directory, 'new')))]).toEqual([1, 2])
+      expect((await readFile(join(directory, 'old'))).length).toBe(0)
+      await rm(directory, { recursive: true })
     },
   )
 

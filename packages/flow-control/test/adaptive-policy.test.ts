@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { AdaptivePolicy, noLimits } from '../src/index.ts'
 import { meanBytes, runLoad, swing } from './support/load-run.ts'
 
-const thresholds = { beginsAtFiles: 6, level0FilesMax: 10 }
+const thresholds = { beginsAtFiles: 6, maxLevel0Files: 10 }
 const unlimited = Number.POSITIVE_INFINITY
 
 /** A tree whose levels are as full as they get. */
@@ -84,7 +84,7 @@ describe('adaptive policy', () => {
 
   it('finds its speed when a store starts with a debt, and does not stop clients meanwhile', () => {
     const tree = grownTree(disks[1]!)
-    while (tree.debts()[0]!.level0Files < thresholds.level0FilesMax) {
+    while (tree.debts()[0]!.level0Files < thresholds.maxLevel0Files) {
       for (let bytes = 0; bytes < MiB(1) && tree.write(4096); bytes += 4096);
       tree.advance(100)
     }
@@ -129,7 +129,7 @@ describe('adaptive policy', () => {
       policy,
       offeredBytes: () => MiB(3),
       onSecond(second) {
-        if (second === 600) policy.thresholds = { beginsAtFiles: 4, level0FilesMax: 6 }
+        if (second === 600) policy.thresholds = { beginsAtFiles: 4, maxLevel0Files: 6 }
       },
     })
     expect(peakOf(300, 600)).toBeGreaterThan(6)

@@ -126,7 +126,7 @@ describe('flow controller', () => {
 
   it('keeps the last thousand steps with their causes', async () => {
     const tree = new CompactingTree({ memtableBytes: MiB(4), bytesPerSecond: MiB(10) })
-    const policy = new AdaptivePolicy({ beginsAtFiles: 6, level0FilesMax: 10 })
+    const policy = new AdaptivePolicy({ beginsAtFiles: 6, maxLevel0Files: 10 })
     const steps: string[] = []
     const deps = {
       signals: tree,

@@ -4,7 +4,7 @@ import { type RpcStatusCode, RpcStatusError, rpcStatus } from '@stratakv/core'
 /** How a call ended: OK, or an error. */
 export type Outcome = 'ok' | RpcStatusError
 
-const codeMax = 16
+const maxCode = 16
 
 /** The outcome in the trailers, or `undefined` when they carry none. */
 export function outcomeOf(trailers: IncomingHttpHeaders): Outcome | undefined {
@@ -12,7 +12,7 @@ export function outcomeOf(trailers: IncomingHttpHeaders): Outcome | undefined {
   if (typeof text !== 'string') return undefined
   const code = Number(text)
   if (code === 0) return 'ok'
-  const isKnown = Number.isInteger(code) && code > 0 && code <= codeMax
+  const isKnown = Number.isInteger(code) && code > 0 && code <= maxCode
   const message = trailers['grpc-message']
   return new RpcStatusError(
     isKnown ? (code as RpcStatusCode) : rpcStatus.unknown,

@@ -7,7 +7,7 @@ export interface WaitingCall {
 }
 
 /** Most calls that run in one turn of the event loop. A busy server gets fewer in a turn, because so many take it several milliseconds. */
-const turnCallsMax = 64
+const maxTurnCalls = 64
 
 /**
  * Runs the handlers of unary calls, a limited number in each turn of the event loop. Further calls wait until the server has read what has
@@ -32,7 +32,7 @@ export class CallTurns {
   /** Runs the call now or later. Calls run in the order of `add`. */
   add(call: WaitingCall): void {
     if (this.#runCount === 0) this.#schedule(this.#next)
-    if (this.#runCount < turnCallsMax && this.#waiting.length === 0) {
+    if (this.#runCount < maxTurnCalls && this.#waiting.length === 0) {
       this.#runCount++
       call.run()
     } else {
@@ -44,7 +44,7 @@ export class CallTurns {
     this.#runCount = 0
     if (this.#waiting.length === 0) return
     let doneCount = 0
-    while (doneCount < this.#waiting.length && this.#runCount < turnCallsMax) {
+    while (doneCount < this.#waiting.length && this.#runCount < maxTurnCalls) {
       const call = this.#waiting[doneCount++]!
       if (!call.isWanted) continue
       this.#runCount++

@@ -16,13 +16,13 @@ import { brokenText } from './shut-down.ts'
 /** State that all calls of one channel share. */
 export interface ChannelContext {
   readonly clock: Clock
-  readonly messageBytesMax: number
+  readonly maxMessageBytes: number
   readonly running: Set<ChannelCall<never, unknown>>
 }
 
 const userAgent = 'grpc-node-stratakv'
 /** Longest `grpc-timeout`: the protocol allows 8 digits, which is about 27 hours in milliseconds. */
-const timeoutMsMax = 99_999_999
+const maxTimeoutMs = 99_999_999
 
 /** One call, from its request headers to its status. Subclasses say how messages are sent and received. */
 export abstract class ChannelCall<Req, Res> implements SessionTaker {
@@ -38,7 +38,7 @@ export abstract class ChannelCall<Req, Res> implements SessionTaker {
   constructor(method: MethodDefinition<Req, Res>, context: ChannelContext, options: RpcCallOptions | undefined) {
     this.method = method
     this.context = context
-    this.reader = new FrameReader(context.messageBytesMax, refuseCompressed)
+    this.reader = new FrameReader(context.maxMessageBytes, refuseCompressed)
     this.#options = options
   }
 
@@ -169,7 +169,7 @@ export abstract class ChannelCall<Req, Res> implements SessionTaker {
     const { timeoutMs, metadata } = this.#options ?? {}
     return {
       ...metadata,
-      ...(timeoutMs === undefined ? {} : { 'grpc-timeout': `${Math.ceil(Math.min(timeoutMs, timeoutMsMax))}m` }),
+      ...(timeoutMs === undefined ? {} : { 'grpc-timeout': `${Math.ceil(Math.min(timeoutMs, maxTimeoutMs))}m` }),
       ':method': 'POST',
       ':path': this.method.path,
       'content-type': 'application/grpc',

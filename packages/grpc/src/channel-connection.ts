@@ -29,8 +29,8 @@ export interface ConnectionOptions {
   readonly connectMs: number
   readonly keepaliveMs: number
   readonly keepaliveTimeoutMs: number
-  readonly reconnectMsMin: number
-  readonly reconnectMsMax: number
+  readonly minReconnectMs: number
+  readonly maxReconnectMs: number
 }
 
 /** Gets either a session to send on, or the reason why there is none. */
@@ -99,8 +99,8 @@ export class ChannelConnection {
       this.#connecting = undefined
       timer.cancel()
       attempt.socket?.destroy()
-      const { reconnectMsMin, reconnectMsMax } = this.#options
-      const waitMs = Math.min(reconnectMsMax, reconnectMsMin * backoffFactor ** this.#failureCount)
+      const { minReconnectMs, maxReconnectMs } = this.#options
+      const waitMs = Math.min(maxReconnectMs, minReconnectMs * backoffFactor ** this.#failureCount)
       this.#failureCount++
       this.#lastFailure = error
       // Up to a fifth of the wait is random, so that the clients of a restarted store do not all come back at the same moment.

@@ -43,7 +43,7 @@ export interface GrpcRpcOptions {
   /**
    * Longest answer in bytes. A longer one ends its call with RESOURCE_EXHAUSTED. Default 256 MiB, because PD's lists of regions are long.
    */
-  readonly messageBytesMax?: number
+  readonly maxMessageBytes?: number
   /** Longest wait for a connection, including the TLS handshake. Default 5 s. */
   readonly connectMs?: number
   /** A connection that has been silent for this long is pinged. Default 10 s, as in client-go. */
@@ -54,9 +54,9 @@ export interface GrpcRpcOptions {
    * Wait after the first failed attempt to connect. Each further wait is 1.6 times longer. Calls made meanwhile fail at once. Default 100
    * ms.
    */
-  readonly reconnectMsMin?: number
+  readonly minReconnectMs?: number
   /** Longest wait between two attempts to connect. Default 3 s: a store that restarts is back within seconds. */
-  readonly reconnectMsMax?: number
+  readonly maxReconnectMs?: number
   /** Encrypts all connections. Absent: cleartext. */
   readonly security?: ChannelSecurityOptions
 }
@@ -64,12 +64,12 @@ export interface GrpcRpcOptions {
 /** Validates optional {@link GrpcRpcOptions}, for `checkArgument` of `@stratakv/core`. */
 export const validGrpcRpcOptions = is.options<GrpcRpcOptions>({
   connectionsPerAddress: is.integer(1, 1024),
-  messageBytesMax: is.integer(1),
+  maxMessageBytes: is.integer(1),
   connectMs: is.number(1),
   keepaliveMs: is.number(1),
   keepaliveTimeoutMs: is.number(1),
-  reconnectMsMin: is.number(0),
-  reconnectMsMax: is.number(0),
+  minReconnectMs: is.number(0),
+  maxReconnectMs: is.number(0),
   security: validChannelSecurity,
 })
 
@@ -84,12 +84,12 @@ const validCallOptions = is.options<RpcCallOptions>({
 
 const defaults: Required<Omit<GrpcRpcOptions, 'security'>> = {
   connectionsPerAddress: 1,
-  messageBytesMax: 256 * 1024 ** 2,
+  maxMessageBytes: 256 * 1024 ** 2,
   connectMs: 5000,
   keepaliveMs: 10_000,
   keepaliveTimeoutMs: 3000,
-  reconnectMsMin: 100,
-  reconnectMsMax: 3000,
+  minReconnectMs: 100,
+  maxReconnectMs: 3000,
 }
 
 /** Makes an `Rpc` over gRPC. Connections are made when first needed and kept until `close`. */
@@ -118,7 +118,7 @@ class GrpcRpc implements Rpc {
     this.#options = options
     this.#context = {
       clock: deps.clock,
-      messageBytesMax: options.messageBytesMax,
+      maxMessageBytes: options.maxMessageBytes,
       running: new Set<ChannelCall<never, unknown>>(),
     }
   }

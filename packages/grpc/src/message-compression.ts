@@ -31,14 +31,14 @@ export const refuseCompressed: Decompress = () => {
 }
 
 function unzipWith(unzip: (bytes: Uint8Array, options: ZlibOptions) => Buffer): Decompress {
-  return (message, bytesMax) => {
+  return (message, maxBytes) => {
     try {
       // zlib does not accept 0 as a limit.
-      return unzip(message, { maxOutputLength: Math.max(bytesMax, 1) })
+      return unzip(message, { maxOutputLength: Math.max(maxBytes, 1) })
     } catch (cause) {
       const { code, message: detail } = cause as NodeJS.ErrnoException
       throw code === 'ERR_BUFFER_TOO_LARGE'
-        ? new RpcStatusError(rpcStatus.resourceExhausted, `a message has more than the ${bytesMax} bytes allowed`)
+        ? new RpcStatusError(rpcStatus.resourceExhausted, `a message has more than the ${maxBytes} bytes allowed`)
         : new RpcStatusError(rpcStatus.internal, `a message cannot be decompressed: ${detail}`, { cause })
     }
   }

@@ -4,15 +4,15 @@ import { objectBytes } from './request-memory.ts'
 /** Prefix of each message: one byte for compression, four for the length (gRPC over HTTP/2, "Length-Prefixed-Message"). */
 const prefixBytes = 5
 /** Up to this size, copying a message behind its prefix is cheaper than a second write. */
-const copyBytesMax = 64 * 1024
+const maxCopyBytes = 64 * 1024
 const noBytes = Buffer.alloc(0)
 
-/** Undoes the compression of one message. @throws RpcStatusError if it cannot, or if the result has more than `bytesMax` bytes */
-export type Decompress = (message: Uint8Array, bytesMax: number) => Uint8Array
+/** Undoes the compression of one message. @throws RpcStatusError if it cannot, or if the result has more than `maxBytes` bytes */
+export type Decompress = (message: Uint8Array, maxBytes: number) => Uint8Array
 
 /** A message with its prefix, as gRPC sends it. A large message is not copied: the prefix and the message are then two parts. */
 export function frameMessage(message: Uint8Array): readonly Buffer[] {
-  const isCopied = message.length <= copyBytesMax
+  const isCopied = message.length <= maxCopyBytes
   const head = Buffer.allocUnsafe(isCopied ? prefixBytes + message.length : prefixBytes)
   head[0] = 0
   head.writeUInt32BE(message.length, 1)
@@ -23,7 +23,7 @@ export function frameMessage(message: Uint8Array): readonly Buffer[] {
 
 /** Cuts a byte stream into messages. */
 export class FrameReader {
-  readonly #messageBytesMax: number
+  readonly #maxMessageBytes: number
   readonly #decompress: Decompress
   /** The first bytes that are held. */
   #bytes: Buffer = noBytes
@@ -34,8 +34,8 @@ export class FrameReader {
   #wantedBytes = 0
 
   /** @param decompress used for messages that are marked as compressed */
-  constructor(messageBytesMax: number, decompress: Decompress) {
-    this.#messageBytesMax = messageBytesMax
+  constructor(maxMessageBytes: number, decompress: Decompress) {
+    this.#maxMessageBytes = maxMessageBytes
     this.#decompress = decompress
   }
 
@@ -80,15 +80,15 @@ export class FrameReader {
     this.#bytes = bytes.length === end ? (this.#more.shift() ?? noBytes) : bytes.subarray(end)
     this.#byteCount -= end
     this.#wantedBytes = 0
-    return isCompressed ? this.#decompress(message, this.#messageBytesMax) : message
+    return isCompressed ? this.#decompress(message, this.#maxMessageBytes) : message
   }
 
   #messageBytes(): number {
     const messageBytes = this.#joined(prefixBytes).readUInt32BE(1)
-    if (messageBytes <= this.#messageBytesMax) return messageBytes
+    if (messageBytes <= this.#maxMessageBytes) return messageBytes
     throw new RpcStatusError(
       rpcStatus.resourceExhausted,
-      `a message of ${messageBytes} bytes came, and ${this.#messageBytesMax} are allowed`,
+      `a message of ${messageBytes} bytes came, and ${this.#maxMessageBytes} are allowed`,
     )
   }
 

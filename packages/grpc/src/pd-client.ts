@@ -139,13 +139,13 @@ const validHeartbeat = is.having({ region: validRegion, leader: is.record })
 const timeoutMsDefault = 3000
 const budgetMsDefault = 10_000
 /** Regions asked for in one request when all are wanted. Keeps the answer below 4 MiB, which every gRPC client accepts. */
-const scanCountMax = 4096
+const maxScanCount = 4096
 /** Most ids that one call may ask for: the protocol's field has 32 bits. */
-const idCountMax = 2 ** 32 - 1
+const maxIdCount = 2 ** 32 - 1
 /** Most regions that one split may make: the protocol's field has 32 bits. The placement driver may set a lower limit. */
-const splitCountMax = 2 ** 32 - 1
+const maxSplitCount = 2 ** 32 - 1
 /** PD 6.1 gives one id per call. `allocateIds` fails when this many calls have not given enough consecutive ids. */
-const singleIdCallsMax = 10_000
+const maxSingleIdCalls = 10_000
 /** Key in PD's etcd under which TiDB and TiKV clients keep the transaction safe point, as decimal text. */
 const savedSafePointKey = '/tidb/store/gcworker/saved_safe_point'
 /** Time to live that means "never expires" in the protocol. */
@@ -240,10 +240,10 @@ export class PdClient implements PlacementDriver {
   }
 
   async allocateIds(count: number): Promise<number> {
-    checkCount('ids', count, idCountMax)
+    checkCount('ids', count, maxIdCount)
     let first = 0
     let runCount = 0
-    for (let calls = 0; calls < singleIdCallsMax; calls++) {
+    for (let calls = 0; calls < maxSingleIdCalls; calls++) {
       const reply = await this.#call(pdMethods.allocID, { count: count - runCount })
       // PD versions whose protocol has no `count` give one id and answer 0. If somebody else has taken ids in between, the run starts
       // again.
@@ -337,7 +337,7 @@ export class PdClient implements PlacementDriver {
 
   async askSplit(region: Region, count: number): Promise<readonly SplitIds[]> {
     checkArgument('region', region, validRegion)
-    checkCount('splits', count, splitCountMax)
+    checkCount('splits', count, maxSplitCount)
     const request = AskBatchSplitRequest.create({ region: regionToMessage(region), splitCount: count })
     const { ids } = await this.#call(pdMethods.askBatchSplit, request)
     return ids.map(({ newRegionId, newPeerIds }) => ({ regionId: newRegionId, peerIds: [...newPeerIds] }))
@@ -361,15 +361,15 @@ export class PdClient implements PlacementDriver {
   async regionsInRange(
     start: Uint8Array,
     end: Uint8Array,
-    limitCount: number,
+    limit: number,
     options?: PdCallOptions,
   ): Promise<readonly RegionWithLeader[]> {
     checkArgument('start', start, is.bytes)
     checkArgument('end', end, is.bytes)
-    checkArgument('limitCount', limitCount, unsigned)
+    checkArgument('limit', limit, unsigned)
     const found: RegionWithLeader[] = []
     for (let startKey = start; ; ) {
-      const wanted = limitCount === 0 ? scanCountMax : Math.min(scanCountMax, limitCount - found.length)
+      const wanted = limit === 0 ? maxScanCount : Math.min(maxScanCount, limit - found.length)
       const request = { startKey, endKey: end, limit: wanted }
       const { regions, regionMetas, leaders } = await this.#call(pdMethods.scanRegions, request, options)
       // PD before 4.0.10 fills only the parallel lists `regionMetas` and `leaders`.
@@ -378,7 +378,7 @@ export class PdClient implements PlacementDriver {
       const page = entries.map(withLeader).filter((each) => each !== undefined)
       found.push(...page)
       const lastKey = page.at(-1)?.region.endKey
-      const isAll = page.length < wanted || found.length === limitCount
+      const isAll = page.length < wanted || found.length === limit
       if (isAll || lastKey === undefined || lastKey.length === 0) return found
       startKey = lastKey
     }
@@ -516,9 +516,9 @@ function checkHeader(leader: PdLeader, header: ResponseHeader | undefined): void
   }
 }
 
-function checkCount(what: string, count: number, countMax: number): void {
+function checkCount(what: string, count: number, maxCount: number): void {
   if (typeof count !== 'number') checkArgument('count', count, unsigned)
-  if (!Number.isInteger(count) || count < 1 || count > countMax) throw new PdCountError(what, count, countMax)
+  if (!Number.isInteger(count) || count < 1 || count > maxCount) throw new PdCountError(what, count, maxCount)
 }
 
 /** When the leader is unknown, some replies have a peer without an id and others have no peer. */

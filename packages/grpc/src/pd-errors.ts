@@ -54,8 +54,8 @@ export class PdProtocolError extends StrataError {
 export class PdCountError extends StrataError {
   readonly code = 'PD_CLIENT_COUNT'
   readonly count: number
-  constructor(what: string, count: number, countMax: number) {
-    super(`${what}: ${count} is not a whole number from 1 to ${countMax}`)
+  constructor(what: string, count: number, maxCount: number) {
+    super(`${what}: ${count} is not a whole number from 1 to ${maxCount}`)
     this.count = count
   }
 }
@@ -63,7 +63,7 @@ export class PdCountError extends StrataError {
 /** Too many callers already wait for timestamps. */
 export class PdBusyError extends StrataError {
   readonly code = 'PD_CLIENT_BUSY'
-  constructor(waitingMax: number) {
-    super(`${waitingMax} callers wait for timestamps`)
+  constructor(maxWaiting: number) {
+    super(`${maxWaiting} callers wait for timestamps`)
   }
 }

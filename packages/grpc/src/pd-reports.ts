@@ -36,7 +36,7 @@ export interface PdReportsListener {
 
 /** Shortest time between two calls of `onRenewed`, and between two attempts to find a leader for it. */
 const renewMs = 250
-const renewMsMax = 2000
+const maxRenewMs = 2000
 
 /**
  * Sends region reports over one stream, as PD expects them. PD does not confirm them, so a report counts as made once it has been sent.
@@ -118,8 +118,8 @@ export class PdRegionReports {
   #renewLater(): void {
     if (this.#listener === undefined || this.#isClosed || this.#renewal !== undefined) return
     // A placement driver that ends every stream soon, for example because its cluster is not bootstrapped, is asked less and less often.
-    const wasStable = this.#clock.now() - this.#openedAt >= renewMsMax
-    this.#renewWaitMs = wasStable ? renewMs : Math.min(renewMsMax, this.#renewWaitMs * 2)
+    const wasStable = this.#clock.now() - this.#openedAt >= maxRenewMs
+    this.#renewWaitMs = wasStable ? renewMs : Math.min(maxRenewMs, this.#renewWaitMs * 2)
     this.#renewal = this.#clock.after(this.#renewWaitMs, async () => {
       let isLed = true
       try {

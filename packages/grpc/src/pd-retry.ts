@@ -1,10 +1,10 @@
 import { type Clock, fraction, type Instant, type Random, RpcStatusError, rpcStatus } from '@stratakv/core'
 import { NoPdLeaderError, PdUnavailableError } from './pd-errors.ts'
 
-const waitMsMin = 50
-const waitMsMax = 1000
+const minWaitMs = 50
+const maxWaitMs = 1000
 /** While there is no leader, callers look for one this often, so that they find a new one within tens of milliseconds. */
-const electionWaitMsMax = 100
+const maxElectionWaitMs = 100
 
 /** True when another attempt, perhaps at another member, may succeed: nobody answered, or not in time, or it was not the leader. */
 export function isPassing(error: unknown): boolean {
@@ -36,8 +36,8 @@ export class RetryBudget {
 
   /** Waits before the next attempt. @throws PdUnavailableError when no time is left, RpcStatusError CANCELLED when the caller gives up */
   async wait(endpoints: readonly string[], cause: unknown, signal?: AbortSignal): Promise<void> {
-    const longestMs = cause instanceof NoPdLeaderError ? electionWaitMsMax : waitMsMax
-    const growing = Math.min(longestMs, waitMsMin * 2 ** Math.max(0, this.#retryCount - 1))
+    const longestMs = cause instanceof NoPdLeaderError ? maxElectionWaitMs : maxWaitMs
+    const growing = Math.min(longestMs, minWaitMs * 2 ** Math.max(0, this.#retryCount - 1))
     // Half of the wait is random, so that the clients of a cluster do not all come back at the same moment.
     const waitMs = this.#retryCount === 0 ? 0 : growing * (0.5 + fraction(this.#random) / 2)
     this.#retryCount++

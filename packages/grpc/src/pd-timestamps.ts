@@ -19,13 +19,13 @@ import type { PdLeader, PdMembers } from './pd-members.ts'
 import { callerGaveUp, isPassing, RetryBudget } from './pd-retry.ts'
 
 /** Callers that may wait at the same time. Further ones are refused with PdBusyError. */
-const waitingMax = 100_000
+const maxWaiting = 100_000
 /** Callers are combined into one request up to this many timestamps, as PD's own proxies do. A single caller may ask for more. */
-const batchTimestampsMax = 10_000
+const maxBatchTimestamps = 10_000
 /** Requests under way at the same time: enough to hide a round trip, few enough for batches to form behind them. */
-const inFlightMax = 4
+const maxInFlight = 4
 /** Most timestamps that one caller may ask for. They all have to fit into one millisecond of the placement driver's clock. */
-const countMax = logicalCount - 1
+const maxCount = logicalCount - 1
 /** Requests are looked at this often. One that is older makes the client ask whether its leader still leads. */
 const watchMs = 250
 
@@ -93,11 +93,11 @@ export class PdTimestamps {
   /** Resolves to the last of `count` consecutive timestamps. Callers are served in the order of their calls. */
   take(count: number, signal?: AbortSignal): Promise<Timestamp> {
     if (this.#isClosed) return Promise.reject(new ClosedError('placement driver client'))
-    if (!Number.isInteger(count) || count < 1 || count > countMax) {
-      return Promise.reject(new PdCountError('timestamps', count, countMax))
+    if (!Number.isInteger(count) || count < 1 || count > maxCount) {
+      return Promise.reject(new PdCountError('timestamps', count, maxCount))
     }
     if (signal?.aborted) return Promise.reject(callerGaveUp(signal))
-    if (this.#waiting.length >= waitingMax) return Promise.reject(new PdBusyError(waitingMax))
+    if (this.#waiting.length >= maxWaiting) return Promise.reject(new PdBusyError(maxWaiting))
     return new Promise((resolve, reject) => {
       const giveUp = () => settle(waiter, () => reject(callerGaveUp(signal)))
       const waiter: Waiter = {
@@ -125,7 +125,7 @@ export class PdTimestamps {
   }
 
   #schedule(): void {
-    if (this.#isFlushScheduled || this.#inFlight.length >= inFlightMax) return
+    if (this.#isFlushScheduled || this.#inFlight.length >= maxInFlight) return
     this.#isFlushScheduled = true
     queueMicrotask(() => {
       this.#isFlushScheduled = false
@@ -141,7 +141,7 @@ export class PdTimestamps {
       return
     }
     const { call, leader } = this.#stream
-    while (this.#inFlight.length < inFlightMax) {
+    while (this.#inFlight.length < maxInFlight) {
       const batch = this.#nextBatch()
       if (batch === undefined) return
       this.#inFlight.push(batch)
@@ -156,7 +156,7 @@ export class PdTimestamps {
     let taken = 0
     for (const waiter of this.#waiting) {
       if (!waiter.isSettled) {
-        if (count > 0 && count + waiter.count > batchTimestampsMax) break
+        if (count > 0 && count + waiter.count > maxBatchTimestamps) break
         waiters.push(waiter)
         count += waiter.count
       }

@@ -1,21 +1,21 @@
-import { type Clock, type Instant, KiB, messageFieldsMax, RpcStatusError, rpcStatus } from '@stratakv/core'
+import { type Clock, type Instant, KiB, maxMessageFields, RpcStatusError, rpcStatus } from '@stratakv/core'
 
 /** Estimated heap for one decoded field or one received chunk: an object or a typed array, and its slot in a list. */
 export const objectBytes = 128
 
 /** Requests up to this size are always admitted, so that heartbeats and point reads go on. Limits on streams and commands bound their number. */
-const smallBytesMax = KiB(16)
+const maxSmallBytes = KiB(16)
 /**
  * A request may take this many times the memory that it leaves free, so the largest are rejected first (Choudhury and Hahne, "Dynamic queue
  * length thresholds for shared-memory packet switches").
  */
 const freeFactor = 4
 /** A request that is still incomplete after this long loses its memory when another request needs it. */
-const uploadMsMax = 10_000
+const maxUploadMs = 10_000
 
 /** The smallest limit under which the largest allowed request is admitted on an idle server. */
-export function defaultRequestBytesMax(receiveBytesMax: number): number {
-  return (receiveBytesMax + messageFieldsMax * objectBytes) * (1 + 1 / freeFactor)
+export function maxDefaultRequestBytes(maxReceiveBytes: number): number {
+  return (maxReceiveBytes + maxMessageFields * objectBytes) * (1 + 1 / freeFactor)
 }
 
 /** A call that holds an incomplete request. */
@@ -46,13 +46,13 @@ export class RequestMemory {
    * @throws RpcStatusError UNAVAILABLE, which clients retry, when it may not grow that much. It then still holds `fromBytes`.
    */
   resize(call: Upload, fromBytes: number, toBytes: number): void {
-    if (toBytes > smallBytesMax && toBytes > fromBytes && !this.#fits(fromBytes, toBytes)) {
+    if (toBytes > maxSmallBytes && toBytes > fromBytes && !this.#fits(fromBytes, toBytes)) {
       const error = new RpcStatusError(
         rpcStatus.unavailable,
         `requests in flight use ${this.#usedBytes} of ${this.#limitBytes} bytes of memory; retry later or send smaller batches`,
       )
       for (const [upload, since] of this.#uploads) {
-        if (this.#clock.now() - since < uploadMsMax || this.#fits(fromBytes, toBytes)) break
+        if (this.#clock.now() - since < maxUploadMs || this.#fits(fromBytes, toBytes)) break
         if (upload !== call) upload.evict(error)
       }
       if (!this.#fits(fromBytes, toBytes)) throw error

@@ -4,7 +4,7 @@ import { ByteQuota, type Clock, checkArgument, is, type MethodBinding, MiB } fro
 import { ActiveCalls } from './active-calls.ts'
 import { CallTurns } from './call-turns.ts'
 import { methodRoutes } from './method-routes.ts'
-import { defaultRequestBytesMax, RequestMemory } from './request-memory.ts'
+import { maxDefaultRequestBytes, RequestMemory } from './request-memory.ts'
 import type { ReportUnexpected } from './server-call.ts'
 import { ServerConnection } from './server-connection.ts'
 import type { ServerSecurity } from './server-security.ts'
@@ -33,16 +33,16 @@ export interface RpcServerOptions {
   /** 0 = any free port. */
   readonly port: number
   /** A larger request is refused with RESOURCE_EXHAUSTED before it is decoded. */
-  readonly receiveBytesMax: number
+  readonly maxReceiveBytes: number
   /**
    * Memory for the requests of all connections, in bytes: buffered, decompressed and decoded. When it runs short, the largest requests are
    * rejected with UNAVAILABLE. Default: just enough for the largest request that is allowed.
    */
-  readonly requestBytesMax?: number
+  readonly maxRequestBytes?: number
   /** Calls in flight on one connection; more wait in the client (HTTP/2 SETTINGS_MAX_CONCURRENT_STREAMS). */
-  readonly concurrentStreamsMax: number
+  readonly maxConcurrentStreams: number
   /** Most open connections. A further one replaces the connection that has sent the least. Absent: only the system's limit. */
-  readonly connectionCountMax?: number
+  readonly maxConnectionCount?: number
   /**
    * Limits for replies that clients ask for and do not read. Over a limit, unary calls of the connection are refused with UNAVAILABLE and
    * its streams are told to hold back. Default: 256 MiB in all, 64 MiB per connection.
@@ -63,14 +63,14 @@ const validDeps = is.object<RpcServerDeps>({
 const validOptions = is.object<RpcServerOptions>({
   host: is.nonEmptyString,
   port: is.integer(0, 65_535),
-  receiveBytesMax: is.number(1),
-  requestBytesMax: is.optional(is.number(1)),
-  concurrentStreamsMax: is.integer(1, 2 ** 32 - 1),
-  connectionCountMax: is.optional(is.number(1)),
+  maxReceiveBytes: is.number(1),
+  maxRequestBytes: is.optional(is.number(1)),
+  maxConcurrentStreams: is.integer(1, 2 ** 32 - 1),
+  maxConnectionCount: is.optional(is.number(1)),
   unreadReplies: is.optional(
     is.object<UnreadRepliesOptions>({
       total: is.satisfying('a ByteQuota', (value) => value instanceof ByteQuota),
-      connectionBytesMax: is.number(0),
+      maxConnectionBytes: is.number(0),
     }),
   ),
 })
@@ -89,8 +89,8 @@ export interface RpcServer {
   close(graceMs: number): Promise<void>
 }
 
-const unreadBytesMax = MiB(256)
-const unreadConnectionBytesMax = MiB(64)
+const maxUnreadBytes = MiB(256)
+const maxUnreadConnectionBytes = MiB(64)
 
 /**
  * An HTTP/1.1 connection is closed when it carries nothing for this long in the middle of a request or an answer. A profile of a minute is
@@ -107,14 +107,14 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
   checkArgument('deps', deps, validDeps)
   checkArgument('options', options, validOptions)
   const unread = new UnreadReplies(
-    options.unreadReplies ?? { total: new ByteQuota(unreadBytesMax), connectionBytesMax: unreadConnectionBytesMax },
+    options.unreadReplies ?? { total: new ByteQuota(maxUnreadBytes), maxConnectionBytes: maxUnreadConnectionBytes },
   )
   const { clock, http1: onHttp1, onUnexpectedError: report } = deps
   const turns = new CallTurns((run) => void setImmediate(run))
-  const { receiveBytesMax } = options
+  const { maxReceiveBytes } = options
   const active = new ActiveCalls()
-  const requests = new RequestMemory(clock, options.requestBytesMax ?? defaultRequestBytesMax(receiveBytesMax))
-  const serve = methodRoutes(deps.methods, { clock, active, turns, unread, requests, receiveBytesMax, report })
+  const requests = new RequestMemory(clock, options.maxRequestBytes ?? maxDefaultRequestBytes(maxReceiveBytes))
+  const serve = methodRoutes(deps.methods, { clock, active, turns, unread, requests, maxReceiveBytes, report })
   const connections = new Set<ServerConnection>()
   let closing: Promise<void> | undefined
   const http1 = createHttpServer(onHttp1)
@@ -124,7 +124,7 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
   })
   // Node looks for overdue requests only in servers that listen themselves. This one does not, so a socket timeout has to end them.
   http1.timeout = http1IdleMs
-  const at = { ...options, connectionCountMax: options.connectionCountMax ?? Number.POSITIVE_INFINITY }
+  const at = { ...options, maxConnectionCount: options.maxConnectionCount ?? Number.POSITIVE_INFINITY }
   const port = await listenShared(deps, at, {
     http2(socket) {
       if (closing !== undefined) {

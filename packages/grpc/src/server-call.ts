@@ -29,7 +29,7 @@ export interface ServerContext {
   readonly unread: UnreadReplies
   readonly requests: RequestMemory
   /** A larger request ends its call. */
-  readonly receiveBytesMax: number
+  readonly maxReceiveBytes: number
   readonly report: ReportUnexpected
 }
 
@@ -79,7 +79,7 @@ export abstract class ServerCall implements RpcCall, Upload {
     this.context = context
     this.stream = stream
     this.reader = new FrameReader(
-      context.receiveBytesMax,
+      context.maxReceiveBytes,
       decompressorOf(headers['grpc-encoding'] as string | undefined),
     )
     this.#headers = headers

@@ -20,7 +20,7 @@ export interface ServerConnectionDeps {
 
 export interface ServerConnectionOptions {
   /** Calls in flight; more wait in the client (HTTP/2 SETTINGS_MAX_CONCURRENT_STREAMS). */
-  readonly concurrentStreamsMax: number
+  readonly maxConcurrentStreams: number
 }
 
 /** The HTTP/2 side of one client's connection. It ends with its socket. */
@@ -33,14 +33,14 @@ export class ServerConnection {
   /** Takes over a socket from which nothing has been consumed. */
   constructor(
     { clock, serve }: ServerConnectionDeps,
-    { concurrentStreamsMax }: ServerConnectionOptions,
+    { maxConcurrentStreams }: ServerConnectionOptions,
     socket: Socket,
   ) {
     this.#clock = clock
     this.#socket = socket
     const peer = `${socket.remoteAddress}:${socket.remotePort}`
     const session = performServerHandshake(socket, {
-      settings: { maxConcurrentStreams: concurrentStreamsMax, initialWindowSize: streamWindowBytes },
+      settings: { maxConcurrentStreams, initialWindowSize: streamWindowBytes },
       // Memory is already limited by the receive windows and by `UnreadReplies`. Node's default of 10 MB would refuse a single large reply.
       maxSessionMemory: Number.MAX_SAFE_INTEGER,
       // Error texts are sent in headers.

@@ -35,7 +35,7 @@ export interface SharedPortOptions {
   /** 0 = any free port. */
   readonly port: number
   /** Most open connections. A further one replaces the connection that has sent the least: see {@link leastHeard}. */
-  readonly connectionCountMax: number
+  readonly maxConnectionCount: number
 }
 
 export interface SharedPortDeps {
@@ -54,7 +54,7 @@ export interface SharedPortDeps {
  */
 export async function listenShared(
   { clock, security, http1AdmitsStrangers = false }: SharedPortDeps,
-  { host, port, connectionCountMax }: SharedPortOptions,
+  { host, port, maxConnectionCount }: SharedPortOptions,
   handlers: SharedPortHandlers,
 ): Promise<SharedPort> {
   const sockets = new Set<Socket>()
@@ -73,7 +73,7 @@ export async function listenShared(
   const admitsStrangers = servesHttp1 && http1AdmitsStrangers
   const secure: SecurePort | undefined = security && securePort(security, { servesHttp1, admitsStrangers }, sniffed)
   const server = createServer({ noDelay: true }, (socket) => {
-    if (sockets.size >= connectionCountMax) leastHeard(sockets)?.destroy()
+    if (sockets.size >= maxConnectionCount) leastHeard(sockets)?.destroy()
     sockets.add(socket)
     socket.once('close', () => sockets.delete(socket))
     if (secure === undefined) sniffed(socket)

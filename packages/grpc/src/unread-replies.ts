@@ -4,7 +4,7 @@ export interface UnreadRepliesOptions {
   /** Limit for all connections together. Other users of memory may share it, such as answers that are still being made. */
   readonly total: ByteQuota
   /** Limit for one connection, so that a single slow reader cannot use up the total. */
-  readonly connectionBytesMax: number
+  readonly maxConnectionBytes: number
 }
 
 /** When half of the total is used, a connection may hold only this part of its own limit. The rest is for clients that read. */
@@ -26,13 +26,13 @@ interface Waiting {
 export class UnreadReplies {
   readonly #total: ByteQuota
   #ownBytes = 0
-  readonly #connectionBytesMax: number
+  readonly #maxConnectionBytes: number
   readonly #byConnection = new Map<string, number>()
   readonly #waiting = new Set<Waiting>()
 
-  constructor({ total, connectionBytesMax }: UnreadRepliesOptions) {
+  constructor({ total, maxConnectionBytes }: UnreadRepliesOptions) {
     this.#total = total
-    this.#connectionBytesMax = connectionBytesMax
+    this.#maxConnectionBytes = maxConnectionBytes
   }
 
   get totalBytes(): number {
@@ -48,8 +48,8 @@ export class UnreadReplies {
   /** True when the connection has too many unread replies. `connection` is its `address:port`. */
   isOver(connection: string): boolean {
     // With so few bytes in all, no connection can be over its limit. This is nearly always so, and saves the lookup.
-    if (this.#ownBytes < this.#connectionBytesMax * partWhenTight) return false
-    const limitBytes = this.#connectionBytesMax * (this.#isTight ? partWhenTight : 1)
+    if (this.#ownBytes < this.#maxConnectionBytes * partWhenTight) return false
+    const limitBytes = this.#maxConnectionBytes * (this.#isTight ? partWhenTight : 1)
     return (this.#byConnection.get(connection) ?? 0) >= limitBytes
   }
 

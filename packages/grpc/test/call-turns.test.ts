@@ -106,7 +106,7 @@ describe('a server that falls behind', () => {
         ],
         onUnexpectedError: (_path, error) => expect.unreachable(String(error)),
       },
-      { host: '127.0.0.1', port: 0, receiveBytesMax: 1024, concurrentStreamsMax: 1000 },
+      { host: '127.0.0.1', port: 0, maxReceiveBytes: 1024, maxConcurrentStreams: 1000 },
     )
     const client = new Worker(impatientClient, { eval: true, workerData: { port: server.port, state } })
     await new Promise((resolve) => client.once('exit', resolve))

@@ -70,22 +70,22 @@ function daysFromNow(days: number): Date {
   return new Date(Date.now() + days * dayMs)
 }
 
-/** A folder of PEM files. */
-export interface CertificateFolder {
+/** A directory of PEM files. */
+export interface CertificateDirectory {
   path(name: string): string
   write(name: string, pem: string): Promise<string>
   remove(): Promise<void>
 }
 
-export async function certificateFolder(): Promise<CertificateFolder> {
-  const folder = await mkdtemp(join(tmpdir(), 'stratakv-tls-'))
+export async function certificateDirectory(): Promise<CertificateDirectory> {
+  const directory = await mkdtemp(join(tmpdir(), 'stratakv-tls-'))
   return {
-    path: (name) => join(folder, name),
+    path: (name) => join(directory, name),
     async write(name, pem) {
-      const path = join(folder, name)
+      const path = join(directory, name)
       await writeFile(path, pem)
       return path
     },
-    remove: () => rm(folder, { recursive: true }),
+    remove: () => rm(directory, { recursive: true }),
   }
 }

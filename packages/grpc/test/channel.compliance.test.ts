@@ -4,7 +4,7 @@ import { type RpcFixture, rpcCompliance } from '@stratakv/core/compliance'
 import { ServerSecurity, startRpcServer } from '@stratakv/grpc'
 import { type ChannelSecurityOptions, grpcRpc } from '@stratakv/grpc/channel'
 import { describe, expect, it } from 'vitest'
-import { certificateFolder, createAuthority } from './certificates.ts'
+import { certificateDirectory, createAuthority } from './certificates.ts'
 
 const clock = systemClock()
 
@@ -24,7 +24,7 @@ function channelFixture(makeSecurity: () => Promise<Security | undefined>) {
     const listen = (port: number) =>
       startRpcServer(
         { clock, methods, security: security?.server, onUnexpectedError: () => {} },
-        { host: '127.0.0.1', port, receiveBytesMax: 16 * 1024 ** 2, concurrentStreamsMax: 1000 },
+        { host: '127.0.0.1', port, maxReceiveBytes: 16 * 1024 ** 2, maxConcurrentStreams: 1000 },
       )
     let server = await listen(0)
     const { port } = server
@@ -52,22 +52,22 @@ interface Security {
 }
 
 async function mutualTls(): Promise<Security> {
-  const folder = await certificateFolder()
+  const directory = await certificateDirectory()
   const authority = await createAuthority('suite')
-  const caPath = await folder.write('ca.pem', authority.cert)
+  const caPath = await directory.write('ca.pem', authority.cert)
   const files = async (name: string) => {
     const { cert, key } = await authority.issue({ name })
     return {
       caPath,
-      certPath: await folder.write(`${name}.pem`, cert),
-      keyPath: await folder.write(`${name}.key`, key),
+      certPath: await directory.write(`${name}.pem`, cert),
+      keyPath: await directory.write(`${name}.key`, key),
     }
   }
   const server = await ServerSecurity.open(
     { onRefused: () => {}, onUnusableFiles: () => {} },
     { ...(await files('server')), allowedCommonNames: ['client'] },
   )
-  return { server, client: await files('client'), remove: folder.remove }
+  return { server, client: await files('client'), remove: directory.remove }
 }
 
 describe('over cleartext', () => {

@@ -24,12 +24,12 @@ function channel(options: Parameters<typeof grpcRpc>[1] = {}) {
   return rpc
 }
 
-const concurrentStreamsMax = 100
+const maxConcurrentStreams = 100
 
 async function serve(...methods: Parameters<typeof startRpcServer>[0]['methods']) {
   const server = await startRpcServer(
     { clock, methods, onUnexpectedError: () => {} },
-    { host: '127.0.0.1', port: 0, receiveBytesMax: 1024 ** 2, concurrentStreamsMax },
+    { host: '127.0.0.1', port: 0, maxReceiveBytes: 1024 ** 2, maxConcurrentStreams },
   )
   undo.push(() => server.close(0))
   return { server, address: `127.0.0.1:${server.port}` }
@@ -143,7 +143,7 @@ describe('gRPC channel', () => {
   it('releases streams that the server ends, so that they do not use up the connection', async () => {
     const { address } = await serve(streaming(chat, (stream) => stream.onMessage(() => stream.end())))
     const rpc = channel()
-    for (let count = 0; count <= concurrentStreamsMax; count++) {
+    for (let count = 0; count <= maxConcurrentStreams; count++) {
       const stream = rpc.stream(address, chat)
       stream.write(message)
       expect(await new Promise((resolve) => stream.onEnd(resolve))).toBeUndefined()
@@ -152,11 +152,11 @@ describe('gRPC channel', () => {
 
   it('refuses an answer over the limit before it has come', async () => {
     const { address } = await serve(unary(get, () => new Uint8Array(5000)))
-    const rpc = channel({ messageBytesMax: 4999 })
+    const rpc = channel({ maxMessageBytes: 4999 })
     const error = await failureOf(rpc.unary(address, get, message))
     expect(error).toBeInstanceOf(RpcStatusError)
     expect(error).toMatchObject({ status: rpcStatus.resourceExhausted })
-    expect((await channel({ messageBytesMax: 5000 }).unary(address, get, message)).length).toBe(5000)
+    expect((await channel({ maxMessageBytes: 5000 }).unary(address, get, message)).length).toBe(5000)
   })
 
   it('tells HTTP and resets that are none of gRPC apart', async () => {

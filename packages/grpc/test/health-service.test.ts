@@ -11,7 +11,7 @@ let client: Client
 beforeAll(async () => {
   server = await startRpcServer(
     { clock: systemClock(), methods: healthService(), onUnexpectedError: () => {} },
-    { host: '127.0.0.1', port: 0, receiveBytesMax: 1024, concurrentStreamsMax: 100 },
+    { host: '127.0.0.1', port: 0, maxReceiveBytes: 1024, maxConcurrentStreams: 100 },
   )
   client = new Client(`127.0.0.1:${server.port}`, credentials.createInsecure())
 })

@@ -110,7 +110,7 @@ describe('over gRPC', () => {
         const listen = async (port: number) => {
           const server = await startRpcServer(
             { clock, methods: cluster.methods(), onUnexpectedError: () => {} },
-            { host: '127.0.0.1', port, receiveBytesMax: 1024 ** 2, concurrentStreamsMax: 100 },
+            { host: '127.0.0.1', port, maxReceiveBytes: 1024 ** 2, maxConcurrentStreams: 100 },
           )
           cluster.pd.announce([`http://127.0.0.1:${server.port}`])
           return server

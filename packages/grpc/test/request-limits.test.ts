@@ -5,7 +5,7 @@ import { grpcRpc } from '@stratakv/grpc/channel'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 const clock = systemClock()
-const receiveBytesMax = 1024
+const maxReceiveBytes = 1024
 const raw = { encode: (message: Uint8Array) => message, decode: (bytes: Uint8Array) => bytes }
 const get = { path: '/test.Raw/Get', kind: 'unary', request: raw, response: raw } as const
 const chat = { path: '/test.Raw/Chat', kind: 'bidi', request: raw, response: raw } as const
@@ -28,7 +28,7 @@ beforeEach(async () => {
       http1: (_request, response) => response.end('served'),
       onUnexpectedError: (_path, error) => expect.unreachable(String(error)),
     },
-    { host: '127.0.0.1', port: 0, receiveBytesMax, concurrentStreamsMax: 100 },
+    { host: '127.0.0.1', port: 0, maxReceiveBytes, maxConcurrentStreams: 100 },
   )
   address = `127.0.0.1:${server.port}`
   rpc = grpcRpc({ clock, random: systemRandom() })
@@ -47,23 +47,23 @@ const next = (stream: RpcCallStream<Uint8Array, Uint8Array>) =>
 
 describe('a request over the limit', () => {
   it('of a unary call ends that call, and the largest that is allowed passes', async () => {
-    expect(await rpc.unary(address, get, new Uint8Array(receiveBytesMax))).toHaveLength(receiveBytesMax)
-    const error = await failureOf(rpc.unary(address, get, new Uint8Array(receiveBytesMax + 1)))
+    expect(await rpc.unary(address, get, new Uint8Array(maxReceiveBytes))).toHaveLength(maxReceiveBytes)
+    const error = await failureOf(rpc.unary(address, get, new Uint8Array(maxReceiveBytes + 1)))
     expect(error).toMatchObject({ status: rpcStatus.resourceExhausted })
-    expect(largestSeen).toBe(receiveBytesMax)
+    expect(largestSeen).toBe(maxReceiveBytes)
   })
 
   it('in a stream ends that stream, and no other on the connection', async () => {
     const [broken, other] = [rpc.stream(address, chat), rpc.stream(address, chat)]
     const ended = new Promise((resolve) => broken.onEnd(resolve))
     other.onEnd(() => {})
-    broken.write(new Uint8Array(receiveBytesMax))
-    expect(await next(broken)).toHaveLength(receiveBytesMax)
-    broken.write(new Uint8Array(receiveBytesMax + 1))
+    broken.write(new Uint8Array(maxReceiveBytes))
+    expect(await next(broken)).toHaveLength(maxReceiveBytes)
+    broken.write(new Uint8Array(maxReceiveBytes + 1))
     expect(await ended).toMatchObject({ status: rpcStatus.resourceExhausted })
     other.write(new Uint8Array(1))
     expect(await next(other)).toHaveLength(1)
-    expect(largestSeen).toBe(receiveBytesMax)
+    expect(largestSeen).toBe(maxReceiveBytes)
     expect(server.connectionCount).toBe(1)
   })
 

@@ -1,6 +1,6 @@
 import { type ClientHttp2Session, connect } from 'node:http2'
 import { gzipSync } from 'node:zlib'
-import { KiB, MiB, messageFieldsMax, rpcStatus, streaming, unary } from '@stratakv/core'
+import { KiB, MiB, maxMessageFields, rpcStatus, streaming, unary } from '@stratakv/core'
 import { type RpcServer, startRpcServer } from '@stratakv/grpc'
 import { tikvMethods } from '@stratakv/proto'
 import { KvPair, RawBatchGetResponse, RawBatchPutRequest, RawBatchPutResponse } from '@stratakv/proto/kvrpcpb'
@@ -17,7 +17,7 @@ let session: ClientHttp2Session
 /** Each function finishes the handler of one request. */
 let handlers: (() => void)[]
 
-async function start(options: { requestBytesMax?: number } = {}): Promise<void> {
+async function start(options: { maxRequestBytes?: number } = {}): Promise<void> {
   handlers = []
   const methods = [
     unary(rawBatchPut, () => new Promise((resolve) => handlers.push(() => resolve(RawBatchPutResponse.create())))),
@@ -31,7 +31,7 @@ async function start(options: { requestBytesMax?: number } = {}): Promise<void> 
   ]
   server = await startRpcServer(
     { clock: simulatedClock(), methods, onUnexpectedError: (_, error) => expect.unreachable(String(error)) },
-    { host: '127.0.0.1', port: 0, receiveBytesMax: MiB(160), concurrentStreamsMax: 100, ...options },
+    { host: '127.0.0.1', port: 0, maxReceiveBytes: MiB(160), maxConcurrentStreams: 100, ...options },
   )
   session = connect(`http://127.0.0.1:${server.port}`).on('error', () => {})
 }
@@ -70,7 +70,7 @@ describe('requests in flight', () => {
 
   it.each([rawBatchGet, batchRaftMethod])('are rejected with millions of empty fields: $path', async (method) => {
     await start()
-    expect(await send(method, emptyFields(messageFieldsMax + 1)).status).toBe(rpcStatus.resourceExhausted)
+    expect(await send(method, emptyFields(maxMessageFields + 1)).status).toBe(rpcStatus.resourceExhausted)
   })
 
   it('may fill a Raft entry with small pairs', { tags: ['long'] }, async () => {
@@ -85,7 +85,7 @@ describe('requests in flight', () => {
   })
 
   it.each([rawBatchPut, batchRaftMethod])('count until handled, even if cancelled: $path', async (method) => {
-    await start({ requestBytesMax: MiB(1) })
+    await start({ maxRequestBytes: MiB(1) })
     const { stream } = send(method, emptyFields(5000))
     await handled(1)
     await new Promise((resolve) => stream.on('close', resolve).destroy())
@@ -98,12 +98,12 @@ describe('requests in flight', () => {
   })
 
   it('count with their decompressed size', async () => {
-    await start({ requestBytesMax: MiB(1) })
+    await start({ maxRequestBytes: MiB(1) })
     expect(await send(rawBatchPut, frame(new Uint8Array(MiB(1)))).status).toBe(rpcStatus.unavailable)
   })
 
   it('count while they are incomplete', async () => {
-    await start({ requestBytesMax: MiB(1) })
+    await start({ maxRequestBytes: MiB(1) })
     const part = frame(new Uint8Array(MiB(1)), 0).subarray(0, KiB(600))
     send(rawBatchPut, part)
     await eventually(() => expect(server.requestBytes).toBeGreaterThanOrEqual(part.length))

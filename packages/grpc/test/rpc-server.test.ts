@@ -66,7 +66,7 @@ async function start(clock: Clock = systemClock()) {
       http1: (request, response) => response.end(`http1 ${request.url}`),
       onUnexpectedError: (path, error) => unexpected.push({ path, error }),
     },
-    { host: '127.0.0.1', port: 0, receiveBytesMax: 1024, concurrentStreamsMax: 100 },
+    { host: '127.0.0.1', port: 0, maxReceiveBytes: 1024, maxConcurrentStreams: 100 },
   )
   const client = new Client(`127.0.0.1:${server.port}`, credentials.createInsecure())
   open.push({ server, client })
@@ -206,7 +206,7 @@ describe('startRpcServer', () => {
         },
         onUnexpectedError: () => {},
       },
-      { host: '127.0.0.1', port: 0, receiveBytesMax: 1024, concurrentStreamsMax: 100 },
+      { host: '127.0.0.1', port: 0, maxReceiveBytes: 1024, maxConcurrentStreams: 100 },
     )
     await fetch(`http://127.0.0.1:${server.port}/`)
     await server.close(0)
@@ -226,9 +226,9 @@ describe('startRpcServer', () => {
     const options = {
       host: '127.0.0.1',
       port: 0,
-      receiveBytesMax: 1024,
-      concurrentStreamsMax: 100,
-      connectionCountMax: 2,
+      maxReceiveBytes: 1024,
+      maxConcurrentStreams: 100,
+      maxConnectionCount: 2,
     }
     const server = await startRpcServer({ clock: systemClock(), methods, onUnexpectedError: () => {} }, options)
     const talking = connectHttp2(`http://127.0.0.1:${server.port}`)
@@ -275,7 +275,7 @@ describe('startRpcServer', () => {
 
   it('names the address when it is taken or impossible', async () => {
     const { server } = await start()
-    const options = { host: '127.0.0.1', port: server.port, receiveBytesMax: 1024, concurrentStreamsMax: 100 }
+    const options = { host: '127.0.0.1', port: server.port, maxReceiveBytes: 1024, maxConcurrentStreams: 100 }
     const taken = startRpcServer({ clock: systemClock(), methods, onUnexpectedError: () => {} }, options)
     await expect(taken).rejects.toBeInstanceOf(AddressInUseError)
     await expect(taken).rejects.toMatchObject({ address: `127.0.0.1:${server.port}` })

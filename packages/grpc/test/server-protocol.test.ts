@@ -31,7 +31,7 @@ const method = (name: string, kind: MethodDefinition<string, string>['kind']): M
   request: text,
   response: text,
 })
-const receiveBytesMax = 1000
+const maxReceiveBytes = 1000
 /** Events that handlers report, in order. */
 const seen: string[] = []
 
@@ -67,7 +67,7 @@ const open: { server: RpcServer; session: ClientHttp2Session }[] = []
 async function start(clock: Clock = systemClock()) {
   const server = await startRpcServer(
     { clock, methods, onUnexpectedError: (_path, error) => expect.unreachable(String(error)) },
-    { host: '127.0.0.1', port: 0, receiveBytesMax, concurrentStreamsMax: 100 },
+    { host: '127.0.0.1', port: 0, maxReceiveBytes, maxConcurrentStreams: 100 },
   )
   const session = connect(`http://127.0.0.1:${server.port}`)
   session.on('error', () => {})
@@ -266,7 +266,7 @@ describe('requests', () => {
 })
 
 describe('compressed requests', () => {
-  const long = 'a'.repeat(receiveBytesMax)
+  const long = 'a'.repeat(maxReceiveBytes)
 
   it('are read if they are gzip or deflate', async () => {
     const { session } = await start()

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import type { Introduction } from '../src/transport/introduction.ts'
 import { StoreLink } from '../src/transport/store-link.ts'
 
-const [backoffMsMin, backoffMsMax] = [1000, 8000]
+const [minBackoffMs, maxBackoffMs] = [1000, 8000]
 const introduction = { clusterId: 7n, from: 1, to: 2 } as unknown as Introduction
 
 /** A link to a store that takes streams, and ends each when the test says so. */
@@ -38,12 +38,12 @@ function openLink() {
     onDown() {},
   }
   const link = new StoreLink(deps, introduction, {
-    queueCountMax: 10,
-    queueBytesMax: 1000,
-    batchCountMax: 10,
-    batchBytesMax: 1000,
-    backoffMsMin,
-    backoffMsMax,
+    maxQueueCount: 10,
+    maxQueueBytes: 1000,
+    maxBatchCount: 10,
+    maxBatchBytes: 1000,
+    minBackoffMs,
+    maxBackoffMs,
   })
   const isOpenAfter = async (ms: number): Promise<boolean> => {
     const before = openedAt.length
@@ -73,7 +73,7 @@ describe('a link to a store that ends each stream', () => {
     await isOpenAfter(10)
     for (let count = 0; count < 4; count++) {
       end()
-      await isOpenAfter(backoffMsMax)
+      await isOpenAfter(maxBackoffMs)
     }
     end()
     link.heard()
@@ -88,11 +88,11 @@ describe('a link to a store that ends each stream', () => {
     await isOpenAfter(10)
     for (let count = 0; count < 4; count++) {
       end()
-      await isOpenAfter(backoffMsMax)
+      await isOpenAfter(maxBackoffMs)
     }
-    await clock.advance(backoffMsMax)
+    await clock.advance(maxBackoffMs)
     end()
-    expect(await isOpenAfter(backoffMsMin + 20)).toBe(true)
+    expect(await isOpenAfter(minBackoffMs + 20)).toBe(true)
     link.close()
   })
 })

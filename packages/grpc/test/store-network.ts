@@ -60,7 +60,7 @@ export class StoreNetwork {
           throw new Error(`${path} failed`, { cause: error })
         },
       },
-      { host: '127.0.0.1', port: 0, receiveBytesMax: 64 * 1024 * 1024, concurrentStreamsMax: 100 },
+      { host: '127.0.0.1', port: 0, maxReceiveBytes: 64 * 1024 * 1024, maxConcurrentStreams: 100 },
     )
     this.addresses.set(storeId, `127.0.0.1:${server.port}`)
     const close = async () => {

@@ -13,7 +13,7 @@ import {
 } from '@stratakv/grpc'
 import { type ChannelSecurityOptions, grpcRpc } from '@stratakv/grpc/channel'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { type Authority, type CertificateFolder, certificateFolder, createAuthority } from './certificates.ts'
+import { type Authority, type CertificateDirectory, certificateDirectory, createAuthority } from './certificates.ts'
 
 const clock = systemClock()
 const raw = { encode: (message: Uint8Array) => message, decode: (bytes: Uint8Array) => bytes }
@@ -21,20 +21,20 @@ const get = { path: '/test.Raw/Get', kind: 'unary', request: raw, response: raw 
 const chat = { path: '/test.Raw/Chat', kind: 'bidi', request: raw, response: raw } as const
 const message = Uint8Array.of(1, 2, 3)
 
-let folder: CertificateFolder
+let directory: CertificateDirectory
 let authority: Authority
 let foreign: Authority
 let ca: string
 let foreignCa: string
 
 beforeAll(async () => {
-  folder = await certificateFolder()
+  directory = await certificateDirectory()
   authority = await createAuthority('test authority')
   foreign = await createAuthority('another authority')
-  ca = await folder.write('ca.pem', authority.cert)
-  foreignCa = await folder.write('foreign-ca.pem', foreign.cert)
+  ca = await directory.write('ca.pem', authority.cert)
+  foreignCa = await directory.write('foreign-ca.pem', foreign.cert)
 })
-afterAll(() => folder.remove())
+afterAll(() => directory.remove())
 
 const undo: (() => unknown)[] = []
 afterEach(async () => {
@@ -43,8 +43,8 @@ afterEach(async () => {
 
 async function files(name: string, issued: { cert: string; key: string }) {
   return {
-    certPath: await folder.write(`${name}.pem`, issued.cert),
-    keyPath: await folder.write(`${name}.key`, issued.key),
+    certPath: await directory.write(`${name}.pem`, issued.cert),
+    keyPath: await directory.write(`${name}.key`, issued.key),
   }
 }
 
@@ -68,7 +68,7 @@ async function serve({ mutual = false, allowed = [] as readonly string[], http1A
         response.end(names === undefined ? 'http1' : `http1 for ${names}`)
       },
     },
-    { host: '127.0.0.1', port: 0, receiveBytesMax: 1024 ** 2, concurrentStreamsMax: 100 },
+    { host: '127.0.0.1', port: 0, maxReceiveBytes: 1024 ** 2, maxConcurrentStreams: 100 },
   )
   undo.push(() => server.close(0))
   return { server, own, refusals, unusable, address: `127.0.0.1:${server.port}` }
@@ -267,8 +267,8 @@ describe('TLS on the shared port', () => {
   it('does not begin with files that are of no use', async () => {
     const deps = { onRefused: () => {}, onUnusableFiles: () => {} }
     const missing = {
-      certPath: folder.path('missing.pem'),
-      keyPath: folder.path('missing.key'),
+      certPath: directory.path('missing.pem'),
+      keyPath: directory.path('missing.key'),
       allowedCommonNames: [],
     }
     await expect(ServerSecurity.open(deps, missing)).rejects.toThrow(UnusableFiles)

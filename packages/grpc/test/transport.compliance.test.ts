@@ -4,15 +4,15 @@ import { describe, expect, it } from 'vitest'
 import { StoreNetwork } from './store-network.ts'
 
 describe('stores over gRPC on loopback', () => {
-  const limits = { queueCountMax: 64, snapshotCountMax: 2 }
+  const limits = { maxQueueCount: 64, maxSnapshotCount: 2 }
   transportCompliance(
     { describe, it, expect },
     {
       ...limits,
       async create() {
         const network = new StoreNetwork(systemRandom(), {
-          queueCountMax: limits.queueCountMax,
-          sendingCountMax: limits.snapshotCountMax,
+          maxQueueCount: limits.maxQueueCount,
+          maxSendingCount: limits.maxSnapshotCount,
         })
         return {
           connect: (storeId) => network.connect(storeId),

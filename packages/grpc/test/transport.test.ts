@@ -75,7 +75,7 @@ describe('a store that should not be fed, or not be believed', () => {
     })
     const tikv = await startRpcServer(
       { clock, methods: [feed], onUnexpectedError: () => {} },
-      { host: '127.0.0.1', port: 0, receiveBytesMax: 1024 * 1024, concurrentStreamsMax: 10 },
+      { host: '127.0.0.1', port: 0, maxReceiveBytes: 1024 * 1024, maxConcurrentStreams: 10 },
     )
     network.addresses.set(9, `127.0.0.1:${tikv.port}`)
     const one = await network.connect(1)
@@ -116,7 +116,7 @@ describe('a store that should not be fed, or not be believed', () => {
         ],
         onUnexpectedError: () => {},
       },
-      { host: '127.0.0.1', port: 0, receiveBytesMax: 1024 * 1024, concurrentStreamsMax: 10 },
+      { host: '127.0.0.1', port: 0, maxReceiveBytes: 1024 * 1024, maxConcurrentStreams: 10 },
     )
     network.addresses.set(9, `127.0.0.1:${tikv.port}`)
     // RaftMessage { region_id: 5 } and { region_id: 300 }
@@ -129,7 +129,7 @@ describe('a store that should not be fed, or not be believed', () => {
 })
 
 it('receives no more snapshots at a time than it may: the next sender hears that it is busy', async () => {
-  const limited = new StoreNetwork(systemRandom(), { receivingCountMax: 1 })
+  const limited = new StoreNetwork(systemRandom(), { maxReceivingCount: 1 })
   const [one, two, three] = [await limited.connect(1), await limited.connect(2), await limited.connect(3)]
   let [begun, letGo] = [() => {}, () => {}]
   const isBegun = new Promise<void>((resolve) => {

@@ -9,7 +9,7 @@ import { UnreadReplies } from '../src/unread-replies.ts'
 
 describe('unread replies', () => {
   it('count for all and for each connection, and let a waiting stream on when there is room', () => {
-    const unread = new UnreadReplies({ total: new ByteQuota(100), connectionBytesMax: 40 })
+    const unread = new UnreadReplies({ total: new ByteQuota(100), maxConnectionBytes: 40 })
     unread.sent('a:1', 30)
     expect(unread.isOver('a:1')).toBe(false)
     unread.sent('a:1', 30)
@@ -25,7 +25,7 @@ describe('unread replies', () => {
   })
 
   it('stop those who hold much when half of the room is taken, and nobody else', () => {
-    const unread = new UnreadReplies({ total: new ByteQuota(100), connectionBytesMax: 40 })
+    const unread = new UnreadReplies({ total: new ByteQuota(100), maxConnectionBytes: 40 })
     for (const connection of ['a:1', 'b:1']) unread.sent(connection, 24)
     expect(unread.blocking).toEqual([])
     unread.sent('c:1', 2)
@@ -39,7 +39,7 @@ describe('unread replies', () => {
 
   it('cost a client its connection when they are in the way and it takes nothing', async () => {
     const clock = simulatedClock()
-    const unread = new UnreadReplies({ total: new ByteQuota(100), connectionBytesMax: 40 })
+    const unread = new UnreadReplies({ total: new ByteQuota(100), maxConnectionBytes: 40 })
     const closed: string[] = []
     const sockets = ['stuck', 'slow', 'modest'].map((name) => ({
       name,
@@ -64,7 +64,7 @@ describe('unread replies', () => {
 })
 
 const replyBytes = KiB(512)
-const connectionBytesMax = MiB(4)
+const maxConnectionBytes = MiB(4)
 const blob = {
   encode: (length: number) => new Uint8Array(length),
   decode: (bytes: Uint8Array) => bytes.length,
@@ -108,9 +108,9 @@ async function start() {
     {
       host: '127.0.0.1',
       port: 0,
-      receiveBytesMax: MiB(1),
-      concurrentStreamsMax: 1000,
-      unreadReplies: { total: new ByteQuota(MiB(16)), connectionBytesMax },
+      maxReceiveBytes: MiB(1),
+      maxConcurrentStreams: 1000,
+      unreadReplies: { total: new ByteQuota(MiB(16)), maxConnectionBytes },
     },
   )
   const session = connect(`http://127.0.0.1:${server.port}`)
@@ -153,8 +153,8 @@ describe('a client that asks much and reads nothing', () => {
       new Promise((resolve) => session.once('close', () => resolve('closed'))),
     ])
     expect(refused).toBe('refused')
-    await expect.poll(() => server.unreadReplyBytes).toBeGreaterThanOrEqual(connectionBytesMax)
-    expect(server.unreadReplyBytes).toBeLessThan(connectionBytesMax + replyBytes)
+    await expect.poll(() => server.unreadReplyBytes).toBeGreaterThanOrEqual(maxConnectionBytes)
+    expect(server.unreadReplyBytes).toBeLessThan(maxConnectionBytes + replyBytes)
 
     const other = connect(`http://127.0.0.1:${server.port}`)
     const served = call(other, '/test.Blob/Get')
@@ -173,7 +173,7 @@ describe('a client that asks much and reads nothing', () => {
   it('is served again once it reads', async () => {
     const { server, session } = await start()
     const calls = Array.from({ length: 20 }, () => call(session, '/test.Blob/Get'))
-    await expect.poll(() => server.unreadReplyBytes).toBeGreaterThanOrEqual(connectionBytesMax)
+    await expect.poll(() => server.unreadReplyBytes).toBeGreaterThanOrEqual(maxConnectionBytes)
     for (const each of calls) each.resume()
     await expect.poll(() => server.unreadReplyBytes).toBe(0)
     const again = call(session, '/test.Blob/Get').resume()
@@ -183,8 +183,8 @@ describe('a client that asks much and reads nothing', () => {
   it('stops a stream, which goes on once it reads', async () => {
     const { server, session } = await start()
     const stream = call(session, '/test.Blob/Pour')
-    await expect.poll(() => server.unreadReplyBytes).toBeGreaterThanOrEqual(connectionBytesMax)
-    expect(server.unreadReplyBytes).toBeLessThan(connectionBytesMax + replyBytes)
+    await expect.poll(() => server.unreadReplyBytes).toBeGreaterThanOrEqual(maxConnectionBytes)
+    expect(server.unreadReplyBytes).toBeLessThan(maxConnectionBytes + replyBytes)
     expect(writtenCount).toBeLessThan(20)
     const ended = statusOf(stream)
     stream.resume()

@@ -10,7 +10,7 @@ import { type LevelEngineOptions, openLevelEngine } from '@stratakv/level-engine
 const { values: args } = parseArgs({ options: { quick: { type: 'boolean' }, dir: { type: 'string' } } })
 const scale = args.quick === true ? 0.02 : 1
 const clock = systemClock()
-const folder = await mkdtemp(join(args.dir ?? tmpdir(), 'level-bench-'))
+const directory = await mkdtemp(join(args.dir ?? tmpdir(), 'level-bench-'))
 
 const keyCount = Math.ceil(200_000 * scale)
 const keyBytes = 24
@@ -53,7 +53,7 @@ async function withEngine(
   options: Omit<LevelEngineOptions, 'path'>,
   body: (engine: KvEngine) => Promise<void>,
 ) {
-  const path = join(folder, name)
+  const path = join(directory, name)
   const engine = await openLevelEngine({ path, ...options })
   await body(engine)
   await engine.close()
@@ -211,5 +211,5 @@ try {
     )
   })
 } finally {
-  await rm(folder, { recursive: true })
+  await rm(directory, { recursive: true })
 }

@@ -5,7 +5,7 @@ import { ClassicLevel } from 'classic-level'
 import { checkLog, checkTable, type FileFault, markDamagedBlocks } from './file-check.ts'
 import { openLevelEngine } from './level-engine.ts'
 import { fromLevelError } from './level-errors.ts'
-import { syncFolder } from './write-ahead-log.ts'
+import { syncDirectory } from './write-ahead-log.ts'
 
 /** A damaged file, with its first fault. */
 export interface DamagedFile extends FileFault {
@@ -62,7 +62,7 @@ async function inspect(
 
 /**
  * Opens a copy of a closed database for reading. The database itself does not change, although LevelDB writes when it opens one. The copy
- * is in the folder `scratch`, with links to the tables, which LevelDB never changes, and copies of the other files. `scratch` must not
+ * is in the directory `scratch`, with links to the tables, which LevelDB never changes, and copies of the other files. `scratch` must not
  * exist. The caller must remove it after closing the engine.
  *
  * @throws EngineCorruptionError with the path of the copy, and everything else that opening throws
@@ -85,7 +85,7 @@ export async function openLevelCopy(path: string, scratch: string): Promise<KvEn
 }
 
 /**
- * Copies a closed database to the folder `keep`, which must not exist. Tables are hard links if the disk supports them. That is safe,
+ * Copies a closed database to the directory `keep`, which must not exist. Tables are hard links if the disk supports them. That is safe,
  * because LevelDB never changes a table.
  *
  * @throws FileIoError, NoSpaceError
@@ -100,7 +100,7 @@ export async function keepLevelDatabase(path: string, keep: string): Promise<voi
       if (tablePattern.test(name)) await link(from, to).catch(() => copyFile(from, to))
       else await cp(from, to, { recursive: true })
     }
-    await syncFolder(keep)
+    await syncDirectory(keep)
   } catch (thrown) {
     throw fromLevelError(path, 'copy', thrown)
   }
@@ -108,7 +108,7 @@ export async function keepLevelDatabase(path: string, keep: string): Promise<voi
 
 /**
  * Rebuilds a closed database from its readable tables and logs. Unreadable data is lost, and LevelDB does not say what it was. The whole
- * folder is copied to `keep` first, see {@link keepLevelDatabase}.
+ * directory is copied to `keep` first, see {@link keepLevelDatabase}.
  *
  * @throws FileIoError, NoSpaceError, EngineCorruptionError. If the copy to `keep` fails, the database has not changed
  */
@@ -132,7 +132,7 @@ export async function repairLevelDatabase(
       await rename(`${table}.new`, table)
     }
     await ClassicLevel.repair(path)
-    await syncFolder(path)
+    await syncDirectory(path)
   } catch (thrown) {
     throw fromLevelError(path, 'repair', thrown)
   }

@@ -20,11 +20,11 @@ const tableMagic = [0x8b80fb57, 0xdb477524] as const
 const codecNone = 0
 const codecSnappy = 1
 /** Largest uncompressed block. Most of LevelDB's blocks have 4 KiB, but one with a large value is as large as that value. */
-const blockBytesMax = 1024 * 1024 * 1024
+const maxBlockBytes = 1024 * 1024 * 1024
 
 export const logBlockBytes = 32 * 1024
 export const logHeaderBytes = 7
-const logTypeMax = 4
+const maxLogType = 4
 
 interface BlockHandle {
   readonly offset: number
@@ -113,7 +113,7 @@ function readBlock(
   if (codec === codecNone) return stored
   if (codec !== codecSnappy) throw fault(`a block of unknown codec ${codec}`)
   try {
-    return unpackSnappy(stored, blockBytesMax)
+    return unpackSnappy(stored, maxBlockBytes)
   } catch (error) {
     if (!(error instanceof SnappyFault)) throw error
     throw fault(`a block does not unpack: ${error.message}`)
@@ -166,7 +166,7 @@ export function checkLog(checksum: Checksum, file: Uint8Array): FileFault | unde
     }
     if (length > left - logHeaderBytes) return fault(at, 'a record passes the end of its block')
     if (at + logHeaderBytes + length > file.length) return undefined
-    if (type > logTypeMax) return fault(at, `a record of unknown type ${type}`)
+    if (type > maxLogType) return fault(at, `a record of unknown type ${type}`)
     if (unmask(view.getUint32(0, true)) !== checksum.crc32c(file.subarray(at + 6, at + logHeaderBytes + length))) {
       return { ...fault(at, 'a record does not match its checksum'), isTail: !isFollowed(checksum, file, at, length) }
     }
@@ -193,7 +193,7 @@ function isSoundAt(checksum: Checksum, file: Uint8Array, at: number): boolean {
   const view = new DataView(file.buffer, file.byteOffset + at, logHeaderBytes)
   const end = at + logHeaderBytes + view.getUint16(4, true)
   const type = view.getUint8(6)
-  if (type === 0 || type > logTypeMax || end > file.length) return false
+  if (type === 0 || type > maxLogType || end > file.length) return false
   return unmask(view.getUint32(0, true)) === checksum.crc32c(file.subarray(at + 6, end))
 }
 

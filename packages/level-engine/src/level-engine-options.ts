@@ -4,7 +4,7 @@ import { type ByteCount, is } from '@stratakv/core'
 export type ReadMode = 'inline' | 'threaded'
 
 export interface LevelEngineOptions {
-  /** Folder of the database. It is created if it is missing, with its parents. */
+  /** Directory of the database. It is created if it is missing, with its parents. */
   readonly path: string
   /**
    * `inline` (default): `get` and `getMany` answer synchronously, and all but the first seek of an iterator run on the event loop. This is

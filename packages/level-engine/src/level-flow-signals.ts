@@ -30,9 +30,9 @@ export class LevelFlowSignals implements FlowSignals {
   }
 
   /** Begins to follow the manifest in `folder`. The database must be open, because LevelDB begins a new manifest when it opens one. */
-  static async watch(folder: string): Promise<LevelFlowSignals> {
-    const name = (await readFile(join(folder, 'CURRENT'), 'latin1')).trim()
-    const signals = new LevelFlowSignals(await open(join(folder, name)))
+  static async watch(directory: string): Promise<LevelFlowSignals> {
+    const name = (await readFile(join(directory, 'CURRENT'), 'latin1')).trim()
+    const signals = new LevelFlowSignals(await open(join(directory, name)))
     await signals.#read()
     return signals
   }

@@ -29,10 +29,10 @@ const firstReadCount = 16
 const readGrowth = 4
 
 /** Most entries in one read. To receive so many keeps the event loop busy for about 2 ms. */
-const readCountMax = 1000
+const maxReadCount = 1000
 
 /** A read ends when it has more than this many bytes. An iterator keeps only the entries of its last read in memory. */
-const readBytesMax = KiB(256)
+const maxReadBytes = KiB(256)
 
 export interface LevelIteratorDeps {
   readonly db: LevelDatabase
@@ -244,8 +244,8 @@ export class LevelIterator implements EngineIterator {
       // LevelDB's binding makes a value for each entry in any case. An empty string costs much less than an empty buffer.
       ...(this.#options.keysOnly === true && { values: false, valueEncoding: 'utf8' }),
       // Long scans do not use the cache, because they would push everything else out of it.
-      fillCache: this.#expectedCount <= readCountMax,
-      highWaterMarkBytes: readBytesMax,
+      fillCache: this.#expectedCount <= maxReadCount,
+      highWaterMarkBytes: maxReadBytes,
       ...(snapshot === undefined ? {} : { snapshot }),
     })
   }
@@ -280,7 +280,7 @@ export class LevelIterator implements EngineIterator {
 
   #nextReadCount(): number {
     const count = this.#readCount === 0 ? this.#firstReadCount : this.#readCount * readGrowth
-    return Math.min(Math.max(count, 1), readCountMax)
+    return Math.min(Math.max(count, 1), maxReadCount)
   }
 
   #current(): Entry {

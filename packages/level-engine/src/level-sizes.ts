@@ -11,7 +11,7 @@ export interface LevelSize {
 export const levelCount = 7
 
 /** LevelDB compacts level 0 when it has this many tables. */
-const level0FilesMax = 4
+const maxLevel0Files = 4
 
 /** LevelDB compacts a level, from 1 on, when it has more bytes than this. The last level has no limit. */
 const bytesMaxOf = (level: number): number => MiB(10) * 10 ** (level - 1)
@@ -23,7 +23,7 @@ const bytesMaxOf = (level: number): number => MiB(10) * 10 ** (level - 1)
  */
 export function estimatePendingBytes(levels: readonly LevelSize[]): number {
   const [level0, level1] = levels as [LevelSize, LevelSize]
-  const isLevel0Due = level0.fileCount >= level0FilesMax
+  const isLevel0Due = level0.fileCount >= maxLevel0Files
   let pendingBytes = isLevel0Due ? level0.bytes + level1.bytes : 0
   let movedBytes = isLevel0Due ? level0.bytes : 0
   for (let level = 1; level < levelCount - 1; level++) {

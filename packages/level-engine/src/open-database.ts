@@ -6,7 +6,7 @@ import { formatVersion, formatVersionKey } from './key-space.ts'
 import type { LevelEngineOptions } from './level-engine-options.ts'
 import { corruption, fromLevelError } from './level-errors.ts'
 import { LevelFlowSignals } from './level-flow-signals.ts'
-import { syncFolder, WriteAheadLog } from './write-ahead-log.ts'
+import { syncDirectory, WriteAheadLog } from './write-ahead-log.ts'
 import type { LevelDatabase } from './write-queue.ts'
 
 /**
@@ -24,7 +24,7 @@ export interface OpenedDatabase {
 
 export async function openDatabase(options: LevelEngineOptions): Promise<OpenedDatabase> {
   const path = resolve(options.path)
-  await createFolder(path)
+  await createDirectory(path)
   await checkManifest(path)
   const db: LevelDatabase = new ClassicLevel<Uint8Array, Uint8Array>(path, {
     keyEncoding: 'view',
@@ -50,10 +50,10 @@ export async function openDatabase(options: LevelEngineOptions): Promise<OpenedD
 }
 
 /**
- * Creates the folder and its missing parents, and makes their names durable, because LevelDB only syncs what is inside the folder. It does
- * not use the option `recursive` of `mkdir`, because Node 20 would then try for ever where the system allows no folders, as in /proc.
+ * Creates the directory and its missing parents, and makes their names durable, because LevelDB only syncs what is inside the directory. It does
+ * not use the option `recursive` of `mkdir`, because Node 20 would then try for ever where the system allows no directories, as in /proc.
  */
-async function createFolder(path: string): Promise<void> {
+async function createDirectory(path: string): Promise<void> {
   const parent = dirname(path)
   try {
     await mkdir(path)
@@ -61,15 +61,15 @@ async function createFolder(path: string): Promise<void> {
     const { code } = thrown as NodeJS.ErrnoException
     if (code === 'EEXIST') return
     if (code !== 'ENOENT' || parent === path) throw thrown
-    await createFolder(parent)
+    await createDirectory(parent)
     await mkdir(path)
   }
-  await syncFolder(parent)
+  await syncDirectory(parent)
 }
 
 /**
  * Throws if the manifest or the file CURRENT is missing, because LevelDB handles both badly. It reports a missing manifest as a plain I/O
- * error. If CURRENT is missing, it creates a new database, and removes all tables of the old one. So a folder with tables or logs but
+ * error. If CURRENT is missing, it creates a new database, and removes all tables of the old one. So a directory with tables or logs but
  * without CURRENT is refused here.
  */
 async function checkManifest(path: string): Promise<void> {

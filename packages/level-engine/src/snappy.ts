@@ -2,16 +2,16 @@
 export class SnappyFault extends Error {}
 
 /** Most uncompressed bytes for each compressed byte. */
-const expansionMax = 64
+const maxExpansion = 64
 
 /**
  * Decompresses a Snappy block (see format_description.txt of google/snappy). LevelDB compresses its blocks with Snappy. Only the check of
  * files needs this function, because LevelDB has its own.
  *
- * @param lengthMax a block that says it holds more bytes is refused
+ * @param maxLength a block that says it holds more bytes is refused
  * @throws SnappyFault
  */
-export function unpackSnappy(packed: Uint8Array, lengthMax: number): Uint8Array {
+export function unpackSnappy(packed: Uint8Array, maxLength: number): Uint8Array {
   let at = 0
   const byte = (): number => {
     const value = packed[at++]
@@ -29,7 +29,7 @@ export function unpackSnappy(packed: Uint8Array, lengthMax: number): Uint8Array 
     length += (part & 0x7f) * scale
     more = part >= 0x80
     // No byte of a block can give more than 64 bytes. A block that claims more is refused before memory is allocated.
-    if (length > lengthMax || length > packed.length * expansionMax) throw new SnappyFault('longer than it can be')
+    if (length > maxLength || length > packed.length * maxExpansion) throw new SnappyFault('longer than it can be')
   }
   const plain = new Uint8Array(length)
   let end = 0

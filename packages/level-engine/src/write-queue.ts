@@ -15,13 +15,13 @@ import type { WriteAheadLog } from './write-ahead-log.ts'
 export type LevelDatabase = ClassicLevel<Uint8Array, Uint8Array>
 
 /** A group with this many changes takes no more batches. To encode a change takes about 2 us on the event loop. */
-const groupChangeCountMax = 4096
+const maxGroupChangeCount = 4096
 
 /**
  * A group with this many bytes takes no more batches. LevelDB has the same limit for joining batches. Larger writes would only delay the
  * sync.
  */
-const groupBytesMax = MiB(1)
+const maxGroupBytes = MiB(1)
 
 export interface WriteQueueDeps {
   readonly db: LevelDatabase
@@ -116,7 +116,7 @@ export class WriteQueue {
 
   #openGroup(): Group {
     const open = this.#open
-    if (open !== undefined && open.batch.length < groupChangeCountMax && open.bytes < groupBytesMax) return open
+    if (open !== undefined && open.batch.length < maxGroupChangeCount && open.bytes < maxGroupBytes) return open
     const group: Group = { kind: 'group', batch: this.#deps.db.batch(), waiters: [], bytes: 0, sync: false }
     this.#open = group
     this.#waiting.push(group)

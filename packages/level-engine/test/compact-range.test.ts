@@ -6,8 +6,8 @@ import { MiB } from '@stratakv/core'
 import { openLevelEngine } from '@stratakv/level-engine'
 import { expect, it } from 'vitest'
 
-async function sizeOf(folder: string): Promise<number> {
-  const sizes = (await readdir(folder)).map(async (name) => (await stat(join(folder, name))).size)
+async function sizeOf(directory: string): Promise<number> {
+  const sizes = (await readdir(directory)).map(async (name) => (await stat(join(directory, name))).size)
   return (await Promise.all(sizes)).reduce((sum, size) => sum + size, 0)
 }
 

@@ -19,9 +19,9 @@ const whyNot =
 const inProcess = (name: string): string => fileURLToPath(new URL(`./process/${name}`, import.meta.url))
 
 async function trace(scenario: string): Promise<SyncTrace> {
-  const folder = await mkdtemp(join(tmpdir(), 'level-trace-'))
+  const directory = await mkdtemp(join(tmpdir(), 'level-trace-'))
   try {
-    const output = join(folder, 'trace')
+    const output = join(directory, 'trace')
     const calls = 'trace=write,writev,pwrite64,fdatasync,fsync,unlink,unlinkat'
     const node = [
       process.execPath,
@@ -29,18 +29,18 @@ async function trace(scenario: string): Promise<SyncTrace> {
       '--import',
       inProcess('../../../../test/run-typescript.mjs'),
     ]
-    const writer = [inProcess('acknowledging-writer.ts'), scenario, join(folder, 'db')]
+    const writer = [inProcess('acknowledging-writer.ts'), scenario, join(directory, 'db')]
     await promisify(execFile)('strace', ['-f', '-y', '-s', '80', '-e', calls, '-o', output, ...node, ...writer])
     return readSyncTrace((await readFile(output, 'utf8')).split('\n'))
   } finally {
-    await rm(folder, { recursive: true })
+    await rm(directory, { recursive: true })
   }
 }
 
 it('keeps a batch entirely or not at all when the log ends in the middle of it', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'level-torn-'))
+  const directory = await mkdtemp(join(tmpdir(), 'level-torn-'))
   try {
-    const path = join(folder, 'db')
+    const path = join(directory, 'db')
     const cell = (index: number): Uint8Array => new TextEncoder().encode(`cell ${index}`)
     const batch = (value: number) =>
       Array.from({ length: 20 }, (_, index) => ({
@@ -59,7 +59,7 @@ it('keeps a batch entirely or not at all when the log ends in the middle of it',
     // begins.
     const cuts = [firstEnd, firstEnd + 1, firstEnd + 8, 65_536, 65_537, 98_304, secondEnd - 1, secondEnd]
     for (const [turn, cut] of cuts.entries()) {
-      const copy = join(folder, `copy ${turn}`)
+      const copy = join(directory, `copy ${turn}`)
       await cp(path, copy, { recursive: true })
       await truncate(join(copy, log), cut)
       const after = await openLevelEngine({ path: copy })
@@ -73,7 +73,7 @@ it('keeps a batch entirely or not at all when the log ends in the middle of it',
     }
     await engine.close()
   } finally {
-    await rm(folder, { recursive: true })
+    await rm(directory, { recursive: true })
   }
 })
 

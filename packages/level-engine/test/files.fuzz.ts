@@ -4,7 +4,7 @@ import { checkLog, checkTable, type FileFault } from '../src/file-check.ts'
 import { SnappyFault, unpackSnappy } from '../src/snappy.ts'
 
 const checksum = createTwinChecksum()
-const plainBytesMax = 1 << 16
+const maxPlainBytes = 1 << 16
 
 export const snappyTarget: FuzzTarget<Uint8Array> = {
   name: 'level-engine/snappy',
@@ -16,7 +16,7 @@ export const snappyTarget: FuzzTarget<Uint8Array> = {
     Uint8Array.of(9, 0x08, 1, 2, 3, 0x16, 0x03, 0x00),
     Uint8Array.of(0),
   ],
-  decode: (input) => unpackSnappy(input, plainBytesMax),
+  decode: (input) => unpackSnappy(input, maxPlainBytes),
 }
 
 export const logCheckTarget: FuzzTarget<FileFault | undefined> = {

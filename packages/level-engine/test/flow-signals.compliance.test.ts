@@ -21,7 +21,7 @@ describe('level engine', () => {
           signals: engine.flowSignals!,
           deleteRange,
           async failToDeleteRange() {
-            // Without its folder the engine can delete, but not make that durable.
+            // Without its directory the engine can delete, but not make that durable.
             await rm(path, { recursive: true })
             await deleteRange()
           },

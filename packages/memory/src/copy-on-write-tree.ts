@@ -3,13 +3,13 @@ import { assert, compareBytes, emptyBytes } from '@stratakv/core'
 /**
  * Most entries of a leaf, and most children of a branch. 32 was the fastest: with 64 the copies get larger, with 16 the tree gets deeper.
  */
-const nodeCountMax = 32
+const maxNodeCount = 32
 
 /**
  * A node with fewer entries or children is joined with a neighbour if both fit in one node. This is a quarter of the maximum, so that the
  * halves of a node that was split are not joined again soon.
  */
-const nodeCountMin = nodeCountMax / 4
+const minNodeCount = maxNodeCount / 4
 
 /**
  * A node of the tree, leaf or branch. Both are one class, because JavaScript engines access the properties of a single class faster.
@@ -129,7 +129,7 @@ export class CopyOnWriteTree {
   put(key: Uint8Array, value: Uint8Array): void {
     const root = this.#put(this.#root, key, value)
     this.#root = root
-    if (root.keys.length <= nodeCountMax) return
+    if (root.keys.length <= maxNodeCount) return
     const right = this.#splitOff(root)
     this.#root = new TreeNode(this.#edit, root.bytes + right.bytes, [emptyBytes, right.keys[0]!], undefined, [
       root,
@@ -180,7 +180,7 @@ export class CopyOnWriteTree {
     const child = this.#put(before, key, value)
     node.bytes += child.bytes - bytesWere
     node.children[index] = child
-    if (child.keys.length > nodeCountMax) {
+    if (child.keys.length > maxNodeCount) {
       const right = this.#splitOff(child)
       node.keys.splice(index + 1, 0, right.keys[0]!)
       node.children.splice(index + 1, 0, right)
@@ -262,7 +262,7 @@ export class CopyOnWriteTree {
   #settle(branch: TreeNode, index: number): void {
     const children = branch.children!
     const count = children[index]!.keys.length
-    if (count >= nodeCountMin) return
+    if (count >= minNodeCount) return
     if (count === 0) {
       children.splice(index, 1)
       branch.keys.splice(index, 1)
@@ -270,9 +270,9 @@ export class CopyOnWriteTree {
     }
     // If no neighbour has room, the small child stays. The tree then uses more nodes than needed, but is still correct.
     const left =
-      index > 0 && children[index - 1]!.keys.length + count <= nodeCountMax
+      index > 0 && children[index - 1]!.keys.length + count <= maxNodeCount
         ? index - 1
-        : index + 1 < children.length && children[index + 1]!.keys.length + count <= nodeCountMax
+        : index + 1 < children.length && children[index + 1]!.keys.length + count <= maxNodeCount
           ? index
           : -1
     if (left >= 0) this.#join(branch, left)
@@ -293,7 +293,7 @@ export class CopyOnWriteTree {
     children[left] = target
     children.splice(left + 1, 1)
     branch.keys.splice(left + 1, 1)
-    assert(target.keys.length <= nodeCountMax, 'joined nodes fit in one')
+    assert(target.keys.length <= maxNodeCount, 'joined nodes fit in one')
   }
 
   #shrinkRoot(): void {

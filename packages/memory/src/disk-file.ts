@@ -10,7 +10,7 @@ export const sectorBytes = 512
  * Most unsynced bytes of a file. When there are more, the oldest changes become durable, as on a real system, which writes back by
  * itself. This limits the memory for a file that is never synced.
  */
-const pendingBytesMax = MiB(32)
+const maxPendingBytes = MiB(32)
 
 type ContentChange =
   | { readonly type: 'write'; readonly offset: number; readonly data: Uint8Array }
@@ -81,7 +81,7 @@ export class DiskFile {
     this.#live.write(data, offset)
     this.#pendingBytes += data.length
     this.#note({ type: 'write', offset, data })
-    if (this.#pendingBytes > pendingBytesMax) this.#writeBack()
+    if (this.#pendingBytes > maxPendingBytes) this.#writeBack()
   }
 
   /** Number of additional pages that {@link reserve} would take. */
@@ -135,7 +135,7 @@ export class DiskFile {
   #writeBack(): void {
     let kept = this.#pendingBytes
     let count = 0
-    while (kept > pendingBytesMax / 2) {
+    while (kept > maxPendingBytes / 2) {
       const change = this.#pending[count++]!
       if (change.type === 'write') kept -= change.data.length
     }

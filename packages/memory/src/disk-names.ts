@@ -3,10 +3,10 @@ import type { DiskFile } from './disk-file.ts'
 import { fates } from './power-cut.ts'
 
 /** Most unsynced changes of names. When there are more, the oldest become durable, as on a real file system. */
-const pendingCountMax = 65_536
+const maxPendingCount = 65_536
 
-/** A folder. Only {@link DiskNames} changes its entries. */
-export class DiskFolder {
+/** A directory. Only {@link DiskNames} changes its entries. */
+export class DiskDirectory {
   readonly kind = 'directory' as const
   readonly id: number
   /** Entries that readers see. */
@@ -19,11 +19,11 @@ export class DiskFolder {
   }
 }
 
-export type DiskNode = DiskFile | DiskFolder
+export type DiskNode = DiskFile | DiskDirectory
 
-/** A new value for one entry of a folder. An undefined `node` removes the name. */
+/** A new value for one entry of a directory. An undefined `node` removes the name. */
 export interface Slot {
-  readonly folder: DiskFolder
+  readonly directory: DiskDirectory
   readonly name: string
   readonly node: DiskNode | undefined
 }
@@ -43,18 +43,18 @@ interface NameChange {
 
 /** All names on a disk: as readers see them, as they are durable, and the unsynced changes between the two, oldest first. */
 export class DiskNames {
-  readonly root: DiskFolder
+  readonly root: DiskDirectory
   #pending: NameChange[] = []
   #changeCount = 0
-  #folderCount = 0
+  #directoryCount = 0
 
   constructor() {
-    this.root = this.newFolder()
+    this.root = this.newDirectory()
   }
 
-  /** Makes a folder that has no name yet. */
-  newFolder(): DiskFolder {
-    return new DiskFolder(this.#folderCount++)
+  /** Makes a directory that has no name yet. */
+  newDirectory(): DiskDirectory {
+    return new DiskDirectory(this.#directoryCount++)
   }
 
   /** Number of changes so far. Pass it to {@link settle} to make only these durable. */
@@ -63,38 +63,38 @@ export class DiskNames {
   }
 
   /** Gives a name to a node, durable at once. For a new disk that nobody uses yet. */
-  restore({ folder, name, node }: Slot & { readonly node: DiskNode }): void {
-    folder.entries.set(name, node)
-    folder.certain.set(name, node)
+  restore({ directory, name, node }: Slot & { readonly node: DiskNode }): void {
+    directory.entries.set(name, node)
+    directory.certain.set(name, node)
     if (node.kind === 'file') node.use()
   }
 
   /** Gives a name to a node, or removes the name. */
   set(slot: Slot): void {
-    const replaced = slot.folder.entries.get(slot.name)
+    const replaced = slot.directory.entries.get(slot.name)
     const needs = [slotKey(slot)]
-    // Removing a folder depends on all changes inside it. Otherwise a file that was moved out of it could lose both names.
+    // Removing a directory depends on all changes inside it. Otherwise a file that was moved out of it could lose both names.
     if (slot.node === undefined && replaced?.kind === 'directory') needs.push(insideKey(replaced))
     this.#make([slot], needs, [slotKey(slot)])
   }
 
   /**
-   * Moves a node from one name to another. `newFolders` are the folders on the path to the new name that are not on the path to the old
+   * Moves a node from one name to another. `newDirectories` are the directories on the path to the new name that are not on the path to the old
    * one.
    */
-  move(from: Slot, to: Slot, newFolders: readonly DiskFolder[]): void {
+  move(from: Slot, to: Slot, newDirectories: readonly DiskDirectory[]): void {
     const needs = [slotKey(from), slotKey(to)]
     // The move depends on the names of these folders: if one of them got lost, the node would have neither its old nor its new name. This
-    // also keeps two folders from containing each other, when one is moved out of the other and then the other into it.
-    for (const folder of newFolders) needs.push(nameKey(folder))
-    const replaced = to.folder.entries.get(to.name)
+    // also keeps two directories from containing each other, when one is moved out of the other and then the other into it.
+    for (const directory of newDirectories) needs.push(nameKey(directory))
+    const replaced = to.directory.entries.get(to.name)
     if (replaced?.kind === 'directory') needs.push(insideKey(replaced))
     this.#make([{ ...from, node: undefined }, to], needs, [slotKey(from), slotKey(to)])
   }
 
   /** Makes the names in `folder` durable as they were at `mark`, with all changes on which they depend. */
-  settle(folder: DiskFolder, mark: number): void {
-    const needed = new Set([insideKey(folder)])
+  settle(directory: DiskDirectory, mark: number): void {
+    const needed = new Set([insideKey(directory)])
     const settled: NameChange[] = []
     const rest: NameChange[] = []
     for (let index = this.#pending.length - 1; index >= 0; index--) {
@@ -111,11 +111,11 @@ export class DiskNames {
   }
 
   /**
-   * The entries that each folder might have after a power cut at this moment. Folders that are not in the result have their durable
+   * The entries that each directory might have after a power cut at this moment. Directories that are not in the result have their durable
    * entries.
    */
-  afterPowerCut(random: Random): Map<DiskFolder, Map<string, DiskNode>> {
-    const survivors = new Map<DiskFolder, Map<string, DiskNode>>()
+  afterPowerCut(random: Random): Map<DiskDirectory, Map<string, DiskNode>> {
+    const survivors = new Map<DiskDirectory, Map<string, DiskNode>>()
     const lost = new Set<string>()
     const decided = fates(this.#pending.length, random)
     for (const [index, change] of this.#pending.entries()) {
@@ -124,9 +124,9 @@ export class DiskNames {
         for (const key of change.touches) lost.add(key)
         continue
       }
-      for (const { folder, name, node } of change.slots) {
-        const entries = survivors.get(folder) ?? new Map(folder.certain)
-        survivors.set(folder, entries)
+      for (const { directory, name, node } of change.slots) {
+        const entries = survivors.get(directory) ?? new Map(directory.certain)
+        survivors.set(directory, entries)
         if (node === undefined) entries.delete(name)
         else entries.set(name, node)
       }
@@ -136,39 +136,39 @@ export class DiskNames {
 
   #make(slots: readonly Slot[], needs: readonly string[], keys: readonly string[]): void {
     const touches = new Set(keys)
-    for (const { folder, name, node } of slots) {
-      touches.add(insideKey(folder))
-      const replaced = folder.entries.get(name)
+    for (const { directory, name, node } of slots) {
+      touches.add(insideKey(directory))
+      const replaced = directory.entries.get(name)
       if (replaced?.kind === 'file') replaced.release()
       if (node === undefined) {
-        folder.entries.delete(name)
+        directory.entries.delete(name)
         continue
       }
-      folder.entries.set(name, node)
+      directory.entries.set(name, node)
       if (node.kind === 'file') node.use()
       else touches.add(nameKey(node))
     }
     this.#pending.push({ order: this.#changeCount++, slots, touches, needs: new Set(needs) })
-    if (this.#pending.length > pendingCountMax) makeCertain(this.#pending.shift()!)
+    if (this.#pending.length > maxPendingCount) makeCertain(this.#pending.shift()!)
   }
 }
 
-function slotKey({ folder, name }: Slot): string {
-  return `slot ${folder.id}/${name}`
+function slotKey({ directory, name }: Slot): string {
+  return `slot ${directory.id}/${name}`
 }
 
-function insideKey(folder: DiskFolder): string {
-  return `inside ${folder.id}`
+function insideKey(directory: DiskDirectory): string {
+  return `inside ${directory.id}`
 }
 
-function nameKey(folder: DiskFolder): string {
-  return `name of ${folder.id}`
+function nameKey(directory: DiskDirectory): string {
+  return `name of ${directory.id}`
 }
 
 function makeCertain(change: NameChange): void {
-  for (const { folder, name, node } of change.slots) {
-    if (node === undefined) folder.certain.delete(name)
-    else folder.certain.set(name, node)
+  for (const { directory, name, node } of change.slots) {
+    if (node === undefined) directory.certain.delete(name)
+    else directory.certain.set(name, node)
   }
 }
 

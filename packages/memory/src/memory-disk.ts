@@ -20,7 +20,7 @@ import {
 } from '@stratakv/core'
 import { DiskFile } from './disk-file.ts'
 import { DiskMeter } from './disk-meter.ts'
-import { type DiskFolder, DiskNames, type DiskNode } from './disk-names.ts'
+import { type DiskDirectory, DiskNames, type DiskNode } from './disk-names.ts'
 import { type FileHost, MemoryFile } from './memory-file.ts'
 
 export interface MemoryDiskDeps {
@@ -71,11 +71,11 @@ export function createMemoryDisk(deps: MemoryDiskDeps, options: MemoryDiskOption
   return new SimulatedDisk(deps, options)
 }
 
-/** A name, the folders on the path to it, and the file or folder that has the name, if there is one. */
+/** A name, the directories on the path to it, and the file or directory that has the name, if there is one. */
 interface Place {
   /** From the root on. The last one is `folder`, which contains the name. */
-  readonly folders: readonly DiskFolder[]
-  readonly folder: DiskFolder
+  readonly directories: readonly DiskDirectory[]
+  readonly directory: DiskDirectory
   readonly name: string
   readonly node: DiskNode | undefined
 }
@@ -104,13 +104,13 @@ class SimulatedDisk implements MemoryDisk, FileHost {
     checkArgument('path', path, is.string)
     checkArgument('mode', mode, openModeCheck)
     await undefined
-    const { folder, name, node } = this.#place(path, 'open')
+    const { directory, name, node } = this.#place(path, 'open')
     if (node !== undefined && mode === 'create-new') throw new FileExistsError(path)
     if (node?.kind === 'directory') throw new FileIoError(path, 'open', 'EISDIR')
     if (node !== undefined) return new MemoryFile(path, node, this, mode !== 'read')
     if (mode === 'read' || mode === 'write') throw new FileNotFoundError(path)
     const made = new DiskFile(this.meter)
-    this.#names.set({ folder, name, node: made })
+    this.#names.set({ directory, name, node: made })
     return new MemoryFile(path, made, this, true)
   }
 
@@ -118,17 +118,17 @@ class SimulatedDisk implements MemoryDisk, FileHost {
     checkArgument('path', path, is.string)
     await undefined
     const parts = partsOf(path)
-    let folder = this.#names.root
+    let directory = this.#names.root
     for (const [index, name] of parts.entries()) {
-      const node = folder.entries.get(name)
+      const node = directory.entries.get(name)
       if (node?.kind === 'file') {
         throw index === parts.length - 1
           ? new FileExistsError(path)
           : new FileIoError(path, 'createDirectory', 'ENOTDIR')
       }
-      const next = node ?? this.#names.newFolder()
-      if (node === undefined) this.#names.set({ folder, name, node: next })
-      folder = next
+      const next = node ?? this.#names.newDirectory()
+      if (node === undefined) this.#names.set({ directory, name, node: next })
+      directory = next
     }
   }
 
@@ -136,7 +136,7 @@ class SimulatedDisk implements MemoryDisk, FileHost {
     checkArgument('path', path, is.string)
     await undefined
     const encoder = new TextEncoder()
-    return [...this.#folder(path, 'list').entries]
+    return [...this.#directory(path, 'list').entries]
       .map(([name, { kind }]) => ({ bytes: encoder.encode(name), name, kind }))
       .sort((left, right) => compareBytes(left.bytes, right.bytes))
       .map(({ name, kind }) => ({ name, kind }))
@@ -161,9 +161,9 @@ class SimulatedDisk implements MemoryDisk, FileHost {
     if (source.node === target.node) return
     refuseReplacement(source.node, target, from)
     this.#names.move(
-      { folder: source.folder, name: source.name, node: undefined },
-      { folder: target.folder, name: target.name, node: source.node },
-      target.folders.filter((folder) => !source.folders.includes(folder)),
+      { directory: source.directory, name: source.name, node: undefined },
+      { directory: target.directory, name: target.name, node: source.node },
+      target.directories.filter((directory) => !source.directories.includes(directory)),
     )
   }
 
@@ -176,34 +176,34 @@ class SimulatedDisk implements MemoryDisk, FileHost {
     if (node.kind === 'directory') throw new FileIoError(existing, 'link', 'EPERM')
     const target = this.#place(path, 'link')
     if (target.node !== undefined) throw new FileExistsError(path)
-    this.#names.set({ folder: target.folder, name: target.name, node })
+    this.#names.set({ directory: target.directory, name: target.name, node })
   }
 
   async remove(path: string): Promise<void> {
     checkArgument('path', path, is.string)
     await undefined
-    const { folder, name, node } = this.#place(path, 'remove')
+    const { directory, name, node } = this.#place(path, 'remove')
     if (node === undefined) throw new FileNotFoundError(path)
     if (node.kind === 'directory') throw new FileIoError(path, 'remove', 'EISDIR')
-    this.#names.set({ folder, name, node: undefined })
+    this.#names.set({ directory, name, node: undefined })
   }
 
   async removeDirectory(path: string): Promise<void> {
     checkArgument('path', path, is.string)
     await undefined
     if (this.#find(path) === undefined) return
-    const { folder, name, node } = this.#place(path, 'removeDirectory')
+    const { directory, name, node } = this.#place(path, 'removeDirectory')
     if (node?.kind === 'file') throw new FileIoError(path, 'removeDirectory', 'ENOTDIR')
     if (node !== undefined) this.#empty(node)
-    this.#names.set({ folder, name, node: undefined })
+    this.#names.set({ directory, name, node: undefined })
   }
 
   async syncDirectory(path: string): Promise<void> {
     checkArgument('path', path, is.string)
     const mark = this.#names.mark
     await undefined
-    const folder = this.#folder(path, 'syncDirectory')
-    this.#sync('directory', path, () => this.#names.settle(folder, mark))
+    const directory = this.#directory(path, 'syncDirectory')
+    this.#sync('directory', path, () => this.#names.settle(directory, mark))
   }
 
   async lock(path: string): Promise<FileLock> {
@@ -236,18 +236,18 @@ class SimulatedDisk implements MemoryDisk, FileHost {
     const clone = new SimulatedDisk(this.#deps, this.#options)
     const survivors = this.#names.afterPowerCut(random)
     const files = new Map<DiskFile, DiskFile>()
-    const copy = (source: DiskFolder, target: DiskFolder): void => {
+    const copy = (source: DiskDirectory, target: DiskDirectory): void => {
       for (const [name, node] of survivors.get(source) ?? source.certain) {
         let twin: DiskNode
         if (node.kind === 'directory') {
-          twin = clone.#names.newFolder()
+          twin = clone.#names.newDirectory()
           copy(node, twin)
         } else {
           // A file with two names is copied only once, and its copy gets both names.
           twin = files.get(node) ?? node.afterPowerCut(random, clone.meter)
           files.set(node, twin)
         }
-        clone.#names.restore({ folder: target, name, node: twin })
+        clone.#names.restore({ directory: target, name, node: twin })
       }
     }
     copy(this.#names.root, clone.#names.root)
@@ -274,15 +274,15 @@ class SimulatedDisk implements MemoryDisk, FileHost {
     for (const listener of this.#listeners) listener({ moment: 'after', kind, path, order })
   }
 
-  /** Removes everything in a folder, one name at a time. */
-  #empty(folder: DiskFolder): void {
-    for (const [name, node] of [...folder.entries]) {
+  /** Removes everything in a directory, one name at a time. */
+  #empty(directory: DiskDirectory): void {
+    for (const [name, node] of [...directory.entries]) {
       if (node.kind === 'directory') this.#empty(node)
-      this.#names.set({ folder, name, node: undefined })
+      this.#names.set({ directory, name, node: undefined })
     }
   }
 
-  /** The file or folder at `path`. Undefined if there is none, also when the path leads through a file. */
+  /** The file or directory at `path`. Undefined if there is none, also when the path leads through a file. */
   #find(path: string): DiskNode | undefined {
     let node: DiskNode | undefined = this.#names.root
     for (const name of partsOf(path)) {
@@ -292,7 +292,7 @@ class SimulatedDisk implements MemoryDisk, FileHost {
     return node
   }
 
-  #folder(path: string, operation: string): DiskFolder {
+  #directory(path: string, operation: string): DiskDirectory {
     let node: DiskNode = this.#names.root
     for (const name of partsOf(path)) {
       if (node.kind === 'file') throw new FileIoError(path, operation, 'ENOTDIR')
@@ -309,16 +309,16 @@ class SimulatedDisk implements MemoryDisk, FileHost {
     const name = parts.pop()
     // The root has no name that could be opened, moved or removed.
     if (name === undefined) throw new FileIoError(path, operation, 'EISDIR')
-    const folders = [this.#names.root]
-    let folder = this.#names.root
+    const directories = [this.#names.root]
+    let directory = this.#names.root
     for (const part of parts) {
-      const node = folder.entries.get(part)
+      const node = directory.entries.get(part)
       if (node === undefined) throw new FileNotFoundError(path)
       if (node.kind === 'file') throw new FileIoError(path, operation, 'ENOTDIR')
-      folders.push(node)
-      folder = node
+      directories.push(node)
+      directory = node
     }
-    return { folders, folder, name, node: folder.entries.get(name) }
+    return { directories, directory, name, node: directory.entries.get(name) }
   }
 }
 
@@ -328,7 +328,7 @@ function refuseReplacement(source: DiskNode, target: Place, path: string): void 
     if (replaced?.kind === 'directory') throw new FileIoError(path, 'rename', 'EISDIR')
     return
   }
-  if (target.folders.includes(source)) throw new FileIoError(path, 'rename', 'EINVAL')
+  if (target.directories.includes(source)) throw new FileIoError(path, 'rename', 'EINVAL')
   if (replaced?.kind === 'file') throw new FileIoError(path, 'rename', 'ENOTDIR')
   if (replaced !== undefined && replaced.entries.size > 0) throw new FileIoError(path, 'rename', 'ENOTEMPTY')
 }

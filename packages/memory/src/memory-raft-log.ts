@@ -109,7 +109,7 @@ class MemoryRaftLog implements RaftLogEngine {
     checkArgument('from', from, is.anyNumber)
     checkArgument('to', to, is.anyNumber)
     checkArgument('options', options, raftLogReadOptionsCheck)
-    const { bytesMax = Number.POSITIVE_INFINITY } = options
+    const { maxBytes = Number.POSITIVE_INFINITY } = options
     this.#checkOpen()
     if (from >= to) return []
     const { firstIndex, entries } = this.#regions.get(regionId) ?? emptyLog
@@ -121,7 +121,7 @@ class MemoryRaftLog implements RaftLogEngine {
     let takenBytes = 0
     const stop = wanted.findIndex((entry, at) => {
       takenBytes += entry.length
-      return at > 0 && takenBytes > bytesMax
+      return at > 0 && takenBytes > maxBytes
     })
     return stop < 0 ? wanted : wanted.slice(0, stop)
   }

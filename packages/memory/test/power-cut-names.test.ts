@@ -128,11 +128,11 @@ describe('names after a power cut', () => {
     await fc.assert(
       fc.asyncProperty(fc.array(step, { maxLength: 12 }), fc.integer(), async (steps, seed) => {
         const disk = createMemoryDisk({ random: dice(seed) })
-        for (const folder of ['/d', '/e']) await disk.createDirectory(folder)
+        for (const directory of ['/d', '/e']) await disk.createDirectory(directory)
         await writeCertain(disk, '/a', 1)
         await writeCertain(disk, '/b', 2)
         await writeCertain(disk, '/d/a', 3)
-        for (const folder of ['/', '/d', '/e']) await disk.syncDirectory(folder)
+        for (const directory of ['/', '/d', '/e']) await disk.syncDirectory(directory)
         /** The path of each file. Renames to a path that is taken are left out. */
         const placed = new Map([
           ['/a', 1],
@@ -184,11 +184,11 @@ function outcomes(found: readonly string[]): string[] {
   return [...new Set(found)].sort()
 }
 
-/** Every file with its first byte: `/a=1 /folder/b=2`. */
-async function picture(disk: MemoryDisk, folder = ''): Promise<string> {
+/** Every file with its first byte: `/a=1 /directory/b=2`. */
+async function picture(disk: MemoryDisk, directory = ''): Promise<string> {
   const entries: string[] = []
-  for (const { name, kind } of await disk.list(folder)) {
-    const path = `${folder}/${name}`
+  for (const { name, kind } of await disk.list(directory)) {
+    const path = `${directory}/${name}`
     if (kind === 'directory') entries.push(await picture(disk, path))
     else {
       const file = await disk.open(path, 'read')

@@ -74,7 +74,7 @@ for (const direction of ['ascending', 'descending'] as const) {
   for (const keysOnly of [false, true]) {
     await report(`scan ${direction}${keysOnly ? ', keys only' : ''}, entries`, keyCount, () => {
       const scanner = openScanner(engine, { ...newest, order: direction, keysOnly })
-      scanner.scan({ limitCount: keyCount })
+      scanner.scan({ limit: keyCount })
       scanner.close()
     })
   }

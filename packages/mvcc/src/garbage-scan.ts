@@ -20,7 +20,7 @@ export interface GarbageScan {
   readonly end: Uint8Array
   readonly safePoint: Timestamp
   /** Greatest number of keys to look at, with or without garbage. It limits how long the scan blocks the event loop. */
-  readonly keyCountMax: number
+  readonly maxKeyCount: number
   /** Default: the write records of transactions. */
   readonly versions?: VersionsToScan
 }
@@ -46,7 +46,7 @@ const garbageScanCheck = is.having<GarbageScan>({
   start: is.bytes,
   end: is.bytes,
   safePoint: is.bigint,
-  keyCountMax: is.anyNumber,
+  maxKeyCount: is.anyNumber,
   versions: is.optional(versionsToScanCheck),
 })
 
@@ -62,7 +62,7 @@ export function scanGarbage(source: EngineReader, scan: GarbageScan): MaybePromi
 }
 
 function* garbageScanSteps(source: EngineReader, scan: GarbageScan): Steps<GarbagePage> {
-  const { start, end, safePoint, keyCountMax, versions = writeRecords } = scan
+  const { start, end, safePoint, maxKeyCount, versions = writeRecords } = scan
   const keys: Uint8Array[] = []
   if (end.length > 0 && compareBytes(start, end) >= 0) return { keys, next: undefined }
   const suffix = timestampSuffix(safePoint)
@@ -71,7 +71,7 @@ function* garbageScanSteps(source: EngineReader, scan: GarbageScan): Steps<Garba
     yield* wait(cursor.seekToFirst())
     for (let keyCount = 0; cursor.valid; keyCount++) {
       const key = keyOf(cursor.key)
-      if (keyCount === keyCountMax) return { keys, next: key }
+      if (keyCount === maxKeyCount) return { keys, next: key }
       yield* descendTo(cursor, key, suffix)
       if (cursor.valid && isVersionOf(cursor.key, key)) {
         const newest = cursor.value

@@ -105,7 +105,7 @@ export {
   type Lock,
   type LockKind,
   lockFromMemory,
-  shortValueBytesMax,
+  maxShortValueBytes,
 } from './lock-record.ts'
 export { type LockedKey, type LockScan, type LockScanPage, lockScanSteps, scanLocks } from './lock-scan.ts'
 export { MvccTxn } from './mvcc-txn.ts'

@@ -6,7 +6,7 @@ import { compactBytesLength, RecordWriter, varintBytes, varintNumberBytes } from
 export type LockKind = 'put' | 'delete' | 'lock' | 'pessimistic'
 
 /** Greatest length of a value that is stored in the lock, and later in the write record, instead of the default column family. */
-export const shortValueBytesMax = 255
+export const maxShortValueBytes = 255
 
 /** A lock on one key. Every field is always present, so that all locks have one shape. */
 export interface Lock {
@@ -137,7 +137,7 @@ export function encodeLock(lock: Lock): Uint8Array {
   writer.varint(lock.startTs)
   writer.varintNumber(lock.ttlMs)
   if (lock.shortValue !== undefined) {
-    assert(lock.shortValue.length <= shortValueBytesMax, 'a short value is at most 255 bytes')
+    assert(lock.shortValue.length <= maxShortValueBytes, 'a short value is at most 255 bytes')
     writer.byte(shortValueTag)
     writer.byte(lock.shortValue.length)
     writer.bytes(lock.shortValue)

@@ -20,7 +20,7 @@ export interface LockScan {
   /** Greatest start timestamp of a lock to return. */
   readonly maxTs: Timestamp
   /** Greatest number of locks to return. 0: no limit; then keep the range small, because the whole result is in memory. */
-  readonly limitCount: number
+  readonly limit: number
   /** Further condition that a lock must meet, such as its kind or its transaction. */
   readonly accepts?: (lock: Lock) => boolean
 }
@@ -41,7 +41,7 @@ const lockScanCheck = is.having<LockScan>({
   start: is.bytes,
   end: is.bytes,
   maxTs: is.bigint,
-  limitCount: is.nonNegative,
+  limit: is.nonNegative,
   accepts: is.optional(is.function),
 })
 const memoryLocksCheck = is.implementing('MemoryLocks', 'get', 'scan')
@@ -71,7 +71,7 @@ export function* lockScanSteps(source: EngineReader, scan: LockScan, memoryLocks
     yield* wait(cursor.seekToFirst())
     let next = inMemory.next()
     while (cursor.valid || !next.done) {
-      if (scan.limitCount > 0 && locks.length >= scan.limitCount) return { locks, hasMore: true }
+      if (scan.limit > 0 && locks.length >= scan.limit) return { locks, hasMore: true }
       // Below 0: the next lock is on disk. Above 0: it is in memory.
       const order = next.done ? -1 : cursor.valid ? compareBytes(cursor.key, next.value.key) : 1
       const onDisk = order <= 0 ? { key: cursor.key, lock: decodeLock(cursor.value) } : undefined

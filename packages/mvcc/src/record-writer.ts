@@ -22,7 +22,7 @@ export function compactBytesLength(value: Uint8Array): number {
 }
 
 /** Up to this length a loop copies faster than TypedArray.prototype.set. */
-const loopedCopyBytesMax = 32
+const maxLoopedCopyBytes = 32
 
 /** Builds one record. Its exact length must be known beforehand, and each record needs a new writer. */
 export class RecordWriter {
@@ -38,7 +38,7 @@ export class RecordWriter {
   }
 
   bytes(value: Uint8Array): void {
-    if (value.length <= loopedCopyBytesMax) {
+    if (value.length <= maxLoopedCopyBytes) {
       for (let index = 0; index < value.length; index++) this.buffer[this.length + index] = value[index]!
     } else this.buffer.set(value, this.length)
     this.length += value.length

@@ -28,7 +28,7 @@ export type ScanEntry =
 
 export interface ScanLimits {
   /** Greatest number of entries, locked keys included. */
-  readonly limitCount: number
+  readonly limit: number
 }
 
 const noValue = new Uint8Array(0)
@@ -66,7 +66,7 @@ export abstract class Scanner {
     return runSteps(this.step())
   }
 
-  /** Returns up to `limitCount` further entries. If it throws, as `next` may, the entries read so far are lost. */
+  /** Returns up to `limit` further entries. If it throws, as `next` may, the entries read so far are lost. */
   scan(limits: ScanLimits): MaybePromise<ScanEntry[]> {
     return runSteps(this.scanSteps(limits))
   }
@@ -78,9 +78,9 @@ export abstract class Scanner {
     this.locks?.close()
   }
 
-  private *scanSteps({ limitCount }: ScanLimits): Steps<ScanEntry[]> {
+  private *scanSteps({ limit }: ScanLimits): Steps<ScanEntry[]> {
     const entries: ScanEntry[] = []
-    while (entries.length < limitCount) {
+    while (entries.length < limit) {
       const entry = yield* this.step()
       if (entry === undefined) break
       entries.push(entry)

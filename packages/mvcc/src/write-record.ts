@@ -1,5 +1,5 @@
 import { assert, checkArgument, checkBytes, is, type Timestamp } from '@stratakv/core'
-import { type LockKind, lockKindCheck, shortValueBytesMax } from './lock-record.ts'
+import { type LockKind, lockKindCheck, maxShortValueBytes } from './lock-record.ts'
 import { RecordReader } from './record-reader.ts'
 import { RecordWriter, varintBytes } from './record-writer.ts'
 
@@ -115,7 +115,7 @@ export function encodeWrite(write: Write): Uint8Array {
   writer.byte(kindBytes[write.kind])
   writer.varint(write.startTs)
   if (shortValue !== undefined) {
-    assert(shortValue.length <= shortValueBytesMax, 'a short value is at most 255 bytes')
+    assert(shortValue.length <= maxShortValueBytes, 'a short value is at most 255 bytes')
     writer.byte(shortValueTag)
     writer.byte(shortValue.length)
     writer.bytes(shortValue)

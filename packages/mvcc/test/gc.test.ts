@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest'
 import { createRollback, createWrite, gcKey, pointGet } from '../src/index.ts'
 import { key, longValue, PercolatorStore, text } from './support/percolator-store.ts'
 
-const collect = (store: PercolatorStore, safePoint: bigint, writeBytesMax = 1 << 20, name = 'a') =>
-  store.act(0n, (reader, txn) => gcKey(reader, txn, key(name), safePoint, writeBytesMax))
+const collect = (store: PercolatorStore, safePoint: bigint, maxWriteBytes = 1 << 20, name = 'a') =>
+  store.act(0n, (reader, txn) => gcKey(reader, txn, key(name), safePoint, maxWriteBytes))
 
 describe('gc of a key', () => {
   it('keeps the newest put at the safe point and everything newer', async () => {

@@ -9,7 +9,7 @@ const valueFor = (number: number) => new Uint8Array(100 + (number % 50)).fill(nu
 
 describe('newest records', () => {
   it('keep what is in use and forget the rest when their memory is full', () => {
-    const records = new NewestRecords({ timestampBytes: 8, bytesMax: KiB(256) })
+    const records = new NewestRecords({ timestampBytes: 8, maxBytes: KiB(256) })
     const used = keyFor(0)
     const slotOfUsed = records.slotOf(used)
     records.learn(slotOfUsed, used, valueFor(0))
@@ -33,7 +33,7 @@ describe('newest records', () => {
   })
 
   it('are for no snapshot without the last range delete, also when an earlier write fails during it', () => {
-    const records = new NewestRecords({ timestampBytes: 0, bytesMax: KiB(256) })
+    const records = new NewestRecords({ timestampBytes: 0, maxBytes: KiB(256) })
     const [failed, rangeDelete] = [1, 2]
     records.forgetAll(rangeDelete)
     records.forgetAll(failed)
@@ -57,7 +57,7 @@ describe('newest records', () => {
   })
 
   it('learn a put alone only if nothing newer can be there', () => {
-    const records = new NewestRecords({ timestampBytes: 8, bytesMax: KiB(256), learnsWrites: true })
+    const records = new NewestRecords({ timestampBytes: 8, maxBytes: KiB(256), learnsWrites: true })
     const key = encodeKey(Uint8Array.of(1))
     const known = (timestamp: bigint) => {
       const versioned = appendTs(key, timestamp)
@@ -78,7 +78,7 @@ describe('newest records', () => {
   })
 
   it('forget a record that is too long to keep', () => {
-    const records = new NewestRecords({ timestampBytes: 0, bytesMax: KiB(256) })
+    const records = new NewestRecords({ timestampBytes: 0, maxBytes: KiB(256) })
     const key = encodeKey(Uint8Array.of(1))
     const slot = records.slotOf(key)
     records.learn(slot, key, undefined)

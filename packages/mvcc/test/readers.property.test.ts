@@ -69,7 +69,7 @@ describe.each(seeds)('readers against the naive one, seed %i', (seed) => {
         const upper = to === from ? '' : to
         const inRange = data.filter(({ name }) => name >= from && (upper === '' || name < upper))
         const expected = naiveScan(order === 'ascending' ? inRange : inRange.toReversed(), view)
-        const limitCount = 1 + (random.uint32() % 12)
+        const limit = 1 + (random.uint32() % 12)
         for (const reader of [source, late(source)]) {
           const options = {
             ...view,
@@ -77,8 +77,8 @@ describe.each(seeds)('readers against the naive one, seed %i', (seed) => {
             lowerBound: from === '' ? bytes('') : key(from),
             upperBound: upper === '' ? bytes('') : key(upper),
           }
-          const what = `${describeRead(`${order} [${from}, ${upper})`, view)} limit ${limitCount}`
-          expect(await scanAll(reader, options, limitCount), what).toEqual(expected)
+          const what = `${describeRead(`${order} [${from}, ${upper})`, view)} limit ${limit}`
+          expect(await scanAll(reader, options, limit), what).toEqual(expected)
         }
       }
     }
@@ -89,7 +89,7 @@ describe.each(seeds)('readers against the naive one, seed %i', (seed) => {
     const all = data.filter(({ lock }) => lock !== undefined)
     const maxTs = 20n
     const matching = all.filter(({ lock }) => lock!.startTs <= maxTs).map(({ name }) => name)
-    const page = await scanLocks(late(source), { start: bytes(''), end: bytes(''), maxTs, limitCount: 0 })
+    const page = await scanLocks(late(source), { start: bytes(''), end: bytes(''), maxTs, limit: 0 })
     expect(page.locks.map(({ lock }) => lock)).toEqual(
       all.filter(({ name }) => matching.includes(name)).map(({ lock }) => lock),
     )
@@ -186,15 +186,15 @@ function naiveScan(data: readonly NaiveKey[], view: ReadView): string[] {
 async function scanAll(
   source: EngineReader,
   options: Parameters<typeof openScanner>[1],
-  limitCount: number,
+  limit: number,
 ): Promise<string[]> {
   const scanner = openScanner(source, options)
   const lines: string[] = []
   try {
     for (;;) {
-      const part = await scanner.scan({ limitCount })
+      const part = await scanner.scan({ limit })
       lines.push(...part.map(line))
-      if (part.length < limitCount) return lines
+      if (part.length < limit) return lines
     }
   } catch (error) {
     if (!(error instanceof MvccError)) throw error

@@ -28,7 +28,7 @@ describe('a point get', () => {
     expect(isPromise(pointGet(store.engine, key('a'), at(7n)))).toBe(false)
     expect(isPromise(batchGet(store.engine, [key('a')], at(7n)))).toBe(false)
     const scanner = openScanner(store.engine, { ...at(7n), order: 'ascending' })
-    expect(isPromise(scanner.scan({ limitCount: 5 }))).toBe(false)
+    expect(isPromise(scanner.scan({ limit: 5 }))).toBe(false)
     scanner.close()
   })
 
@@ -80,7 +80,7 @@ describe('a scan', () => {
     await store.put(8n, 'c')
     for (const order of ['ascending', 'descending'] as const) {
       const scanner = openScanner(store.engine, { ...at(9n), order })
-      const entries = await scanner.scan({ limitCount: 3 })
+      const entries = await scanner.scan({ limit: 3 })
       const names = entries.map((entry) => `${text(entry.key)}${entry.error === undefined ? '' : '!'}`)
       expect(names).toEqual(order === 'ascending' ? ['a', 'b!', 'c!'] : ['e', 'c!', 'b!'])
       scanner.close()
@@ -98,7 +98,7 @@ describe('a scan', () => {
       iterate: (cf, options) => store.engine.iterate(cf, options),
     }
     const scanner = openScanner(noGets, { ...at(9n), order: 'ascending', keysOnly: true })
-    expect(await scanner.scan({ limitCount: 2 })).toEqual([{ key: bytes('a'), value: bytes('') }])
+    expect(await scanner.scan({ limit: 2 })).toEqual([{ key: bytes('a'), value: bytes('') }])
     scanner.close()
   })
 
@@ -185,7 +185,7 @@ describe('a scan for locks', () => {
         start: bytes(''),
         end: bytes(''),
         maxTs: maxTimestamp,
-        limitCount: 0,
+        limit: 0,
         ...scan,
       })
       return `${page.locks.map(({ lock }) => lock.startTs).join('')}${page.hasMore ? '+' : ''}`
@@ -194,14 +194,14 @@ describe('a scan for locks', () => {
     expect(await names({ maxTs: 3n })).toBe('123')
     expect(await names({ start: key('b'), end: key('d') })).toBe('23')
     expect(await names({ start: key('d'), end: key('b') })).toBe('')
-    expect(await names({ limitCount: 2 })).toBe('12+')
-    expect(await names({ limitCount: 4 })).toBe('1234')
-    expect(await names({ accepts: (lock) => lock.kind === 'pessimistic', limitCount: 1 })).toBe('2+')
+    expect(await names({ limit: 2 })).toBe('12+')
+    expect(await names({ limit: 4 })).toBe('1234')
+    expect(await names({ accepts: (lock) => lock.kind === 'pessimistic', limit: 1 })).toBe('2+')
   })
 })
 
 describe('a scan for locks on disk and in memory', () => {
-  const scan = { start: bytes(''), end: bytes(''), maxTs: maxTimestamp, limitCount: 0 }
+  const scan = { start: bytes(''), end: bytes(''), maxTs: maxTimestamp, limit: 0 }
   const inMemory = (name: string, startTs: bigint) => ({
     key: key(name),
     lock: { primary: bytes(name), startTs, ttlMs: 1, forUpdateTs: startTs + 1n, minCommitTs: 0n },
@@ -223,7 +223,7 @@ describe('a scan for locks on disk and in memory', () => {
     }
     expect(await found({})).toEqual([names.map(Number), false])
     expect(await found({ start: key('099'), end: key('102') })).toEqual([[99, 100, 101], false])
-    expect(await found({ start: key('399'), limitCount: 3 })).toEqual([[399, 400, 401], true])
+    expect(await found({ start: key('399'), limit: 3 })).toEqual([[399, 400, 401], true])
     expect(await found({ maxTs: 1n })).toEqual([[0, 1], false])
   })
 
@@ -281,10 +281,10 @@ async function failure(read: () => unknown): Promise<unknown> {
   throw new Error('the read was expected to fail')
 }
 
-async function scanOnce(source: EngineReader, options: ScanOptions, limitCount: number) {
+async function scanOnce(source: EngineReader, options: ScanOptions, limit: number) {
   const scanner = openScanner(source, options)
   try {
-    return await scanner.scan({ limitCount })
+    return await scanner.scan({ limit })
   } finally {
     scanner.close()
   }

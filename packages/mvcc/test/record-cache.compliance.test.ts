@@ -16,7 +16,7 @@ describe.each([
       async create() {
         const engine = openRecordCache(
           { engine: createMemoryEngine(), telemetry: noTelemetry() },
-          { bytesMax: 100_000, ...options },
+          { maxBytes: 100_000, ...options },
         )
         return { engine, dispose: () => engine.close() }
       },
@@ -27,6 +27,6 @@ describe.each([
 it('passes on what the engine says about its debt', () => {
   const flowSignals = scriptedFlowSignals()
   const engine = Object.assign(createMemoryEngine(), { flowSignals })
-  const cache = openRecordCache({ engine, telemetry: noTelemetry() }, { bytesMax: 100_000 })
+  const cache = openRecordCache({ engine, telemetry: noTelemetry() }, { maxBytes: 100_000 })
   expect(cache.flowSignals).toBe(flowSignals)
 })

@@ -21,12 +21,12 @@ const keys = Array.from({ length: 10 }, (_, index) => encodeKey(Uint8Array.of(0x
 /** The first keys are raw: their versions are in the column family `default`. */
 const rawVersions = { start: keys[0]!, end: keys[6]! }
 const isRaw = (key: Uint8Array) => keyInRange(key, rawVersions.start, rawVersions.end)
-const timestampMax = 12
-const snapshotCountMax = 5
+const maxTimestamp = 12
+const maxSnapshotCount = 5
 const operationCount = 400
 
 const pick = <T>(random: SeededRandom, choices: readonly T[]): T => choices[below(random, choices.length)]!
-const versionOf = (random: SeededRandom, key: Uint8Array) => appendTs(key, BigInt(below(random, timestampMax + 1)))
+const versionOf = (random: SeededRandom, key: Uint8Array) => appendTs(key, BigInt(below(random, maxTimestamp + 1)))
 
 function randomChange(random: SeededRandom): KeyChange {
   const key = pick(random, keys)
@@ -74,11 +74,11 @@ async function compareCursors(random: SeededRandom, cached: EngineSnapshot, plai
 }
 
 /** The newest version of each key, as hex, in the order of the steps. */
-async function newestVersions(cursor: EngineIterator, isDescending: boolean, countMax: number): Promise<string[]> {
+async function newestVersions(cursor: EngineIterator, isDescending: boolean, maxCount: number): Promise<string[]> {
   const newest: string[] = []
   let current: Uint8Array | undefined
   let found = await (isDescending ? cursor.seekToLast() : cursor.seekToFirst())
-  while (found && newest.length < countMax) {
+  while (found && newest.length < maxCount) {
     const { key } = cursor
     if (current === undefined || !isVersionOf(key, keyOf(current))) {
       if (isDescending && current !== undefined) newest.push(toHex(current))
@@ -88,7 +88,7 @@ async function newestVersions(cursor: EngineIterator, isDescending: boolean, cou
     found = await (isDescending ? cursor.prev() : cursor.next())
   }
   if (isDescending && !found && current !== undefined) newest.push(toHex(current))
-  return newest.slice(0, countMax)
+  return newest.slice(0, maxCount)
 }
 
 /** Scans raw keys both ways with both cursors, which must show the same newest versions. */
@@ -103,9 +103,9 @@ async function compareScans(random: SeededRandom, cached: EngineSnapshot, plain:
   })
   const right = plain.iterate('default', bounds)
   for (const isDescending of [below(random, 2) === 0, below(random, 2) === 0]) {
-    const countMax = 1 + below(random, 6)
-    const shown = await newestVersions(left, isDescending, countMax)
-    expect(shown).toEqual(await newestVersions(right, isDescending, countMax))
+    const maxCount = 1 + below(random, 6)
+    const shown = await newestVersions(left, isDescending, maxCount)
+    expect(shown).toEqual(await newestVersions(right, isDescending, maxCount))
   }
   left.close()
   right.close()
@@ -132,7 +132,7 @@ async function runHistory(random: SeededRandom, failurePercent: number): Promise
   const engine = new SlowEngine(random, { failurePercent })
   const cache = openRecordCache(
     { engine, telemetry: noTelemetry() },
-    { bytesMax: below(random, 2) === 0 ? 1 : 1_000_000, rawVersions },
+    { maxBytes: below(random, 2) === 0 ? 1 : 1_000_000, rawVersions },
   )
   // The engine is empty, so any timestamp is greater than those that it has.
   if (below(random, 2) === 0) cache.learnRawWritesAbove(0n)
@@ -149,8 +149,8 @@ async function runHistory(random: SeededRandom, failurePercent: number): Promise
       if (below(random, 2) === 0) await written
       else running.push(written)
     } else if (die < 5) {
-      if (snapshots.length === snapshotCountMax) {
-        const [old] = snapshots.splice(below(random, snapshotCountMax), 1)
+      if (snapshots.length === maxSnapshotCount) {
+        const [old] = snapshots.splice(below(random, maxSnapshotCount), 1)
         await Promise.all(running.splice(0))
         old!.cached.release()
       }

@@ -15,8 +15,8 @@ import {
   withOverlappedRollback,
 } from '../src/write-record.ts'
 
-const some = (random: Random, lengthMax: number) =>
-  Uint8Array.from({ length: below(random, lengthMax) }, () => below(random, 256))
+const some = (random: Random, maxLength: number) =>
+  Uint8Array.from({ length: below(random, maxLength) }, () => below(random, 256))
 const timestamp = (random: Random) => (BigInt(random.uint32()) << 32n) | BigInt(random.uint32())
 
 export const lockTarget: FuzzTarget<Lock> = {

@@ -179,8 +179,8 @@ function pick<T>(random: SeededRandom, choices: readonly T[]): T {
   return choices[random.uint32() % choices.length]!
 }
 
-function randomBytes(random: SeededRandom, lengthMax: number): Uint8Array {
-  return Uint8Array.from({ length: random.uint32() % (lengthMax + 1) }, () => random.uint32() & 0xff)
+function randomBytes(random: SeededRandom, maxLength: number): Uint8Array {
+  return Uint8Array.from({ length: random.uint32() % (maxLength + 1) }, () => random.uint32() & 0xff)
 }
 
 /** A random timestamp of a random width, up to 64 bits. */

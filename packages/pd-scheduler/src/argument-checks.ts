@@ -101,7 +101,7 @@ function tagged(tag: string, shapes: Record<string, Record<string, Check>>): Che
 export const isEtcdRange = is.having({ key: is.bytes, rangeEnd: is.bytes })
 const isEtcdOperations = is.arrayOf(
   tagged('kind', {
-    range: { range: isEtcdRange, limitCount: isSigned },
+    range: { range: isEtcdRange, limit: isSigned },
     put: { key: is.bytes, value: is.bytes },
     delete: { range: isEtcdRange },
   }),

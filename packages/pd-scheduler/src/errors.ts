@@ -95,12 +95,12 @@ export class InvalidCountError extends StrataError {
   readonly code = 'PD_INVALID_COUNT'
   readonly what: string
   readonly count: number
-  readonly countMax: number
-  constructor(what: string, count: number, countMax: number) {
-    super(`${what} count should be a whole number from 1 to ${countMax}, got ${count}`)
+  readonly maxCount: number
+  constructor(what: string, count: number, maxCount: number) {
+    super(`${what} count should be a whole number from 1 to ${maxCount}, got ${count}`)
     this.what = what
     this.count = count
-    this.countMax = countMax
+    this.maxCount = maxCount
   }
 }
 

@@ -30,8 +30,8 @@ export interface EtcdRangeAnswer {
 }
 
 export type EtcdOperation =
-  /** `limitCount` 0 = all. */
-  | { readonly kind: 'range'; readonly range: EtcdRange; readonly limitCount: number }
+  /** `limit` 0 = all. */
+  | { readonly kind: 'range'; readonly range: EtcdRange; readonly limit: number }
   | { readonly kind: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }
   | { readonly kind: 'delete'; readonly range: EtcdRange }
 
@@ -57,11 +57,11 @@ export interface EtcdTransaction {
 }
 
 /** Most keys that can be stored. TiDB needs a handful. */
-export const etcdKeysMax = 10_000
+export const maxEtcdKeys = 10_000
 /** Most bytes in one request, as in etcd (`--max-request-bytes`). */
-export const etcdRequestBytesMax = 1.5 * 1024 * 1024
+export const maxEtcdRequestBytes = 1.5 * 1024 * 1024
 /** Most operations in one transaction, as in etcd (`--max-txn-ops`). */
-export const etcdTransactionOperationsMax = 128
+export const maxEtcdTransactionOperations = 128
 
 /**
  * The part of etcd's key-value store that TiKV clients use on a placement driver's address. It has only the current revision, no leases and
@@ -94,11 +94,11 @@ export class EtcdKv {
     return this.#entries.get(toHex(key))?.value
   }
 
-  /** @param limitCount 0 = all */
-  range(range: EtcdRange, limitCount: number): EtcdRangeAnswer {
+  /** @param limit 0 = all */
+  range(range: EtcdRange, limit: number): EtcdRangeAnswer {
     checkArgument('range', range, isEtcdRange)
-    checkArgument('limitCount', limitCount, isSigned)
-    return rangeOf(this.#matching(range, new Map()), limitCount)
+    checkArgument('limit', limit, isSigned)
+    return rangeOf(this.#matching(range, new Map()), limit)
   }
 
   /** @throws PdLimitError, and what the metadata store throws */
@@ -146,7 +146,7 @@ export class EtcdKv {
       count += Number(entry !== undefined) - Number(this.#entries.has(hex))
       changes.push({ key: metadataKeys.etcd(hex), value: entry === undefined ? undefined : encodeEntry(entry) })
     }
-    if (count > etcdKeysMax && count > this.#entries.size) throw new PdLimitError('etcd keys', etcdKeysMax, count)
+    if (count > maxEtcdKeys && count > this.#entries.size) throw new PdLimitError('etcd keys', maxEtcdKeys, count)
     if (staged.size > 0) changes.push({ key: metadataKeys.etcdRevision, value: encodeDecimal(revision) })
     await this.#metadata.commit(changes)
     if (staged.size > 0) {
@@ -163,7 +163,7 @@ export class EtcdKv {
   #stage(operation: EtcdOperation, staged: Map<string, EtcdKeyValue | undefined>, revision: number): EtcdAnswer {
     switch (operation.kind) {
       case 'range':
-        return { kind: 'range', ...rangeOf(this.#matching(operation.range, staged), operation.limitCount) }
+        return { kind: 'range', ...rangeOf(this.#matching(operation.range, staged), operation.limit) }
       case 'put': {
         if (operation.key.length === 0) throw new InvalidEtcdRequestError('key is not provided')
         const hex = toHex(operation.key)
@@ -228,22 +228,22 @@ export class EtcdKv {
   }
 }
 
-function rangeOf(matching: readonly EtcdKeyValue[], limitCount: number): EtcdRangeAnswer {
-  return { entries: limitCount > 0 ? matching.slice(0, limitCount) : matching, count: matching.length }
+function rangeOf(matching: readonly EtcdKeyValue[], limit: number): EtcdRangeAnswer {
+  return { entries: limit > 0 ? matching.slice(0, limit) : matching, count: matching.length }
 }
 
 function checkSize({ comparisons, success, failure }: EtcdTransaction): void {
   for (const operations of [comparisons, success, failure]) {
-    if (operations.length > etcdTransactionOperationsMax) {
-      throw new PdLimitError('operations in one transaction', etcdTransactionOperationsMax, operations.length)
+    if (operations.length > maxEtcdTransactionOperations) {
+      throw new PdLimitError('operations in one transaction', maxEtcdTransactionOperations, operations.length)
     }
   }
   let sizeBytes = 0
   for (const operation of [...success, ...failure]) {
     if (operation.kind === 'put') sizeBytes += operation.key.length + operation.value.length
   }
-  if (sizeBytes > etcdRequestBytesMax)
-    throw new PdLimitError('bytes in one etcd request', etcdRequestBytesMax, sizeBytes)
+  if (sizeBytes > maxEtcdRequestBytes)
+    throw new PdLimitError('bytes in one etcd request', maxEtcdRequestBytes, sizeBytes)
 }
 
 interface EntryJson {

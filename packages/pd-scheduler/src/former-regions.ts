@@ -9,8 +9,8 @@ export interface RegionRoutes {
   byKey(key: Uint8Array): RegionState | undefined
   /** The neighbour before the region that holds `key`. */
   previousByKey(key: Uint8Array): RegionState | undefined
-  /** Regions that overlap `[start, end)`. An empty `end` means no limit; a `limitCount` of 0 means all. */
-  scan(start: Uint8Array, end: Uint8Array, limitCount: number): RegionState[]
+  /** Regions that overlap `[start, end)`. An empty `end` means no limit; a `limit` of 0 means all. */
+  scan(start: Uint8Array, end: Uint8Array, limit: number): RegionState[]
 }
 
 /**
@@ -59,12 +59,12 @@ export class FormerRegions implements RegionRoutes {
     return startKey && (this.#reported.findEndingAt(startKey) ?? this.#uncovered.findEndingAt(startKey))
   }
 
-  scan(start: Uint8Array, end: Uint8Array, limitCount: number): RegionState[] {
-    const found = this.#reported.scan(start, end, limitCount)
-    const uncovered = this.#uncovered.count === 0 ? [] : this.#uncovered.scan(start, end, limitCount)
+  scan(start: Uint8Array, end: Uint8Array, limit: number): RegionState[] {
+    const found = this.#reported.scan(start, end, limit)
+    const uncovered = this.#uncovered.count === 0 ? [] : this.#uncovered.scan(start, end, limit)
     if (uncovered.length === 0) return found
     const all = [...found, ...uncovered].sort((a, b) => compareBytes(a.region.startKey, b.region.startKey))
-    return limitCount === 0 ? all : all.slice(0, limitCount)
+    return limit === 0 ? all : all.slice(0, limit)
   }
 }
 

@@ -61,9 +61,9 @@ const externalKey = encodeText(externalGcRecord)
 /** Applications may derive a safe point from their own clock. */
 const maxClockSkewMs = 3000
 /** Most services and barriers together. */
-export const servicesMax = 4096
+export const maxServices = 4096
 /** Longest name of a service or barrier, in UTF-16 units. */
-export const serviceIdLengthMax = 1024
+export const maxServiceIdLength = 1024
 
 export interface GcSafePointsDeps {
   readonly metadata: Metadata
@@ -309,8 +309,8 @@ export class GcSafePoints {
 
   /** Replaces all service safe points by those in `staged`. */
   async #saveServices(staged: ReadonlyMap<string, ServiceSafePointRecord>): Promise<void> {
-    if (staged.size > servicesMax && staged.size > this.#services.size) {
-      throw new PdLimitError('service safe points', servicesMax, staged.size)
+    if (staged.size > maxServices && staged.size > this.#services.size) {
+      throw new PdLimitError('service safe points', maxServices, staged.size)
     }
     const changes: MetadataChange[] = []
     for (const id of this.#services.keys()) {
@@ -334,7 +334,7 @@ export class GcSafePoints {
 
 function checkServiceId(id: string): void {
   if (id === '') throw new InvalidServiceError(id, 'its name is empty')
-  if (id.length > serviceIdLengthMax) throw new PdLimitError('length of a service name', serviceIdLengthMax, id.length)
+  if (id.length > maxServiceIdLength) throw new PdLimitError('length of a service name', maxServiceIdLength, id.length)
 }
 
 function checkBarrierId(id: string): void {

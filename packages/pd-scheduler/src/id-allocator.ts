@@ -4,7 +4,7 @@ import { InvalidCountError } from './errors.ts'
 /** Number of ids in a window. The disk is written once for each window, and a crash skips at most this many ids. */
 export const idWindowCount = 1000
 /** Most ids that one call may ask for. */
-export const idCountMax = 1_000_000
+export const maxIdCount = 1_000_000
 
 /**
  * Gives out ids for stores, regions and peers, which all share one sequence. Ids are taken from a window whose end is durable. A restart
@@ -39,8 +39,8 @@ export class IdAllocator {
 
   /** The first of `count` consecutive ids. @throws InvalidCountError, and the errors of saving; the ids are then skipped */
   async take(count: number): Promise<number> {
-    if (!Number.isInteger(count) || count < 1 || count > idCountMax)
-      throw new InvalidCountError('id', count, idCountMax)
+    if (!Number.isInteger(count) || count < 1 || count > maxIdCount)
+      throw new InvalidCountError('id', count, maxIdCount)
     // Taken before the first `await`, so that two callers never see the same `#next`.
     const first = this.#next
     const last = first + count - 1

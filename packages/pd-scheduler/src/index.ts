@@ -74,7 +74,7 @@ export {
 export type { Keyspace, KeyspaceConfig, KeyspaceState } from './keyspace-record.ts'
 export { type KeyspaceConfigChange, type Keyspaces, type NewKeyspace, nullKeyspaceId } from './keyspaces.ts'
 export {
-  GroupFolderError,
+  GroupDirectoryError,
   JoinListError,
   MemberChangeError,
   MemberLogError,

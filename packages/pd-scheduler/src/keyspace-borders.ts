@@ -2,7 +2,7 @@ import type { KeyRange } from './schedule/placement/range-index.ts'
 import type { RegionLabelRule } from './schedule/placement/region-label.ts'
 
 /** Keyspace ids are below 2^24: they take three bytes of each key. */
-export const keyspaceIdMax = 0xff_ffff
+export const maxKeyspaceId = 0xff_ffff
 
 /** First byte of raw and of transactional keys in API V2. */
 const modes = { raw: 0x72, txn: 0x78 } as const
@@ -28,7 +28,7 @@ export function keyspaceLabelRuleId(id: number): string {
 }
 
 function rangeOf(mode: number, id: number): KeyRange {
-  const endKey = id === keyspaceIdMax ? border(mode + 1, 0) : border(mode, id + 1)
+  const endKey = id === maxKeyspaceId ? border(mode + 1, 0) : border(mode, id + 1)
   return { startKey: border(mode, id), endKey }
 }
 

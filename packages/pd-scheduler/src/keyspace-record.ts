@@ -1,4 +1,4 @@
-import { keyspaceIdMax } from './keyspace-borders.ts'
+import { maxKeyspaceId } from './keyspace-borders.ts'
 import { isCount } from './persisted-values.ts'
 
 /**
@@ -33,7 +33,7 @@ export function keyspaceStateNamed(text: string): KeyspaceState | undefined {
 export function decodeKeyspace(json: Keyspace): Keyspace {
   const isSound =
     [json.id, json.createdAt, json.stateChangedAt].every(isCount) &&
-    json.id <= keyspaceIdMax &&
+    json.id <= maxKeyspaceId &&
     typeof json.name === 'string' &&
     keyspaceStates.includes(json.state) &&
     typeof json.config === 'object' &&

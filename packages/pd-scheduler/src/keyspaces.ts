@@ -1,7 +1,7 @@
 import { type Clock, checkArgument, is } from '@stratakv/core'
 import { isExactly, isNumber } from './argument-checks.ts'
 import { PdLimitError } from './errors.ts'
-import { keyspaceIdMax, keyspaceLabelRule, keyspaceLabelRuleId } from './keyspace-borders.ts'
+import { keyspaceLabelRule, keyspaceLabelRuleId, maxKeyspaceId } from './keyspace-borders.ts'
 import {
   DefaultKeyspaceError,
   InvalidKeyspaceError,
@@ -35,9 +35,9 @@ const defaultId = 0
 const defaultName = 'DEFAULT'
 
 /** Most keyspaces of a cluster, with those that are tombstones. Their records are never deleted, so that no id is given twice. */
-const keyspacesMax = 100_000
+const maxKeyspaces = 100_000
 /** Longest config of a keyspace: its keys and values as JSON. */
-const configLengthMax = 65_536
+const maxConfigLength = 65_536
 const namePattern = /^[-A-Za-z0-9_]{1,20}$/
 
 /** The states that can follow each state. */
@@ -133,7 +133,7 @@ export class Keyspaces {
       checkName(name)
       checkConfig(config)
       if (this.byName(name) !== undefined) throw new KeyspaceExistsError(name)
-      if (this.#byId.size >= keyspacesMax) throw new PdLimitError('keyspaces', keyspacesMax, keyspacesMax + 1)
+      if (this.#byId.size >= maxKeyspaces) throw new PdLimitError('keyspaces', maxKeyspaces, maxKeyspaces + 1)
       const createdAt = this.#unixSeconds()
       const created: Keyspace = {
         id: id === undefined ? this.#freeId() : this.#checkFree(id),
@@ -259,8 +259,8 @@ export class Keyspaces {
   }
 
   #checkFree(id: number): number {
-    if (!Number.isInteger(id) || id < 0 || id > keyspaceIdMax)
-      throw new InvalidKeyspaceError(`its id should be a whole number up to ${keyspaceIdMax}, not ${id}`)
+    if (!Number.isInteger(id) || id < 0 || id > maxKeyspaceId)
+      throw new InvalidKeyspaceError(`its id should be a whole number up to ${maxKeyspaceId}, not ${id}`)
     if (this.byId(id) !== undefined) throw new KeyspaceExistsError(id)
     return id
   }
@@ -277,7 +277,7 @@ function checkName(name: string): void {
 
 function checkConfig(config: KeyspaceConfig): void {
   const { length } = JSON.stringify(config)
-  if (length > configLengthMax) throw new PdLimitError('length of the config of a keyspace', configLengthMax, length)
+  if (length > maxConfigLength) throw new PdLimitError('length of the config of a keyspace', maxConfigLength, length)
   // With this entry PD lets a keyspace collect its own garbage. Accepting it would promise safe points that do not exist here.
   if (config.gc_management_type === 'keyspace_level')
     throw new InvalidKeyspaceError(

@@ -16,8 +16,8 @@ export const formatVersion = 1
 export const headerBytes = 32
 export const recordHeaderBytes = 16
 /** Longest record, including its header. An incomplete record can begin at most this far from the end of the file. */
-export const recordBytesMax = 16 * 1024 * 1024
-export const keyBytesMax = 65_535
+export const maxRecordBytes = 16 * 1024 * 1024
+export const maxKeyBytes = 65_535
 
 /** ASCII "STRATAPD". */
 const magic = Uint8Array.of(0x53, 0x54, 0x52, 0x41, 0x54, 0x41, 0x50, 0x44)
@@ -105,7 +105,7 @@ export function recoverMetadata(path: string, file: Uint8Array): RecoveredMetada
           `a record does not match its checksum, yet one at byte ${next} does`,
         )
       }
-      if (file.length - at > recordBytesMax) {
+      if (file.length - at > maxRecordBytes) {
         throw new MetadataCorruptionError(
           path,
           at,
@@ -160,17 +160,17 @@ function recordEnd(file: Uint8Array, at: number, sequence: bigint): number | und
   const view = new DataView(file.buffer, file.byteOffset + at, recordHeaderBytes)
   if (view.getBigUint64(8, true) !== sequence) return undefined
   const end = at + recordHeaderBytes + view.getUint32(4, true)
-  if (end > file.length || end - at > recordBytesMax) return undefined
+  if (end > file.length || end - at > maxRecordBytes) return undefined
   return view.getUint32(0, true) === crc32(file.subarray(at + 4, end)) ? end : undefined
 }
 
 /** Position of a valid record with a later sequence, if there is one. This is fast, because few positions have a plausible sequence. */
 function nextSound(file: Uint8Array, from: number, sequence: bigint): number | undefined {
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength)
-  const plausibleMax = sequence + 1n + BigInt(Math.ceil((file.length - from) / recordHeaderBytes))
+  const maxPlausible = sequence + 1n + BigInt(Math.ceil((file.length - from) / recordHeaderBytes))
   for (let at = from; at + recordHeaderBytes <= file.length; at++) {
     const found = view.getBigUint64(at + 8, true)
-    if (found > sequence && found <= plausibleMax && recordEnd(file, at, found) !== undefined) return at
+    if (found > sequence && found <= maxPlausible && recordEnd(file, at, found) !== undefined) return at
   }
   return undefined
 }

@@ -6,18 +6,18 @@ import {
   encodeHeader,
   encodeRecord,
   headerBytes,
-  keyBytesMax,
   type MetadataChange,
-  recordBytesMax,
+  maxKeyBytes,
+  maxRecordBytes,
   recordHeaderBytes,
   recoverMetadata,
 } from './metadata-format.ts'
 
-/** Name of the file in the store's folder. */
+/** Name of the file in the store's directory. */
 export const metadataFileName = 'metadata.log'
 
 export interface MetadataStoreOptions {
-  /** Folder of the file, which must exist. The caller holds the lock that keeps other processes out. */
+  /** Directory of the file, which must exist. The caller holds the lock that keeps other processes out. */
   readonly directory: string
   /**
    * The file is rewritten when its log part is longer than this and than twice its snapshot part. So rewriting costs at
@@ -27,7 +27,7 @@ export interface MetadataStoreOptions {
 }
 
 /** Most calls of `commit` that may wait for the disk. Further ones fail with {@link PdBusyError}. */
-const waitingCommitsMax = 65_536
+const maxWaitingCommits = 65_536
 /** Approximate size of a record in a snapshot, in bytes. Encoding one record must not block the event loop for long. */
 const snapshotRecordBytes = 1024 * 1024
 
@@ -113,14 +113,14 @@ export class MetadataStore implements Metadata {
     return new Promise((resolve, reject) => {
       if (this.#closed) throw new ClosedError('metadata store')
       if (this.#poison !== undefined) throw this.#poison
-      if (this.#waiting.length >= waitingCommitsMax) throw new PdBusyError('metadata commits', waitingCommitsMax)
+      if (this.#waiting.length >= maxWaitingCommits) throw new PdBusyError('metadata commits', maxWaitingCommits)
       let sizeBytes = 0
       for (const change of changes) {
-        if (change.key.length * 3 > keyBytesMax)
-          throw new PdLimitError('metadata key length', keyBytesMax, change.key.length * 3)
+        if (change.key.length * 3 > maxKeyBytes)
+          throw new PdLimitError('metadata key length', maxKeyBytes, change.key.length * 3)
         sizeBytes += changeBytes(change)
       }
-      const limit = recordBytesMax - recordHeaderBytes
+      const limit = maxRecordBytes - recordHeaderBytes
       if (sizeBytes > limit) throw new PdLimitError('bytes in one metadata commit', limit, sizeBytes)
       this.#waiting.push({ changes, sizeBytes, resolve, reject })
       this.#writer ??= this.#write()
@@ -205,7 +205,7 @@ export class MetadataStore implements Metadata {
     let sizeBytes = recordHeaderBytes
     let count = 0
     for (const commit of this.#waiting) {
-      if (sizeBytes + commit.sizeBytes > recordBytesMax) break
+      if (sizeBytes + commit.sizeBytes > maxRecordBytes) break
       sizeBytes += commit.sizeBytes
       count++
     }

@@ -7,7 +7,7 @@ import { bordersKey, columnPrefix } from './key-heat/heat-records.ts'
 import { decodeKeyspace } from './keyspace-record.ts'
 import { decodeMember, groupKeys } from './member/group-records.ts'
 import type { Metadata, MetadataChange } from './metadata.ts'
-import { changeBytes, keyBytesMax, recordBytesMax, recordHeaderBytes } from './metadata-format.ts'
+import { changeBytes, maxKeyBytes, maxRecordBytes, recordHeaderBytes } from './metadata-format.ts'
 import {
   checkWellFormed,
   decodeRegion,
@@ -62,9 +62,9 @@ const decoders = Object.entries<Decoder>({
 })
 
 /** A member saves its applied index and membership in the same record as a commit, so the commit must leave room for them. */
-export const commitBytesMax = recordBytesMax - recordHeaderBytes - 4096
+export const maxCommitBytes = maxRecordBytes - recordHeaderBytes - 4096
 /** In UTF-16 code units, each of which takes up to 3 bytes. */
-const keyLengthMax = keyBytesMax / 3
+const maxKeyLength = maxKeyBytes / 3
 
 /**
  * Checks that a commit can be applied, and that the decoders that run at startup accept each record. A committed Raft entry cannot be
@@ -73,9 +73,9 @@ const keyLengthMax = keyBytesMax / 3
  */
 export function validateChanges(changes: readonly MetadataChange[]): void {
   const sizeBytes = changes.reduce((sum, change) => sum + changeBytes(change), 0)
-  if (sizeBytes > commitBytesMax) throw new PdLimitError('bytes in one metadata commit', commitBytesMax, sizeBytes)
+  if (sizeBytes > maxCommitBytes) throw new PdLimitError('bytes in one metadata commit', maxCommitBytes, sizeBytes)
   for (const { key, value } of changes) {
-    if (key.length > keyLengthMax) throw new PdLimitError('metadata key length', keyLengthMax, key.length)
+    if (key.length > maxKeyLength) throw new PdLimitError('metadata key length', maxKeyLength, key.length)
     checkWellFormed(key)
     const found = decoders.find(([name]) => (name.endsWith('/') ? key.startsWith(name) : key === name))
     if (found === undefined) throw new InvalidMetadataError(key, 'no decoder is registered for this key')

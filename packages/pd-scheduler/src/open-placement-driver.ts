@@ -3,7 +3,7 @@ import { isExactly } from './argument-checks.ts'
 import { createClusterId, createMemberId } from './cluster.ts'
 import { createDurableDirectory } from './durable-directory.ts'
 import { groupKeys } from './member/group-records.ts'
-import { GroupFolderError } from './member/member-errors.ts'
+import { GroupDirectoryError } from './member/member-errors.ts'
 import { MetadataStore } from './metadata-store.ts'
 import { validating } from './metadata-validation.ts'
 import { driverDeps, driverOptions } from './open-arguments.ts'
@@ -20,7 +20,7 @@ import { placementConfig } from './schedule/placement-config.ts'
  * Opens the placement driver in `directory`, or makes a new cluster there. Resolves when all calls can be answered, timestamps without a
  * wait.
  * @throws FileLockedError when another process has it open
- * @throws GroupFolderError when the folder belongs to a member of a group
+ * @throws GroupDirectoryError when the directory belongs to a member of a group
  * @throws InvalidArgumentError, InvalidPlacementConfigError before anything is written
  * @throws MetadataCorruptionError, MetadataValueError, MetadataVersionError when the metadata file cannot be trusted
  */
@@ -38,7 +38,7 @@ export async function openPlacementDriver(
   let metadata: MetadataStore | undefined
   try {
     metadata = await MetadataStore.open(fs, { directory, rewriteAfterBytes })
-    if (metadata.get(groupKeys.progress) !== undefined) throw new GroupFolderError(directory)
+    if (metadata.get(groupKeys.progress) !== undefined) throw new GroupDirectoryError(directory)
     if (metadata.get(metadataKeys.clusterId) === undefined && metadata.entries('').length === 0) {
       // All in one commit: if one of these values is found later without the others, something was lost.
       await metadata.commit([

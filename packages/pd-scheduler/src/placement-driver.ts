@@ -93,7 +93,7 @@ export interface PlacementDriverDeps {
 }
 
 export interface PlacementDriverOptions {
-  /** Folder for the placement driver's state; made when missing. Only one process at a time can use it. */
+  /** Directory for the placement driver's state; made when missing. Only one process at a time can use it. */
   readonly directory: string
   /**
    * URLs at which clients and stores reach this placement driver, with scheme: `http://127.0.0.1:2379`. They are in the member list, from
@@ -111,9 +111,9 @@ export interface PlacementDriverOptions {
 }
 
 /** Most new regions for which one split may ask ids. */
-export const splitCountMax = 10_000
+export const maxSplitCount = 10_000
 /** Most durable changes that may wait in line (bootstrap, stores, safe points, etcd writes). */
-const waitingChangesMax = 10_000
+const maxWaitingChanges = 10_000
 /** From this version on, stores can make several membership changes at once. */
 const jointVersion = { major: 5, minor: 0, patch: 0, preRelease: '' }
 export const rewriteAfterBytesDefault = 4 * 1024 * 1024
@@ -153,7 +153,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   readonly #regions = new ReportedRegions()
   readonly #resolvedTs = new ClusterResolvedTs()
   readonly #saver: RegionSaver
-  readonly #queue = new SerialQueue('placement driver changes', waitingChangesMax)
+  readonly #queue = new SerialQueue('placement driver changes', maxWaitingChanges)
   readonly #heartbeats: Counter
   #clientUrls: readonly string[]
   #closing: Promise<void> | undefined
@@ -547,12 +547,12 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     return withLeader(this.routes.byId(id))
   }
 
-  async regionsInRange(start: Uint8Array, end: Uint8Array, limitCount: number): Promise<readonly RegionWithLeader[]> {
+  async regionsInRange(start: Uint8Array, end: Uint8Array, limit: number): Promise<readonly RegionWithLeader[]> {
     checkArgument('start', start, is.bytes)
     checkArgument('end', end, is.bytes)
-    checkArgument('limitCount', limitCount, isId)
+    checkArgument('limit', limit, isId)
     this.#checkOpen()
-    return this.routes.scan(start, end, limitCount).map(({ region, leader }) => ({ region, leader }))
+    return this.routes.scan(start, end, limit).map(({ region, leader }) => ({ region, leader }))
   }
 
   /**
@@ -565,8 +565,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     checkArgument('count', count, isNumber)
     this.#checkOpen()
     this.checkBootstrapped()
-    if (!Number.isInteger(count) || count < 1 || count > splitCountMax) {
-      throw new InvalidCountError('split', count, splitCountMax)
+    if (!Number.isInteger(count) || count < 1 || count > maxSplitCount) {
+      throw new InvalidCountError('split', count, maxSplitCount)
     }
     const known = this.regions.byKey(region.startKey)?.region
     if (known === undefined) throw new UnknownRegionError(region.id)

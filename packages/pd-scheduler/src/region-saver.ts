@@ -7,7 +7,7 @@ const batchCount = 100
 const batchDelayMs = 3000
 /** Limits of one commit. A full commit stays far below the largest record, whatever the keys are. */
 const commitCount = 1000
-const commitBytesMax = 4 * 1024 * 1024
+const maxCommitBytes = 4 * 1024 * 1024
 
 /**
  * Saves regions some time after they have changed. Losing the newest changes does no harm, because leaders report every region again. So
@@ -66,7 +66,7 @@ export class RegionSaver {
     const changes: MetadataChange[] = []
     let sizeBytes = 0
     for (const [id, region] of this.#changed) {
-      if (changes.length >= commitCount || sizeBytes >= commitBytesMax) break
+      if (changes.length >= commitCount || sizeBytes >= maxCommitBytes) break
       const value = region === undefined ? undefined : encodeRegion(region)
       changes.push({ key: metadataKeys.region(id), value })
       sizeBytes += value?.length ?? 0

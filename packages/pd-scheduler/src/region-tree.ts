@@ -9,7 +9,7 @@ export interface HasRegion {
  * A leaf is split when it has more entries than this. So an insertion moves at most this many, and a million regions make about 6,000
  * leaves.
  */
-const leafCountMax = 256
+const maxLeafCount = 256
 
 /**
  * Regions that do not overlap, ordered by start key: a sorted list of sorted leaves. Finding is two binary searches.
@@ -47,13 +47,13 @@ export class RegionTree<T extends HasRegion> {
     return before !== undefined && compareBytes(before.region.endKey, boundary) === 0 ? before : undefined
   }
 
-  /** Entries that overlap `[start, end)`, in key order. An empty `end` means no limit; a `limitCount` of 0 means all. */
-  scan(start: Uint8Array, end: Uint8Array, limitCount: number): T[] {
+  /** Entries that overlap `[start, end)`, in key order. An empty `end` means no limit; a `limit` of 0 means all. */
+  scan(start: Uint8Array, end: Uint8Array, limit: number): T[] {
     const found: T[] = []
     for (const entry of this.iterate(start)) {
       if (end.length > 0 && compareBytes(entry.region.startKey, end) >= 0) break
       found.push(entry)
-      if (found.length === limitCount) break
+      if (found.length === limit) break
     }
     return found
   }
@@ -109,9 +109,9 @@ export class RegionTree<T extends HasRegion> {
 
   #split(at: number): void {
     const leaf = this.#leaves[at]!
-    if (leaf.length <= leafCountMax) return
+    if (leaf.length <= maxLeafCount) return
     // Regions often arrive in key order, for example in a scan after a restart. Then the left part stays nearly full.
-    const keep = at === this.#leaves.length - 1 ? leafCountMax - 1 : leafCountMax >> 1
+    const keep = at === this.#leaves.length - 1 ? maxLeafCount - 1 : maxLeafCount >> 1
     this.#leaves.splice(at + 1, 0, leaf.splice(keep))
   }
 

@@ -31,7 +31,7 @@ export interface AcceptedReport {
 }
 
 /** A counter at or above this is a wrapped negative number, not traffic. */
-const flowMax = 2 ** 50
+const maxFlow = 2 ** 50
 
 /** Every region by key and by id, as the newest reports describe them. */
 export interface RegionDirectory {
@@ -41,8 +41,8 @@ export interface RegionDirectory {
   byKey(key: Uint8Array): RegionState | undefined
   /** The region before the one that holds `key`; `undefined` also when there is a gap between the two. */
   previousByKey(key: Uint8Array): RegionState | undefined
-  /** Regions that overlap `[start, end)`. An empty `end` means no limit; a `limitCount` of 0 means all. */
-  scan(start: Uint8Array, end: Uint8Array, limitCount: number): RegionState[]
+  /** Regions that overlap `[start, end)`. An empty `end` means no limit; a `limit` of 0 means all. */
+  scan(start: Uint8Array, end: Uint8Array, limit: number): RegionState[]
   /** All regions that have a peer on the store, in key order. Looks at every region. */
   onStore(id: StoreId): RegionState[]
   load(id: StoreId): StoreLoad
@@ -82,8 +82,8 @@ export class ReportedRegions implements RegionDirectory {
     return this.#tree.findPrevious(key)
   }
 
-  scan(start: Uint8Array, end: Uint8Array, limitCount: number): RegionState[] {
-    return this.#tree.scan(start, end, limitCount)
+  scan(start: Uint8Array, end: Uint8Array, limit: number): RegionState[] {
+    return this.#tree.scan(start, end, limit)
   }
 
   onStore(id: StoreId): RegionState[] {
@@ -255,7 +255,7 @@ export function checkReport({ region, leader }: RegionHeartbeat): void {
 }
 
 function plausible(flow: number): number {
-  return flow >= flowMax ? 0 : flow
+  return flow >= maxFlow ? 0 : flow
 }
 
 /**

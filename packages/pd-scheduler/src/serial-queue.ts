@@ -6,18 +6,18 @@ import { PdBusyError } from './errors.ts'
  */
 export class SerialQueue {
   readonly #what: string
-  readonly #waitingMax: number
+  readonly #maxWaiting: number
   #waitingCount = 0
   #tail: Promise<unknown> = Promise.resolve()
 
-  /** @param waitingMax most jobs that may wait; further ones fail with {@link PdBusyError} */
-  constructor(what: string, waitingMax: number) {
+  /** @param maxWaiting most jobs that may wait; further ones fail with {@link PdBusyError} */
+  constructor(what: string, maxWaiting: number) {
     this.#what = what
-    this.#waitingMax = waitingMax
+    this.#maxWaiting = maxWaiting
   }
 
   run<T>(job: () => Promise<T> | T): Promise<T> {
-    if (this.#waitingCount >= this.#waitingMax) return Promise.reject(new PdBusyError(this.#what, this.#waitingMax))
+    if (this.#waitingCount >= this.#maxWaiting) return Promise.reject(new PdBusyError(this.#what, this.#maxWaiting))
     this.#waitingCount++
     const result = this.#tail.then(job)
     this.#tail = result.then(this.#done, this.#done)

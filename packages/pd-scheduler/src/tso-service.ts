@@ -23,7 +23,7 @@ export interface TsoServiceDeps {
 }
 
 /** Most callers that may wait for a window or for the next millisecond. Further ones get {@link PdBusyError}. */
-const waitersMax = 65_536
+const maxWaiters = 65_536
 
 interface Waiter {
   readonly count: number
@@ -79,7 +79,7 @@ export class TsoService {
   async take(count: number): Promise<Timestamp> {
     const timestamp = this.tryTake(count)
     if (timestamp !== undefined) return timestamp
-    if (this.#waiters.length >= waitersMax) throw new PdBusyError('timestamp requests', waitersMax)
+    if (this.#waiters.length >= maxWaiters) throw new PdBusyError('timestamp requests', maxWaiters)
     return new Promise((resolve, reject) => {
       this.#waiters.push({ count, resolve, reject })
       if (!this.#serving) this.#serveWaiters()

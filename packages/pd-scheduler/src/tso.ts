@@ -19,7 +19,7 @@ export interface TsoOptions {
 export const defaultTsoOptions: TsoOptions = { windowMs: 3000, renewAtMs: 1000, forcedStepMs: 50 }
 
 /** Most time that is added to a window because saving the one before took longer than it lasted, ms. */
-const extraWindowMsMax = 60_000
+const maxExtraWindowMs = 60_000
 
 export type TsoVerdict =
   /** `timestamp` is the last of those asked for. */
@@ -115,7 +115,7 @@ export class TsoAllocator {
     // would be of no use either, so it is made longer.
     this.#unservedSinceMs ??= this.#physicalMs
     const unservedMs = this.#physicalMs - this.#unservedSinceMs
-    const extraMs = unservedMs < this.#options.windowMs ? 0 : Math.min(unservedMs, extraWindowMsMax)
+    const extraMs = unservedMs < this.#options.windowMs ? 0 : Math.min(unservedMs, maxExtraWindowMs)
     return { kind: 'window', endMs: this.#physicalMs + this.#options.windowMs + extraMs }
   }
 }

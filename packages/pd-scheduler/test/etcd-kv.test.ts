@@ -46,7 +46,7 @@ describe('etcd keys', () => {
       pd.etcd.transact({
         comparisons: [{ key: key('lock'), result: 'equal', target: { field: 'createRevision', value: 0 } }],
         success: [{ kind: 'put', key: key('lock'), value: key('mine') }],
-        failure: [{ kind: 'range', range: one('lock'), limitCount: 0 }],
+        failure: [{ kind: 'range', range: one('lock'), limit: 0 }],
       })
     const outcomes = await Promise.all([create(), create(), create()])
     expect(outcomes.map(({ succeeded }) => succeeded)).toEqual([true, false, false])
@@ -73,7 +73,7 @@ describe('etcd keys', () => {
       success: [
         { kind: 'put', key: key('b'), value: key('1') },
         { kind: 'delete', range: one('a') },
-        { kind: 'range', range: { key: key('a'), rangeEnd: Uint8Array.of(0) }, limitCount: 0 },
+        { kind: 'range', range: { key: key('a'), rangeEnd: Uint8Array.of(0) }, limit: 0 },
       ],
       failure: [],
     })

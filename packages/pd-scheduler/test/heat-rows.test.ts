@@ -10,8 +10,8 @@ const start = key('')
 const written = (bytesWritten: number) => ({ bytesWritten, bytesRead: 0, keysWritten: 0, keysRead: 0 })
 const range = (startKey: string, endKey: string): HeatRange => ({ startKey: key(startKey), endKey: key(endKey) })
 
-function rowsWith(reports: readonly (readonly [start: string, end: string, bytes: number])[], rowCountMax = 100) {
-  const rows = new HeatRows([start], rowCountMax)
+function rowsWith(reports: readonly (readonly [start: string, end: string, bytes: number])[], maxRowCount = 100) {
+  const rows = new HeatRows([start], maxRowCount)
   for (const [from, to, bytes] of reports) rows.count(range(from, to), written(bytes), 1, 0)
   return rows
 }
@@ -82,12 +82,12 @@ describe('the rows of a heat map', () => {
     const text = fc.string({ unit: fc.constantFrom('a', 'b', 'c'), maxLength: 3 })
     const report = fc.tuple(text, text, fc.nat(1000))
     fc.assert(
-      fc.property(fc.array(report, { maxLength: 60 }), fc.integer({ min: 1, max: 12 }), (reports, rowCountMax) => {
+      fc.property(fc.array(report, { maxLength: 60 }), fc.integer({ min: 1, max: 12 }), (reports, maxRowCount) => {
         const valid = reports.filter(([from, to]) => to === '' || from < to)
-        const rows = rowsWith(valid, rowCountMax)
+        const rows = rowsWith(valid, maxRowCount)
         rows.refine()
         const keys = rows.startKeys
-        expect(keys.length).toBeLessThanOrEqual(rowCountMax)
+        expect(keys.length).toBeLessThanOrEqual(maxRowCount)
         expect(keys[0]).toHaveLength(0)
         for (let at = 1; at < keys.length; at++) expect(compareBytes(keys[at - 1]!, keys[at]!)).toBeLessThan(0)
         const sum = rows.endColumn()[0]!.reduce((total, each) => total + each, 0)

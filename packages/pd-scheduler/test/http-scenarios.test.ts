@@ -4,19 +4,19 @@ import { parseScenarioFile } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { openHttpSession } from './http-session.ts'
 
-const folder = fileURLToPath(new URL('./testdata/http/', import.meta.url))
+const directory = fileURLToPath(new URL('./testdata/http/', import.meta.url))
 
 describe('HTTP sessions', () => {
-  for (const name of readdirSync(folder).filter((file) => file.endsWith('.txt'))) {
+  for (const name of readdirSync(directory).filter((file) => file.endsWith('.txt'))) {
     it(name, async () => {
-      const written = readFileSync(folder + name, 'utf8')
+      const written = readFileSync(directory + name, 'utf8')
       const session = await openHttpSession()
       const outputs: string[] = []
       for (const command of parseScenarioFile(written)) {
         outputs.push(await session.run(command).catch((error) => `${command.name} failed: ${error.message}`))
       }
       await session.close()
-      await expect(withOutputs(written, outputs)).toMatchFileSnapshot(folder + name)
+      await expect(withOutputs(written, outputs)).toMatchFileSnapshot(directory + name)
     })
   }
 })

@@ -11,7 +11,7 @@ export interface HttpSession {
 }
 
 /** Longest simulated time that one request may take. */
-const requestMsMax = 120_000
+const maxRequestMs = 120_000
 
 export async function openHttpSession(): Promise<HttpSession> {
   const sample = await sampleDriver()
@@ -28,7 +28,7 @@ export async function openHttpSession(): Promise<HttpSession> {
   const request = async ({ name: method, arguments: [target], input }: ScenarioCommand) => {
     const { pathname, searchParams, search } = new URL(textOf(target), 'http://pd')
     const asked = async () => pdHttp(sample.pd)({ method, path: pathname, query: searchParams, search, body: input })
-    const answer = await clock.settle(asked(), requestMsMax)
+    const answer = await clock.settle(asked(), maxRequestMs)
     return answer === undefined ? 'not answered' : `${answer.status}\n${answer.body}`
   }
 

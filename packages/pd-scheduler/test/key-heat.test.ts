@@ -19,7 +19,7 @@ const everything = {
   fromMs: 0,
   toMs: Number.MAX_SAFE_INTEGER,
   kinds: ['bytesWritten'],
-  rowCountMax: 1536,
+  maxRowCount: 1536,
 } as const
 
 async function sampleHeat(columnMs = minuteMs) {
@@ -161,8 +161,8 @@ describe('the heat of keys', () => {
     const { columns, borders } = heat.history
     for (const { rowCount } of columns) expect(rowCount).toBeLessThanOrEqual(2048)
     expect(borders.all.length).toBeLessThanOrEqual(8192)
-    const columnBytesMax = Math.max(...columns.map(({ bytes }) => bytes.length))
-    expect(920 * columnBytesMax + borders.sizeBytes).toBeLessThan(16 * 2 ** 20)
+    const maxColumnBytes = Math.max(...columns.map(({ bytes }) => bytes.length))
+    expect(920 * maxColumnBytes + borders.sizeBytes).toBeLessThan(16 * 2 ** 20)
   })
 })
 
@@ -234,7 +234,7 @@ describe('a heat map with fewer rows than there are', () => {
       await clock.advance(minuteMs)
     }
     expect((await shown(heat, range('c', 'e'))).split(' | ').at(-1)).toBe('120 180')
-    const { keys } = await heat.map({ ...everything, rowCountMax: 3 })
+    const { keys } = await heat.map({ ...everything, maxRowCount: 3 })
     expect(keys.length).toBeLessThanOrEqual(4)
     for (let at = 1; at < keys.length - 1; at++) expect(compareBytes(keys[at - 1]!, keys[at]!)).toBeLessThan(0)
   })

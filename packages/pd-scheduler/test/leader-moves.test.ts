@@ -7,10 +7,10 @@ import { leadersOf, placed, type SampleView, sampleStore, sampleView, spread } f
 const ranges = [{ start: new Uint8Array(0), end: new Uint8Array(0) }]
 
 /** Carries out all planned moves until there are none. @returns the regions in the order in which they were moved */
-function settle(view: SampleView, random: Random, countMax = 5): number[] {
+function settle(view: SampleView, random: Random, maxCount = 5): number[] {
   const moved: number[] = []
   while (leadersToMove(view, moved.length > 0) > 0) {
-    const moves = planLeaderMoves(view, random, { countMax, ranges })
+    const moves = planLeaderMoves(view, random, { maxCount, ranges })
     if (moves.length === 0) break
     for (const { regionId, target } of moves) {
       view.lead(regionId, target)
@@ -78,7 +78,7 @@ describe('leader moves', () => {
     placed(view, 13, ['d', ''], '1 2 3')
     view.busyRegions.add(12)
     const plan = (of = ranges) =>
-      planLeaderMoves(view, seededRandom(1), { countMax: 9, ranges: of }).map(({ regionId }) => regionId)
+      planLeaderMoves(view, seededRandom(1), { maxCount: 9, ranges: of }).map(({ regionId }) => regionId)
     expect(plan()).toEqual([13])
     const [c, d] = ['c', 'd'].map((text) => new TextEncoder().encode(text))
     expect(plan([{ start: c!, end: d! }])).toEqual([])

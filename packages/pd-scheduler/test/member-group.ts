@@ -181,8 +181,8 @@ export class MemberGroup {
   }
 
   /** Time passes until there is a leader that serves. Returns its machine. */
-  async leader(msMax = 20_000): Promise<GroupMachine> {
-    await this.until(() => this.serving.length > 0, msMax)
+  async leader(maxMs = 20_000): Promise<GroupMachine> {
+    await this.until(() => this.serving.length > 0, maxMs)
     return this.serving[0]!
   }
 
@@ -190,9 +190,9 @@ export class MemberGroup {
     return this.machines.filter(({ member }) => member?.current !== undefined)
   }
 
-  async until(isSo: () => boolean, msMax = 20_000): Promise<void> {
+  async until(isSo: () => boolean, maxMs = 20_000): Promise<void> {
     for (let waitedMs = 0; !isSo(); waitedMs += 10) {
-      if (waitedMs >= msMax) throw new Error(`not so after ${msMax} ms: ${isSo}`)
+      if (waitedMs >= maxMs) throw new Error(`not so after ${maxMs} ms: ${isSo}`)
       await this.clock.advance(10)
     }
   }

@@ -3,16 +3,16 @@ import { PdBusyError, PdLimitError, PdNotLeaderError } from '@stratakv/pd-schedu
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { GroupLog } from '../src/member/group-log.ts'
-import { beginGroup, openMemberFolder, progressOf } from '../src/member/member-folder.ts'
+import { beginGroup, openMemberDirectory, progressOf } from '../src/member/member-folder.ts'
 import { MemberNode } from '../src/member/member-node.ts'
-import { commitBytesMax } from '../src/metadata-validation.ts'
+import { maxCommitBytes } from '../src/metadata-validation.ts'
 
 /** The node of a member that is alone, and so leads at once. */
 async function lonelyNode() {
   const random = seededRandom(1)
   const clock = simulatedClock()
   const fs = createMemoryDisk({ random })
-  const { store, id } = await openMemberFolder({ fs, random }, { directory: 'pd', rewriteAfterBytes: 2 ** 20 })
+  const { store, id } = await openMemberDirectory({ fs, random }, { directory: 'pd', rewriteAfterBytes: 2 ** 20 })
   const logEngine = createMemoryRaftLog()
   await beginGroup({ store, logEngine, random }, [{ id, name: 'pd', clientUrls: ['http://a:1'] }], clock.unixMs())
   const log = await GroupLog.open(logEngine, progressOf(store), () => {
@@ -53,12 +53,12 @@ describe('the node of a member', () => {
 
   it('takes changes up to the size of a record', async () => {
     const { node } = await lonelyNode()
-    await expect(node.propose(put('too large', commitBytesMax))).rejects.toThrow(PdLimitError)
+    await expect(node.propose(put('too large', maxCommitBytes))).rejects.toThrow(PdLimitError)
   })
 
   it('takes a limited number of bytes at a time', { tags: 'long' }, async () => {
     const { node, store, clock } = await lonelyNode()
-    const size = commitBytesMax - 100
+    const size = maxCommitBytes - 100
     const taken = Array.from({ length: 4 }, (_, at) => node.propose(put(`large ${at}`, size)))
     await expect(node.propose(put('one more', size))).rejects.toThrow(PdBusyError)
     await clock.settle(Promise.all(taken), 1000)

@@ -3,7 +3,7 @@ import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { MetadataCorruptionError, MetadataPoisonedError, MetadataVersionError, PdLimitError } from '../src/errors.ts'
-import { encodeHeader, encodeRecord, headerBytes, recordBytesMax } from '../src/metadata-format.ts'
+import { encodeHeader, encodeRecord, headerBytes, maxRecordBytes } from '../src/metadata-format.ts'
 import { MetadataStore } from '../src/metadata-store.ts'
 
 const directory = 'm'
@@ -176,7 +176,7 @@ describe('metadata store', () => {
 
   it('refuses more unreadable bytes than one record can have', async () => {
     const { bytes } = await threeCommits()
-    const longer = new Uint8Array(bytes.length + recordBytesMax + 1)
+    const longer = new Uint8Array(bytes.length + maxRecordBytes + 1)
     longer.set(bytes)
     await expect(open(await diskWith(longer))).rejects.toBeInstanceOf(MetadataCorruptionError)
   })
@@ -253,7 +253,7 @@ describe('metadata store', () => {
 
   it('refuses what does not fit into a record, and goes on', async () => {
     const store = await open(disk())
-    await expect(store.commit([{ key: 'a', value: new Uint8Array(recordBytesMax) }])).rejects.toBeInstanceOf(
+    await expect(store.commit([{ key: 'a', value: new Uint8Array(maxRecordBytes) }])).rejects.toBeInstanceOf(
       PdLimitError,
     )
     await expect(store.commit([put('k'.repeat(70_000), '')])).rejects.toBeInstanceOf(PdLimitError)
@@ -265,12 +265,12 @@ describe('metadata store', () => {
   it('spreads commits that are too large together over several records', async () => {
     const fs = disk()
     const store = await open(fs)
-    const large = () => new Uint8Array(recordBytesMax / 2).fill(7)
+    const large = () => new Uint8Array(maxRecordBytes / 2).fill(7)
     await Promise.all(['a', 'b', 'c'].map((key) => store.commit([{ key, value: large() }])))
     await store.close()
     const again = await open(fs)
     expect(again.entries('').map(([key, value]) => [key, value.length])).toEqual(
-      ['a', 'b', 'c'].map((key) => [key, recordBytesMax / 2]),
+      ['a', 'b', 'c'].map((key) => [key, maxRecordBytes / 2]),
     )
     await again.close()
   })

@@ -123,7 +123,7 @@ export const regionRecordTarget: FuzzTarget<Region> = {
 export const decimalTarget: FuzzTarget<unknown> = {
   name: 'pd-scheduler/decimals',
   refusals: [MetadataValueError],
-  inputBytesMax: 200,
+  maxInputBytes: 200,
   seeds: () => ['0', '17', '18446744073709551615', '00000000000000000001'].map(text),
   decode: (input) => ({ decimal: valuesOf(input).decimal('alloc_id') }),
 }
@@ -131,7 +131,7 @@ export const decimalTarget: FuzzTarget<unknown> = {
 export const percentTarget: FuzzTarget<Uint8Array> = {
   name: 'pd-scheduler/http-key',
   refusals: [HttpError],
-  inputBytesMax: 300,
+  maxInputBytes: 300,
   seeds: () => ['a%20b', '%00%ff', 'plain+text', '%'].map(text),
   decode: (input) => percentDecoded(new TextDecoder('latin1').decode(input)),
 }

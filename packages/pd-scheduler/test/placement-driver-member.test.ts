@@ -1,5 +1,5 @@
 import { inProcessRpc, type MethodDefinition, noTelemetry, rpcStatus } from '@stratakv/core'
-import { GroupFolderError, MemberChangeError, openPlacementDriver, PdNotLeaderError } from '@stratakv/pd-scheduler'
+import { GroupDirectoryError, MemberChangeError, openPlacementDriver, PdNotLeaderError } from '@stratakv/pd-scheduler'
 import { memberServices } from '@stratakv/pd-scheduler/edge'
 import { etcdKvMethods, pdMethods } from '@stratakv/proto'
 import { PutRequest, RangeRequest } from '@stratakv/proto/etcdserverpb'
@@ -289,7 +289,7 @@ describe('the members of a group', () => {
     const { id } = pd
     const timestamp = await pd.timestamps(1)
     await pd.close()
-    // The sample's folder is another one than the group's.
+    // The sample's directory is another one than the group's.
     await first!.disk.rename('data/pd', 'pd')
     for (const machine of [first!, ...others]) await group.clock.settle(machine.start(), 5000)
     const leader = await group.leader()
@@ -302,7 +302,7 @@ describe('the members of a group', () => {
     const deps = { fs: next.disk, clock: group.clock, random: seededRandom(1), telemetry: noTelemetry() }
     await group.clock.settle(next.stop(), 5000)
     await expect(openPlacementDriver(deps, { directory: 'pd', clientUrls: ['http://x'] })).rejects.toThrow(
-      GroupFolderError,
+      GroupDirectoryError,
     )
     await group.stop()
   })

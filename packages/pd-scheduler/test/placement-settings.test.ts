@@ -17,10 +17,10 @@ describe('options of the placement driver', () => {
 
   // The documentation tells operators which options have no effect.
   it('are idle when no code reads them, and only then', () => {
-    const folder = fileURLToPath(new URL('../src/', import.meta.url))
-    const sources = readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    const directory = fileURLToPath(new URL('../src/', import.meta.url))
+    const sources = readdirSync(directory, { recursive: true, encoding: 'utf8' })
       .filter((name) => name.endsWith('.ts') && !name.endsWith('placement-config.ts'))
-      .map((name) => readFileSync(folder + name, 'utf8'))
+      .map((name) => readFileSync(directory + name, 'utf8'))
     for (const [name, { isIdle }] of Object.entries(placementOptions)) {
       const isRead = sources.some((source) => new RegExp(`\\b${name}\\b`).test(source))
       expect([name, isRead]).toEqual([name, !isIdle])

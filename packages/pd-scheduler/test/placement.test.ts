@@ -31,8 +31,8 @@ async function cluster(random: SeededRandom, placement: Partial<PlacementConfig>
     placement: { ...quick, ...placement },
   })
   const manners = {
-    latencyMsMax: [0, 200, 3000][below(random, 3)]!,
-    fillMsMax: [0, 1000, 20_000][below(random, 3)]!,
+    maxLatencyMs: [0, 200, 3000][below(random, 3)]!,
+    maxFillMs: [0, 1000, 20_000][below(random, 3)]!,
     failureShare: [0, 0.1, 0.4][below(random, 3)]!,
   }
   const stores = new SimulatedStores(sample, random, manners, placement.maxReplicas ?? 3)
@@ -44,9 +44,9 @@ async function run(stores: SimulatedStores, steps: number): Promise<void> {
 }
 
 /** Runs the cluster until no operator has run for a while. */
-async function settle(sample: SampleDriver, stores: SimulatedStores, stepsMax = 240 * minuteSteps): Promise<void> {
+async function settle(sample: SampleDriver, stores: SimulatedStores, maxSteps = 240 * minuteSteps): Promise<void> {
   let quietSteps = 0
-  for (let step = 0; step < stepsMax; step++) {
+  for (let step = 0; step < maxSteps; step++) {
     await stores.step()
     quietSteps = sample.pd.scheduler.book.runningCount === 0 ? quietSteps + 1 : 0
     if (quietSteps >= 2 * minuteSteps) return

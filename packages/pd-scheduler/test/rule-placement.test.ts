@@ -85,7 +85,7 @@ describe('placement by rules in simulated clusters', () => {
         },
       })
       const { pd } = sample
-      const manners = { latencyMsMax: 200, fillMsMax: 1000, failureShare: pick(random, [0, 0.2]) }
+      const manners = { maxLatencyMs: 200, maxFillMs: 1000, failureShare: pick(random, [0, 0.2]) }
       const stores = new SimulatedStores(sample, random, manners, 1)
       await stores.start(zones.length * storesPerZone, 3 + below(random, 6), 3, labelsOf)
       await stores.join(10, labelsOf(10))

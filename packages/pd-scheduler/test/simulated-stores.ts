@@ -15,9 +15,9 @@ import { bootstrap, region as regionAt, type SampleDriver, stats, storeMeta } fr
 /** How stores carry out their orders. */
 export interface StoreManners {
   /** Longest time from an order to its effect, ms. */
-  readonly latencyMsMax: number
+  readonly maxLatencyMs: number
   /** Longest time to fill a new replica, ms. */
-  readonly fillMsMax: number
+  readonly maxFillMs: number
   /** Share of orders that have no effect. */
   readonly failureShare: number
 }
@@ -224,7 +224,7 @@ export class SimulatedStores {
     store.heartbeats = this.#sample.pd.openRegionHeartbeats(store.id, (operator) => {
       this.heardCount++
       if (fraction(this.#random) < this.manners.failureShare) return
-      const dueAtMs = this.now + below(this.#random, this.manners.latencyMsMax + 1)
+      const dueAtMs = this.now + below(this.#random, this.manners.maxLatencyMs + 1)
       this.#orders.push({ dueAtMs, operator })
     })
   }
@@ -321,7 +321,7 @@ export class SimulatedStores {
       } else if (known === undefined) {
         if (type === 'add-voter' || joint) throw new Error('a voter was added that is no learner')
         peers = [...peers, { ...peer, role: 'learner' }]
-        each.filledAtMs.set(peer.id, this.now + below(this.#random, this.manners.fillMsMax + 1) + 1)
+        each.filledAtMs.set(peer.id, this.now + below(this.#random, this.manners.maxFillMs + 1) + 1)
       } else if (type === 'add-voter') {
         if (known.role !== 'learner') return
         peers = withRole(joint ? 'incoming-voter' : 'voter')

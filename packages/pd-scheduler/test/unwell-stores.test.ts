@@ -8,12 +8,12 @@ import { SimulatedStores } from './simulated-stores.ts'
 
 const regionCount = 40
 /** Moves that are enough to take the leaders off one store, or to give them back. */
-const roundMax = 15
+const maxRound = 15
 
 /** Four stores with balanced leaders. */
 async function cluster() {
   const sample = await sampleDriver({ placement: { maxMergeRegionSizeMiB: 0 } })
-  const manners = { latencyMsMax: 200, fillMsMax: 1000, failureShare: 0.05 }
+  const manners = { maxLatencyMs: 200, maxFillMs: 1000, failureShare: 0.05 }
   const stores = new SimulatedStores(sample, seededRandom(7), manners)
   await stores.start(4, regionCount, 3)
   const pass = async (seconds: number) => {
@@ -39,7 +39,7 @@ async function relapse(ill: Partial<StoreStats>, scheduler: string) {
   await pass(300)
   // The ten leaders of store 1 have left it. A few others may have moved to make the rest even.
   expect(stores.leaderCount(1)).toBe(0)
-  expect(total()).toBeLessThanOrEqual(roundMax)
+  expect(total()).toBeLessThanOrEqual(maxRound)
   await sample.reopen()
   for (const id of stores.stores.keys()) stores.revive(id)
   await pass(60)
@@ -57,7 +57,7 @@ async function relapse(ill: Partial<StoreStats>, scheduler: string) {
   await pass(60)
   expect(stores.leaderCount(1)).toBe(10)
   expect(Math.max(...moves())).toBeLessThanOrEqual(5)
-  expect(total()).toBeLessThanOrEqual(4 * roundMax)
+  expect(total()).toBeLessThanOrEqual(4 * maxRound)
   await sample.pd.close()
 }
 
@@ -80,7 +80,7 @@ describe('leaders leave a store that is not well, and do not swing back and fort
     // It gets its leaders back at once after one restart, and after a second. Then it has to stay.
     expect(led).toEqual([10, 10, 0, 0, 0, 0, 0, 0, 0, 0])
     expect(Math.max(...moves())).toBeLessThanOrEqual(7)
-    expect(total()).toBeLessThanOrEqual(6 * roundMax)
+    expect(total()).toBeLessThanOrEqual(6 * maxRound)
     await pass(630)
     expect(stores.leaderCount(1)).toBe(10)
     await sample.pd.close()

@@ -3,9 +3,9 @@ import type { DeadlockLink, DeadlockRequest, DeadlockStream } from './deadlock-l
 import type { Deadlock } from './wait-for-graph.ts'
 
 /** Requests that may wait for a stream. More are dropped. */
-const queueCountMax = 10_000
+const maxQueueCount = 10_000
 /** How often a request is tried. The first stream may lead to a store that is not the leader any more. */
-const tryCountMax = 2
+const maxTryCount = 2
 
 export interface LeaderStreamDeps {
   readonly link: DeadlockLink
@@ -31,7 +31,7 @@ export class LeaderStream {
   }
 
   send(request: DeadlockRequest): void {
-    if (this.#queue.length >= queueCountMax) {
+    if (this.#queue.length >= maxQueueCount) {
       this.#deps.errors.add(1, 'dropped')
       return
     }
@@ -61,7 +61,7 @@ export class LeaderStream {
       this.#stream = undefined
       failedCount++
       // The other requests have waited for the same stream.
-      if (failedCount === tryCountMax) this.#drop()
+      if (failedCount === maxTryCount) this.#drop()
     }
     this.#isSending = false
   }

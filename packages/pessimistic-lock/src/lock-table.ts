@@ -48,9 +48,9 @@ export interface LockTableDeps {
  */
 export interface LockTableOptions {
   /** Greatest size of the locks in one region. Locks beyond it are refused, so that they are written to disk. Default: 512 KiB. */
-  readonly regionBytesMax?: number
+  readonly maxRegionBytes?: number
   /** The same for all regions together. Default: 100 MiB. */
-  readonly totalBytesMax?: number
+  readonly maxTotalBytes?: number
 }
 
 /** A lock in memory, and the region that it is in. */
@@ -64,13 +64,13 @@ export interface LockTable extends MemoryLockTable {
 }
 
 /** Size limit of one write before a hand-over, in keys and values. Half of the smallest `raftstore.raft-entry-max-size` that is in use. */
-const handOverWriteBytesMax = 512 * 1024
+const maxHandOverWriteBytes = 512 * 1024
 const regionBytesMaxDefault = 512 * 1024
 
 const lockTableDepsCheck = is.object<LockTableDeps>({ telemetry: is.telemetry })
 const lockTableOptionsCheck = is.options<LockTableOptions>({
-  regionBytesMax: is.nonNegative,
-  totalBytesMax: is.nonNegative,
+  maxRegionBytes: is.nonNegative,
+  maxTotalBytes: is.nonNegative,
 })
 
 /** Creates the pessimistic locks in memory of one store. Its `observer` has to be registered with the store before the first snapshot. */
@@ -78,7 +78,7 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
   checkArgument('deps', deps, lockTableDepsCheck)
   checkArgument('options', options, lockTableOptionsCheck)
   const { telemetry } = deps
-  const { regionBytesMax = regionBytesMaxDefault, totalBytesMax = 100 * 1024 * 1024 } = options
+  const { maxRegionBytes = regionBytesMaxDefault, maxTotalBytes = 100 * 1024 * 1024 } = options
   const acquired = telemetry.counter({
     name: 'tikv_in_memory_pessimistic_locking',
     help: 'Requests for pessimistic locks in memory: success, or full when there was no room.',
@@ -96,8 +96,8 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
 
   const acquire: AcquireLocks = (entries, locks) => {
     const growthBytes = entries.growthBytes(locks)
-    if (memory.usedBytes + growthBytes > totalBytesMax) for (const regionId of unclaimed.keys()) dropUnclaimed(regionId)
-    if (entries.bytes + growthBytes > regionBytesMax || memory.usedBytes + growthBytes > totalBytesMax) {
+    if (memory.usedBytes + growthBytes > maxTotalBytes) for (const regionId of unclaimed.keys()) dropUnclaimed(regionId)
+    if (entries.bytes + growthBytes > maxRegionBytes || memory.usedBytes + growthBytes > maxTotalBytes) {
       acquired.add(1, 'full')
       return 'refused'
     }
@@ -200,7 +200,7 @@ function lockRecords(entries: LockMap): readonly (readonly Modify[])[] {
     if (removalCount > 0) continue
     const value = encodeLock(lockFromMemory(lock))
     writeBytes += key.length + value.length
-    if (writeBytes > handOverWriteBytesMax) {
+    if (writeBytes > maxHandOverWriteBytes) {
       writes.push([])
       writeBytes = key.length + value.length
     }

@@ -46,7 +46,7 @@ export interface LockWaitTable extends LockWaits {
 }
 
 /** Waits beyond this number end at once with `timeout`. */
-const waitCountMax = 100_000
+const maxWaitCount = 100_000
 
 const timeout: LockWaitEnd = { type: 'timeout' }
 
@@ -165,7 +165,7 @@ export function createLockWaits(deps: LockWaitsDeps, options: LockWaitsOptions =
       tasks.add(1, 'wait_for')
       // A client that asks twice has given up its first request.
       for (const waiter of waitersFor(key)) if (waiter.edge.startTs === startTs) finish(waiter, timeout)
-      if (isClosed || deadline <= begunAt || signal?.aborted || waitCount >= waitCountMax) return timeout
+      if (isClosed || deadline <= begunAt || signal?.aborted || waitCount >= maxWaitCount) return timeout
       const copy = key.slice()
       const edge = { startTs, waitsForTs: lockTs, key: copy, keyHash: fingerprint64(copy), tag: tag.slice() }
       let leave = () => {}

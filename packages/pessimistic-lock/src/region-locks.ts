@@ -70,10 +70,10 @@ class RegionLocks implements MemoryLocks {
     return this.#entries().get(key)?.lock
   }
 
-  scan(start: Uint8Array, end: Uint8Array, limitCount: number): readonly LockedInMemory[] {
+  scan(start: Uint8Array, end: Uint8Array, limit: number): readonly LockedInMemory[] {
     checkBytes('start', start)
     checkBytes('end', end)
-    checkArgument('limitCount', limitCount, is.nonNegative)
+    checkArgument('limit', limit, is.nonNegative)
     const found: { readonly key: Uint8Array; readonly entry: LockEntry }[] = []
     for (const entry of this.#entries().all()) {
       const { key } = entry
@@ -81,7 +81,7 @@ class RegionLocks implements MemoryLocks {
     }
     // Scans are rare, and a region has some thousand locks at most. A sorted map would cost more with each lock.
     found.sort((left, right) => compareBytes(left.key, right.key))
-    return found.slice(0, limitCount).map(({ key, entry }) => ({ key, lock: entry.lock }))
+    return found.slice(0, limit).map(({ key, entry }) => ({ key, lock: entry.lock }))
   }
 
   acquire(locks: readonly LockedInMemory[]): 'acquired' | 'refused' {

@@ -15,7 +15,7 @@ export interface WaitForGraphOptions {
    * Greatest number of edges. Beyond it, new edges are checked but not remembered, so a later edge may close a circle that is not found. The
    * transactions then wait until their time is up. Default: 100,000.
    */
-  readonly edgeCountMax?: number
+  readonly maxEdgeCount?: number
 }
 
 /** All that one transaction waits for from another. */
@@ -27,7 +27,7 @@ interface Waiting {
 
 const waitForGraphOptionsCheck = is.options<WaitForGraphOptions>({
   edgeTtlMs: is.nonNegative,
-  edgeCountMax: is.nonNegative,
+  maxEdgeCount: is.nonNegative,
 })
 
 /**
@@ -37,7 +37,7 @@ const waitForGraphOptionsCheck = is.options<WaitForGraphOptions>({
 export class WaitForGraph {
   /** May be changed at any time, and then counts for all edges. */
   edgeTtlMs: number
-  readonly #edgeCountMax: number
+  readonly #maxEdgeCount: number
   /** The edges, by the transaction that waits and then by the one that it waits for. */
   readonly #waiting = new Map<Timestamp, Map<Timestamp, Waiting>>()
   #edgeCount = 0
@@ -45,9 +45,9 @@ export class WaitForGraph {
 
   constructor(options: WaitForGraphOptions = {}) {
     checkArgument('options', options, waitForGraphOptionsCheck)
-    const { edgeTtlMs = 1_000, edgeCountMax = 100_000 } = options
+    const { edgeTtlMs = 1_000, maxEdgeCount = 100_000 } = options
     this.edgeTtlMs = edgeTtlMs
-    this.#edgeCountMax = edgeCountMax
+    this.#maxEdgeCount = maxEdgeCount
   }
 
   /** Some edges may have expired. */
@@ -99,7 +99,7 @@ export class WaitForGraph {
     let targets = this.#waiting.get(edge.startTs)
     let waiting = targets?.get(edge.waitsForTs)
     if (waiting !== undefined) waiting.toldAt = now
-    if (waiting?.edges.some(({ keyHash }) => keyHash === edge.keyHash) || this.#edgeCount >= this.#edgeCountMax) return
+    if (waiting?.edges.some(({ keyHash }) => keyHash === edge.keyHash) || this.#edgeCount >= this.#maxEdgeCount) return
     if (targets === undefined) {
       targets = new Map()
       this.#waiting.set(edge.startTs, targets)

@@ -18,7 +18,7 @@ describe('the lock table', () => {
   it('counts bytes as TiKV does, and requests', () => {
     const { telemetry, values } = recordedTelemetry()
     const size = () => values.tikv_pessimistic_lock_memory_size
-    const { locksOf } = openLockedRegions({ telemetry, totalBytesMax: 110 })
+    const { locksOf } = openLockedRegions({ telemetry, maxTotalBytes: 110 })
     const locks = locksOf(regionId)
     expect(size()).toBe(0)
     acquire(locks, 'abc')
@@ -75,7 +75,7 @@ describe('a region whose leadership is handed over', () => {
   })
 
   it('writes many locks in writes of bounded size', async () => {
-    const { table, locksOf, writtenLock, regions } = openLockedRegions({ regionBytesMax: 4e6 })
+    const { table, locksOf, writtenLock, regions } = openLockedRegions({ maxRegionBytes: 4e6 })
     const keys = Array.from({ length: 15_000 }, (_, at) => `${at}`.padStart(80, '0'))
     expect(acquire(locksOf(regionId), ...keys)).toBe('acquired')
     const writeCounts: number[] = []
@@ -198,7 +198,7 @@ describe('a region that is split', () => {
   })
 
   it('needs no room for locks that nobody has claimed', () => {
-    const { table, locksOf } = openLockedRegions({ totalBytesMax: 100 })
+    const { table, locksOf } = openLockedRegions({ maxTotalBytes: 100 })
     acquire(locksOf(regionId), 'a', 'b')
     const created = { ...wholeRegion, id: 5, endKey: text('m') }
     const region = { ...wholeRegion, startKey: text('m'), epoch: { confVer: 1, version: 2 } }

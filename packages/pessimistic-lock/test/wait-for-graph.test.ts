@@ -58,7 +58,7 @@ describe('the wait-for graph', () => {
   })
 
   it('checks edges beyond its limit, and does not remember them', () => {
-    const graph = new WaitForGraph({ edgeCountMax: 1, edgeTtlMs: 100 })
+    const graph = new WaitForGraph({ maxEdgeCount: 1, edgeTtlMs: 100 })
     graph.detect(edge(1, 2), 0)
     expect(graph.detect(edge(3, 4), 0)).toBe(undefined)
     expect(graph.detect(edge(2, 1), 0)).toBeDefined()

@@ -1,11 +1,11 @@
 import type { LoopLoad } from './loop-load.ts'
 
 /** A timer can be early by a little, because the wall clock and the clock of timers differ. */
-const earlyMsMax = 50
+const maxEarlyMs = 50
 
 /** When the interval began in which `now` is. Both in Unix milliseconds. Pure. */
 export function intervalStart(now: number, intervalMs: number): number {
-  return Math.floor((now + earlyMsMax) / intervalMs) * intervalMs
+  return Math.floor((now + maxEarlyMs) / intervalMs) * intervalMs
 }
 
 /** When the present window and the present interval end, in Unix milliseconds. */
@@ -49,12 +49,12 @@ export interface OverloadVerdict {
  *
  * @param wasOverloaded the verdict of the interval before
  */
-export function overloadVerdict(load: LoopLoad, delayMsMax: number, wasOverloaded: boolean): OverloadVerdict {
-  if (load.delayP99Ms <= delayMsMax) return { isOverloaded: false }
+export function overloadVerdict(load: LoopLoad, maxDelayMs: number, wasOverloaded: boolean): OverloadVerdict {
+  if (load.delayP99Ms <= maxDelayMs) return { isOverloaded: false }
   if (!wasOverloaded) return { isOverloaded: true }
   const busy = `${Math.round(load.utilization * 100)} % busy`
   return {
     isOverloaded: true,
-    skip: `overload: the event loop was ${load.delayP99Ms} ms late (p99), and ${busy}; the limit is ${delayMsMax} ms`,
+    skip: `overload: the event loop was ${load.delayP99Ms} ms late (p99), and ${busy}; the limit is ${maxDelayMs} ms`,
   }
 }

@@ -44,7 +44,7 @@ export interface ProfilerDeps {
 }
 
 export interface ProfilerOptions extends RetentionLimits, IntervalRecorderOptions {
-  /** Folder for the profiles, used by this profiler alone. It is created when it is missing. */
+  /** Directory for the profiles, used by this profiler alone. It is created when it is missing. */
   readonly directory: string
   /** False: nothing is recorded, and only `capture` and the stored profiles work. */
   readonly isEnabled: boolean
@@ -57,11 +57,11 @@ export const profilerDefaults: Omit<ProfilerOptions, 'directory'> = {
   intervalMs: 60_000,
   // Each sample wakes the thread. Recording without gaps, this is enough for more samples than the usual 10 seconds of each minute at 99 Hz.
   frequencyHz: 23,
-  overloadDelayMsMax: 1000,
-  recentMsMax: 3 * dayMs,
-  mergedMsMax: 30 * dayMs,
-  bytesMax: MiB(500),
-  freeBytesMin: MiB(512),
+  maxOverloadDelayMs: 1000,
+  maxRecentMs: 3 * dayMs,
+  maxMergedMs: 30 * dayMs,
+  maxBytes: MiB(500),
+  minFreeBytes: MiB(512),
 }
 
 /** Options that can change while a profiler runs. */
@@ -85,22 +85,22 @@ const profilerDepsCheck = is.object<ProfilerDeps>({
 const optionsCheck = is.object<Partial<ProfilerOptions> & Pick<ProfilerOptions, 'directory'>>({
   directory: is.nonEmptyString,
   isEnabled: is.optional(is.boolean),
-  recentMsMax: is.optional(is.nonNegative),
-  mergedMsMax: is.optional(is.nonNegative),
-  bytesMax: is.optional(is.nonNegative),
-  freeBytesMin: is.optional(is.nonNegative),
+  maxRecentMs: is.optional(is.nonNegative),
+  maxMergedMs: is.optional(is.nonNegative),
+  maxBytes: is.optional(is.nonNegative),
+  minFreeBytes: is.optional(is.nonNegative),
   intervalMs: is.optional(is.nonNegative),
   frequencyHz: is.optional(is.nonNegative),
-  overloadDelayMsMax: is.optional(is.nonNegative),
+  maxOverloadDelayMs: is.optional(is.nonNegative),
 })
 const adjustOptionsCheck = is.options<Partial<AdjustableOptions>>({
-  bytesMax: is.nonNegative,
-  freeBytesMin: is.nonNegative,
+  maxBytes: is.nonNegative,
+  minFreeBytes: is.nonNegative,
   intervalMs: is.nonNegative,
   isEnabled: is.boolean,
-  recentMsMax: is.nonNegative,
-  mergedMsMax: is.nonNegative,
-  overloadDelayMsMax: is.nonNegative,
+  maxRecentMs: is.nonNegative,
+  maxMergedMs: is.nonNegative,
+  maxOverloadDelayMs: is.nonNegative,
 })
 
 /**
@@ -109,7 +109,7 @@ const adjustOptionsCheck = is.options<Partial<AdjustableOptions>>({
  * The first recording stops the thread once: for 10 ms in a process that has just started, and for 150 ms in a large one under load, because V8
  * looks for all functions in memory. So start the profiler early.
  *
- * @throws FileIoError when the folder cannot be read
+ * @throws FileIoError when the directory cannot be read
  */
 export async function startProfiler(
   deps: ProfilerDeps,
@@ -140,10 +140,10 @@ interface Recording {
 }
 
 /** V8 refuses more than 100 recordings at once. Each capture takes up to 2 of them, and the profiles of every minute need theirs, too. */
-const cpuCaptureCountMax = 10
+const maxCpuCaptureCount = 10
 
 /** A change of these needs a new recorder. The others are limits of the store. */
-const recorderOptions = ['isEnabled', 'intervalMs', 'overloadDelayMsMax'] as const
+const recorderOptions = ['isEnabled', 'intervalMs', 'maxOverloadDelayMs'] as const
 
 /** Whoever asked for the sampler was told why it could not be opened. */
 const ignoreToldFailure = () => {}
@@ -205,7 +205,7 @@ class ProcessProfiler implements AdjustableProfiler {
       return new TextEncoder().encode(activityText({ ...readActivity(), service: describe() }))
     }
     if (kind === 'heap') return encodeParts((await this.#heapSampler()).capture(clock.unixMs()))
-    if (this.#cpuCaptureCount >= cpuCaptureCountMax) throw new ProfilerBusyError(cpuCaptureCountMax)
+    if (this.#cpuCaptureCount >= maxCpuCaptureCount) throw new ProfilerBusyError(maxCpuCaptureCount)
     this.#cpuCaptureCount++
     try {
       const sampler = await this.#cpuSampler()

@@ -40,7 +40,7 @@ export interface IntervalRecorderOptions {
   readonly intervalMs: number
   readonly frequencyHz: number
   /** When one of a hundred timers is later than this, the process is overloaded. */
-  readonly overloadDelayMsMax: number
+  readonly maxOverloadDelayMs: number
 }
 
 /** Samples in a window. Ending one stops the thread for a time that grows with them. The goal is at most 10 ms, also on a slow machine. */
@@ -55,7 +55,7 @@ export function windowMsOf(frequencyHz: number): number {
 const restMs = 5
 
 /** Profiles that may wait to be written. When the disk is slower than that, further ones are dropped. */
-const waitingCountMax = 20
+const maxWaitingCount = 20
 
 /**
  * Records the process from its creation until `close`, and stores profiles for each interval. The processor is recorded without gaps. Heap
@@ -143,7 +143,7 @@ export class IntervalRecorder {
     // A recorder that is closed at once has nothing to tell.
     if (times.durationMs === 0) return
     const load = watch.take()
-    const verdict = overloadVerdict(load, this.#options.overloadDelayMsMax, this.#isOverloaded)
+    const verdict = overloadVerdict(load, this.#options.maxOverloadDelayMs, this.#isOverloaded)
     this.#isOverloaded = verdict.isOverloaded
     this.#load = load
     const entry = { kind: 'cpu', thread: 'main', ...times, load } as const
@@ -211,7 +211,7 @@ export class IntervalRecorder {
 
   /** Runs `job` after the ones before. */
   #work(job: () => Promise<void>): void {
-    if (this.#waitingCount >= waitingCountMax) return
+    if (this.#waitingCount >= maxWaitingCount) return
     this.#waitingCount++
     this.#working = this.#working
       .then(job)

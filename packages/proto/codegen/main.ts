@@ -4,8 +4,8 @@ import type { DescriptorSet } from './descriptors.ts'
 import { generateModules } from './modules.ts'
 
 // Usage: main.js DESCRIPTORS.json OUTPUT-FOLDER. The first is what `buf build` makes of proto/.
-const [descriptorPath, outputFolder] = process.argv.slice(2) as [string, string]
-mkdirSync(outputFolder, { recursive: true })
+const [descriptorPath, outputDirectory] = process.argv.slice(2) as [string, string]
+mkdirSync(outputDirectory, { recursive: true })
 for (const [name, text] of generateModules(JSON.parse(readFileSync(descriptorPath, 'utf8')) as DescriptorSet)) {
-  writeFileSync(join(outputFolder, name), text)
+  writeFileSync(join(outputDirectory, name), text)
 }

@@ -10,7 +10,7 @@ import { StrataError } from '@stratakv/core'
  * - `unsafe-integer`: a 64-bit number above 2^53 - 1, in a field that is a `number` in TypeScript. In client
  *   commands and their responses such a number is read as 2^53 - 1 instead
  * - `bad-utf8`: a string field is not UTF-8
- * - `too-deep`: a message is nested in itself more than {@link nestingMax} levels deep
+ * - `too-deep`: a message is nested in itself more than {@link maxNesting} levels deep
  */
 export type DecodeFault =
   | 'truncated'
@@ -23,7 +23,7 @@ export type DecodeFault =
   | 'too-deep'
 
 /** Greatest depth of a message that is nested in itself, as in other protobuf libraries. Only etcd transactions can be nested like this. */
-export const nestingMax = 100
+export const maxNesting = 100
 
 /** The bytes are not a message of the expected type. */
 export class ProtoDecodeError extends StrataError {
@@ -54,14 +54,14 @@ export class ProtoEncodeError extends StrataError {
 }
 
 /** Largest encoded message. A response can repeat one stored value for each key of its request, so it can be far larger than either. */
-export const encodedBytesMax = 512 * 1024 ** 2
+export const maxEncodedBytes = 512 * 1024 ** 2
 
 /** A message would have more than 512 MiB when encoded. */
 export class ProtoTooLargeError extends StrataError {
   readonly code = 'PROTO_TOO_LARGE'
 
   constructor() {
-    super(`cannot encode a message of more than ${encodedBytesMax} bytes; use smaller batches`)
+    super(`cannot encode a message of more than ${maxEncodedBytes} bytes; use smaller batches`)
   }
 }
 

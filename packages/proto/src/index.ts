@@ -9,7 +9,7 @@
  */
 export {
   type DecodeFault,
-  nestingMax,
+  maxNesting,
   ProtoDecodeError,
   ProtoEncodeError,
   ProtoTooLargeError,

@@ -1,7 +1,7 @@
 /** Number of slots. A new string replaces the one in its slot. */
 const slotCount = 256
 /** Length of the longest string that is cached. Longer ones are seldom repeated, and comparing them would cost as much as creating them. */
-export const cachedStringBytesMax = 32
+export const maxCachedStringBytes = 32
 
 /**
  * Returns the same string object for the same bytes. Many strings are part of every request (request source,
@@ -13,7 +13,7 @@ export class StringCache {
 
   /**
    * Returns the text of `bytes[start, end)`, or `undefined` if it is not all ASCII. The range must have 1 to
-   * {@link cachedStringBytesMax} bytes.
+   * {@link maxCachedStringBytes} bytes.
    */
   get(bytes: Uint8Array, start: number, end: number): string | undefined {
     const length = end - start

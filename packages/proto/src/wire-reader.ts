@@ -1,6 +1,6 @@
 import type { FieldBudget } from '@stratakv/core'
-import { type DecodeFault, nestingMax, ProtoDecodeError } from './errors.ts'
-import { cachedStringBytesMax, StringCache } from './string-cache.ts'
+import { type DecodeFault, maxNesting, ProtoDecodeError } from './errors.ts'
+import { maxCachedStringBytes, StringCache } from './string-cache.ts'
 
 /** The default of every `bytes` field. */
 export const emptyBytes = new Uint8Array(0)
@@ -174,7 +174,7 @@ export class WireReader {
     if (length === 0) return ''
     const bytes = this.#bytes
     const pos = this.#take(length)
-    if (length <= cachedStringBytesMax) {
+    if (length <= maxCachedStringBytes) {
       const text = shortStrings.get(bytes, pos, this.pos)
       if (text !== undefined) return text
     }
@@ -195,7 +195,7 @@ export class WireReader {
 
   /** Call this before reading a message that can contain itself, and `leave` after it. */
   enter(): void {
-    if (++this.#depth > nestingMax) this.fail('too-deep')
+    if (++this.#depth > maxNesting) this.fail('too-deep')
   }
 
   leave(): void {

@@ -1,4 +1,4 @@
-import { encodedBytesMax, ProtoEncodeError, ProtoTooLargeError } from './errors.ts'
+import { maxEncodedBytes, ProtoEncodeError, ProtoTooLargeError } from './errors.ts'
 
 const cell64 = new BigUint64Array(1)
 const cellSigned64 = new BigInt64Array(cell64.buffer)
@@ -14,20 +14,20 @@ const scratchBytesStart = 64 * 1024
 /** A scratch buffer that has grown beyond this is dropped after its message, so that one huge message does not take memory for ever. */
 const scratchBytesKept = 1024 * 1024
 /** Up to this length V8 keeps a typed array's bytes on its own heap, which is as cheap as any object. */
-const engineHeapBytesMax = 64
+const maxEngineHeapBytes = 64
 /**
- * Results above `engineHeapBytesMax` and up to this length share slabs. An ArrayBuffer of their own would
+ * Results above `maxEngineHeapBytes` and up to this length share slabs. An ArrayBuffer of their own would
  * cost six times the encoding of a small reply.
  */
-const slabShareBytesMax = 2 * 1024
+const maxSlabShareBytes = 2 * 1024
 /** Size of a slab, the same as Node's own Buffer pool. Whoever keeps one small result keeps its whole slab in memory. */
 const slabBytes = 8 * 1024
 /** Every write of a primitive makes sure of this much room first. It is enough for a tag and a varint: 5 + 10 bytes at most. */
 const slackBytes = 16
 /** Byte strings from this length on are copied only once, into the result, and not through the scratch buffer. */
-const longBytesMin = 16 * 1024
+const minLongBytes = 16 * 1024
 /** Byte strings up to this length are copied by a loop, because a call of TypedArray.set costs more. */
-const shortBytesMax = 24
+const maxShortBytes = 24
 
 /**
  * Writes protobuf from back to front: callers write the last field first, and each value before its tag. The length of a nested
@@ -60,7 +60,7 @@ export class WireWriter {
     if (this.#pieces.length > 0) return this.#join()
     const bytes = this.#bytes
     const length = bytes.length - this.#pos
-    if (length > engineHeapBytesMax && length <= slabShareBytesMax) {
+    if (length > maxEngineHeapBytes && length <= maxSlabShareBytes) {
       const start = this.#slabUsed + length <= slabBytes ? this.#slabUsed : 0
       if (start === 0) this.#slab = new ArrayBuffer(slabBytes)
       this.#slabUsed = start + length
@@ -192,7 +192,7 @@ export class WireWriter {
   /** Writes a byte string and its length. */
   bytes(value: Uint8Array): void {
     const length = value.length
-    if (length >= longBytesMin) {
+    if (length >= minLongBytes) {
       this.#putAside()
       this.#pieces.push(value)
       this.#pieceBytes += length
@@ -202,7 +202,7 @@ export class WireWriter {
     if (this.#pos < slackBytes + length) this.#grow(slackBytes + length)
     const pos = this.#pos - length
     const bytes = this.#bytes
-    if (length <= shortBytesMax) for (let at = 0; at < length; at++) bytes[pos + at] = value[at]!
+    if (length <= maxShortBytes) for (let at = 0; at < length; at++) bytes[pos + at] = value[at]!
     else bytes.set(value, pos)
     this.#pos = pos
     this.uint32(length)
@@ -211,8 +211,8 @@ export class WireWriter {
   /** Writes a string as UTF-8, and its length. */
   string(value: string): void {
     // A UTF-16 unit is at most three bytes of UTF-8.
-    const lengthMax = value.length * 3
-    if (this.#pos < slackBytes + lengthMax) this.#grow(slackBytes + lengthMax)
+    const maxLength = value.length * 3
+    if (this.#pos < slackBytes + maxLength) this.#grow(slackBytes + maxLength)
     const bytes = this.#bytes
     const pos = this.#pos - value.length
     let at = value.length - 1
@@ -228,7 +228,7 @@ export class WireWriter {
     }
     // The text is not ASCII, so its length is not known yet. Write it where there is room for the longest
     // case, then move it next to what follows.
-    const start = this.#pos - lengthMax
+    const start = this.#pos - maxLength
     const { written } = utf8.encodeInto(value, bytes.subarray(start, this.#pos))
     bytes.copyWithin(this.#pos - written, start, start + written)
     this.#pos -= written
@@ -273,7 +273,7 @@ export class WireWriter {
 
   /** Turns the bytes in the scratch buffer into a piece. The room in front of them stays in use. */
   #putAside(): void {
-    if (this.size > encodedBytesMax) {
+    if (this.size > maxEncodedBytes) {
       this.reset()
       throw new ProtoTooLargeError()
     }

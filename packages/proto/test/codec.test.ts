@@ -1,4 +1,4 @@
-import { type DecodeFault, nestingMax, ProtoDecodeError, ProtoEncodeError, tikvMethods } from '@stratakv/proto'
+import { type DecodeFault, maxNesting, ProtoDecodeError, ProtoEncodeError, tikvMethods } from '@stratakv/proto'
 import { Entry } from '@stratakv/proto/eraftpb'
 import { type RequestOp, TxnRequest } from '@stratakv/proto/etcdserverpb'
 import {
@@ -201,9 +201,9 @@ describe('decoding', () => {
       const success: RequestOp[] = levels === 0 ? [] : [{ request: { case: 'requestTxn', value: nested(levels - 1) } }]
       return TxnRequest.create({ success })
     }
-    const fits = TxnRequest.encode(nested(nestingMax / 2 - 1))
+    const fits = TxnRequest.encode(nested(maxNesting / 2 - 1))
     expect(faultOf(() => TxnRequest.decode(fits))).toBe('none')
-    expect(faultOf(() => TxnRequest.decode(TxnRequest.encode(nested(nestingMax))))).toBe('too-deep')
+    expect(faultOf(() => TxnRequest.decode(TxnRequest.encode(nested(maxNesting))))).toBe('too-deep')
   })
 })
 

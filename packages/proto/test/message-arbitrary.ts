@@ -4,7 +4,7 @@ import { memberName } from '../codegen/names.ts'
 import type { TypeIndex } from '../codegen/type-index.ts'
 
 /** Deep enough to reach a message's messages' messages; the widest ones hold hundreds of fields. */
-const depthMax = 3
+const maxDepth = 3
 
 /** Random values for any message of the index, in the shape the generated code gives them. */
 export class MessageArbitraries {
@@ -29,7 +29,7 @@ export class MessageArbitraries {
   }
 
   #oneof(fields: readonly FieldDescriptor[], depth: number): fc.Arbitrary<unknown> {
-    if (depth >= depthMax) return fc.constant(undefined)
+    if (depth >= maxDepth) return fc.constant(undefined)
     const cases = fields.map((field) =>
       this.#single(field, depth).map((value) => ({ case: memberName(field.name), value })),
     )
@@ -44,11 +44,11 @@ export class MessageArbitraries {
     }
     const isMessage = field.type === 'TYPE_MESSAGE'
     if (field.label === 'LABEL_REPEATED') {
-      if (isMessage && depth >= depthMax) return fc.constant([])
+      if (isMessage && depth >= maxDepth) return fc.constant([])
       return fc.array(this.#single(field, depth), { maxLength: 3 })
     }
     if (!isMessage) return this.#single(field, depth)
-    return depth >= depthMax
+    return depth >= maxDepth
       ? fc.constant(undefined)
       : fc.option(this.#single(field, depth), { nil: undefined, freq: 1 })
   }

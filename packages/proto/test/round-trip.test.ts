@@ -46,10 +46,10 @@ describe('every message', () => {
     // Without it protobufjs reads 64-bit integers as doubles.
     protobuf.util.Long = Long
     protobuf.configure()
-    const protoFolder = new URL('../proto/', import.meta.url).pathname
+    const protoDirectory = new URL('../proto/', import.meta.url).pathname
     peer = new protobuf.Root()
-    peer.resolvePath = (_origin, target) => (target.startsWith('/') ? target : protoFolder + target)
-    await peer.load(readdirSync(protoFolder), { keepCase: true })
+    peer.resolvePath = (_origin, target) => (target.startsWith('/') ? target : protoDirectory + target)
+    await peer.load(readdirSync(protoDirectory), { keepCase: true })
   })
 
   it('comes back from its bytes as it was', () => {

@@ -5,7 +5,7 @@ import type { FileHeader } from './format/file-header.ts'
 import { isPadding, paddingEnd } from './format/padding.ts'
 
 /** Limit for one read while a file is read from start to end. */
-const readBytesMax = MiB(1)
+const maxReadBytes = MiB(1)
 
 /** The batches of a file, found by their headers. The footers lie side by side in shared buffers. */
 export interface BatchScan {
@@ -32,7 +32,7 @@ export interface ScanFault {
 }
 
 export interface ScanOptions {
-  readonly readBytesMin: number
+  readonly minReadBytes: number
   /** If given, the entries are checked too. Needed for a file whose last writes may be torn. */
   readonly checkBlocks: Checksum | undefined
 }
@@ -43,7 +43,7 @@ export interface ScanOptions {
  */
 export async function scanBatches(file: File, header: FileHeader, options: ScanOptions): Promise<BatchScan> {
   const fileBytes = await file.sizeBytes()
-  const window = new FileWindow(file, fileBytes, options.readBytesMin)
+  const window = new FileWindow(file, fileBytes, options.minReadBytes)
   const footers = new FooterBuffer()
   const batches: ScannedBatch[] = []
   let offset = header.lengthBytes
@@ -126,16 +126,16 @@ async function headerAt(window: FileWindow, offset: number, fileBytes: number): 
 class FileWindow {
   readonly #file: File
   readonly #fileBytes: number
-  readonly #readBytesMin: number
+  readonly #minReadBytes: number
   #readBytes: number
   #bytes = new Uint8Array(0)
   #offset = 0
 
-  constructor(file: File, fileBytes: number, readBytesMin: number) {
+  constructor(file: File, fileBytes: number, minReadBytes: number) {
     this.#file = file
     this.#fileBytes = fileBytes
-    this.#readBytesMin = readBytesMin
-    this.#readBytes = readBytesMin
+    this.#minReadBytes = minReadBytes
+    this.#readBytes = minReadBytes
   }
 
   /** The bytes of a range if they are in memory. Valid until the next `load`. */
@@ -150,7 +150,7 @@ class FileWindow {
     if (present !== undefined) return present
     const at = offset - this.#offset
     const isNear = at >= 0 && at <= this.#bytes.length
-    this.#readBytes = isNear ? Math.min(readBytesMax, this.#readBytes * 2) : this.#readBytesMin
+    this.#readBytes = isNear ? Math.min(maxReadBytes, this.#readBytes * 2) : this.#minReadBytes
     const wanted = Math.min(Math.max(lengthBytes, this.#readBytes), this.#fileBytes - offset)
     const bytes = new Uint8Array(wanted)
     const readBytes = await this.#file.readAt(bytes, offset)

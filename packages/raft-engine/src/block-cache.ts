@@ -6,13 +6,13 @@ interface CachedBlock {
 
 /** Cache of the blocks that were read last. An entry is mostly read together with its neighbours, which lie in the same block. */
 export class BlockCache {
-  readonly #bytesMax: number
+  readonly #maxBytes: number
   /** The block that was used longest ago comes first. */
   readonly #blocks = new Map<number, CachedBlock>()
   #heldBytes = 0
 
-  constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes
   }
 
   get heldBytes(): number {
@@ -30,13 +30,13 @@ export class BlockCache {
 
   /** A block larger than the cache is not kept. */
   put(slot: number, offset: number, bytes: Uint8Array): void {
-    if (bytes.length > this.#bytesMax) return
+    if (bytes.length > this.#maxBytes) return
     const key = keyOf(slot, offset)
     this.#remove(key)
     this.#blocks.set(key, { slot, bytes })
     this.#heldBytes += bytes.length
     for (const oldest of this.#blocks.keys()) {
-      if (this.#heldBytes <= this.#bytesMax) break
+      if (this.#heldBytes <= this.#maxBytes) break
       this.#remove(oldest)
     }
   }

@@ -16,7 +16,7 @@ const copyKey: Uint8Array = new TextEncoder().encode('copy')
 const copyUnderWay: Uint8Array = new TextEncoder().encode('under way')
 
 /** Limit for the entries of one read. Needed for empty entries, which never reach a limit of bytes. */
-const readCountMax = 4096
+const maxReadCount = 4096
 
 /** How far a copy has come. */
 export interface RaftLogCopyProgress {
@@ -147,8 +147,8 @@ async function empty(target: RaftLogEngine): Promise<void> {
 async function copyRegion(source: RaftLogEngine, region: SourceRegion, copy: CopyRun): Promise<void> {
   const { regionId, firstIndex, endIndex } = region
   for (let at = firstIndex; at < endIndex; ) {
-    const to = Math.min(at + readCountMax, endIndex)
-    const entries = await read(region, () => source.entries(regionId, at, to, { bytesMax: copy.leftBytes }))
+    const to = Math.min(at + maxReadCount, endIndex)
+    const entries = await read(region, () => source.entries(regionId, at, to, { maxBytes: copy.leftBytes }))
     await copy.add({ type: 'append', regionId, firstIndex: at, entries }, byteCountOf(entries))
     at += entries.length
   }

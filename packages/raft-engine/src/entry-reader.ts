@@ -21,11 +21,11 @@ export class EntryReader {
   }
 
   /**
-   * Reads the payloads of up to `count` entries from `row` on: as many as fit into `bytesMax`, and at least one. The places are
+   * Reads the payloads of up to `count` entries from `row` on: as many as fit into `maxBytes`, and at least one. The places are
    * looked up at once, so writes and purges during the read do not change the result.
    */
-  read(region: RegionLog, row: number, count: number, bytesMax: number): MaybePromise<Uint8Array[]> {
-    const runs = runsOf(region, row, count, bytesMax)
+  read(region: RegionLog, row: number, count: number, maxBytes: number): MaybePromise<Uint8Array[]> {
+    const runs = runsOf(region, row, count, maxBytes)
     const entries: Uint8Array[] = []
     for (let at = 0; at < runs.length; at++) {
       const run = runs[at]!
@@ -77,7 +77,7 @@ export class EntryReader {
   }
 }
 
-function runsOf(region: RegionLog, row: number, count: number, bytesMax: number): BlockRun[] {
+function runsOf(region: RegionLog, row: number, count: number, maxBytes: number): BlockRun[] {
   const { rows } = region
   assert(row >= 0 && row + count <= rows.count, 'the rows are there')
   const runs: BlockRun[] = []
@@ -85,7 +85,7 @@ function runsOf(region: RegionLog, row: number, count: number, bytesMax: number)
   for (let at = row; at < row + count; at++) {
     const entryBytes = rows.entryBytes(at)
     takenBytes += entryBytes
-    if (at > row && takenBytes > bytesMax) break
+    if (at > row && takenBytes > maxBytes) break
     const offset = rows.blockOffset(at)
     const slot = rows.slot(at)
     let run = runs.at(-1)

@@ -3,7 +3,7 @@ import { assert } from '@stratakv/core'
 /** The place of an entry takes five words of 32 bits. */
 const wordsPerRow = 5
 /** Smallest capacity of the array. Most regions have only a few entries. */
-const rowCountMin = 8
+const minRowCount = 8
 /** Set in the length of an entry if its block is compressed. Lengths are below 2^31. */
 const compressedBit = 0x8000_0000
 
@@ -124,7 +124,7 @@ export class EntryRows {
 
   /** `wanted` is a power of two. */
   #resize(wanted: number): void {
-    const capacity = Math.max(rowCountMin, wanted)
+    const capacity = Math.max(minRowCount, wanted)
     if (capacity === this.#capacity) return
     const words = new Uint32Array(capacity * wordsPerRow)
     const headWords = this.#head * wordsPerRow

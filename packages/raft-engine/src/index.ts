@@ -18,8 +18,8 @@ export {
   encodeFileHeader,
   type FileHeader,
   type FormatVersion,
-  fileHeaderBytesMax,
   type HeaderFault,
+  maxFileHeaderBytes,
 } from './format/file-header.ts'
 export { type LogFileName, type LogQueue, logFileName, parseFileName, reservedFileName } from './format/file-name.ts'
 export { RaftEngineReservedKeyError } from './group-marks.ts'

@@ -9,7 +9,7 @@ export interface NamedFile {
   readonly path: string
 }
 
-/** The log files in the log's folders. */
+/** The log files in the log's directories. */
 export interface LogDirectoryContents {
   /** Oldest first, without a gap. */
   readonly append: readonly NamedFile[]
@@ -17,7 +17,7 @@ export interface LogDirectoryContents {
   readonly reserved: readonly NamedFile[]
 }
 
-/** Creates missing folders durably, and locks all folders against other engines. */
+/** Creates missing directories durably, and locks all directories against other engines. */
 export async function lockDirectories(fileSystem: FileSystem, options: SanitizedOptions): Promise<FileLock[]> {
   const locks: FileLock[] = []
   try {

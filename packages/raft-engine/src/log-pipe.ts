@@ -9,7 +9,7 @@ import type { Poison } from './poison.ts'
 import { type RecycledFiles, removeDurably } from './recycled-files.ts'
 
 /** Disk space is allocated ahead of the writes, at most this much at a time. */
-const allocateBytesMax = MiB(2)
+const maxAllocateBytes = MiB(2)
 
 export interface LogPipeDeps {
   readonly fileSystem: FileSystem
@@ -188,7 +188,7 @@ export class LogPipe {
 
   async #allocate(file: LogFile, neededBytes: number): Promise<void> {
     if (neededBytes <= this.#allocatedBytes || !this.#deps.fileSystem.supports.allocate) return
-    const ahead = Math.min(allocateBytesMax, this.#options.targetFileSize - this.#allocatedBytes)
+    const ahead = Math.min(maxAllocateBytes, this.#options.targetFileSize - this.#allocatedBytes)
     const end = Math.max(neededBytes, this.#allocatedBytes + ahead)
     const started = this.#deps.clock.now()
     // Preallocation only makes syncs faster. The write may still fit, and reports its own error if it does not.
@@ -253,7 +253,7 @@ export class LogPipe {
     }
   }
 
-  /** The first folder with room for a whole file, or the main folder when neither has room. */
+  /** The first directory with room for a whole file, or the main directory when neither has room. */
   async #directoryWithRoom(): Promise<string> {
     const { directory, spillDirectory, targetFileSize } = this.#options
     if (spillDirectory === undefined) return directory

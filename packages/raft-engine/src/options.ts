@@ -13,9 +13,9 @@ export type RecoveryMode = 'absolute-consistency' | 'tolerate-tail-corruption' |
 
 /** The options of TiKV's `[raft-engine]` section, in camel case. Sizes are in bytes. */
 export interface RaftEngineOptions {
-  /** Folder of the log. It is created if it does not exist; its parent folder must exist. */
+  /** Directory of the log. It is created if it does not exist; its parent directory must exist. */
   readonly directory: string
-  /** A second folder for files that do not fit into the first. */
+  /** A second directory for files that do not fit into the first. */
   readonly spillDirectory?: string
   /** Default `tolerate-tail-corruption`. */
   readonly recoveryMode?: RecoveryMode
@@ -74,7 +74,7 @@ export class RaftEngineOptionError extends StrataError {
 }
 
 /** Offsets in a file have 32 bits, and a file can pass its target size by one group of writes. */
-const targetFileSizeMax = GiB(2)
+const maxTargetFileSize = GiB(2)
 
 /** Fills in the defaults. @throws RaftEngineOptionError */
 export function sanitizeOptions(options: RaftEngineOptions): SanitizedOptions {
@@ -108,7 +108,7 @@ export function sanitizeOptions(options: RaftEngineOptions): SanitizedOptions {
     options.targetFileSize ?? MiB(128),
     1,
     '1 B to 2 GiB',
-    targetFileSizeMax,
+    maxTargetFileSize,
   )
   const purgeThreshold = size(
     'purge-threshold',

@@ -3,7 +3,7 @@ import type { RegionId } from '@stratakv/core'
 /** A region with this many entries in old files should compact its log, because copying them would cost much. */
 export const heavyEntryCount = 32
 /** How often a region is asked to compact before its entries are copied after all. */
-const reportCountMax = 9
+const maxReportCount = 9
 
 /** What the plan needs to know of a region. Sequences are those of append files. */
 export interface PurgeCandidate {
@@ -59,7 +59,7 @@ export function planPurge(
     if (isOld && candidate.hasEntriesUpTo(heavyEntryCount, rewriteSeq)) {
       report.push(regionId)
       const count = (reportCounts.get(regionId) ?? 0) + 1
-      if (count > reportCountMax) rewrite.push(regionId)
+      if (count > maxReportCount) rewrite.push(regionId)
       else counts.set(regionId, count)
     } else if (!candidate.hasEntriesUpTo(heavyEntryCount + rewriteCount, rewriteSeq)) rewrite.push(regionId)
   }

@@ -127,7 +127,7 @@ export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOp
     const blocks = new BlockReader({ files, checksum, compressor, cache })
     const newWriter = () =>
       new LogBatchWriter(
-        { createKernels: () => createKernels({ memoryBytesMax: arenaBytesMax }), checksum },
+        { createKernels: () => createKernels({ maxMemoryBytes: maxArenaBytes }), checksum },
         {
           compressionThresholdBytes: sanitized.batchCompressionThreshold,
           compressionAcceleration: sanitized.compressionLevel,
@@ -184,7 +184,7 @@ export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOp
 }
 
 /** Limit for the WASM memory of one batch writer. It holds the longest write together with its compressed form. */
-const arenaBytesMax = 2 ** 32 - 65536
+const maxArenaBytes = 2 ** 32 - 65536
 
 interface Parts {
   readonly clock: Clock
@@ -269,7 +269,7 @@ class OpenRaftEngine implements RaftEngine {
     checkArgument('from', from, is.anyNumber)
     checkArgument('to', to, is.anyNumber)
     checkArgument('options', options, raftLogReadOptionsCheck)
-    const { bytesMax = Number.POSITIVE_INFINITY } = options
+    const { maxBytes = Number.POSITIVE_INFINITY } = options
     this.#checkOpen()
     if (from >= to) return []
     const region = this.#parts.regions.get(regionId)
@@ -280,7 +280,7 @@ class OpenRaftEngine implements RaftEngine {
     if (to > lastIndex + 1) throw new RaftLogUnavailableError(regionId, Math.max(from, lastIndex + 1), lastIndex)
     const { clock, metrics } = this.#parts
     const started = clock.now()
-    const read = this.#parts.entries.read(region, region.rowOf(from), to - from, bytesMax)
+    const read = this.#parts.entries.read(region, region.rowOf(from), to - from, maxBytes)
     if (!(read instanceof Promise)) {
       metrics.entriesRead(clock.now() - started, read.length)
       return read

@@ -1,6 +1,6 @@
 import { type Checksum, type File, type FileSystem, RaftLogCorruptionError } from '@stratakv/core'
 import { type BatchScan, scanBatches } from './batch-scan.ts'
-import { decodeFileHeader, encodeFileHeader, type FileHeader, fileHeaderBytesMax } from './format/file-header.ts'
+import { decodeFileHeader, encodeFileHeader, type FileHeader, maxFileHeaderBytes } from './format/file-header.ts'
 import type { LogQueue } from './format/file-name.ts'
 import type { NamedFile } from './log-directory.ts'
 import type { FileTable, LogFile } from './log-file.ts'
@@ -70,19 +70,19 @@ async function openFile(
   const handle = await fileSystem.open(path, isLast || mode === 'tolerate-any-corruption' ? 'write' : 'read')
   try {
     const sizeBytes = await handle.sizeBytes()
-    const start = new Uint8Array(Math.min(sizeBytes, fileHeaderBytesMax))
+    const start = new Uint8Array(Math.min(sizeBytes, maxFileHeaderBytes))
     const header = decodeFileHeader(start.subarray(0, await handle.readAt(start, 0)))
     if ('fault' in header) {
       // If a crash came while the file was created, it is not longer than a header and can be started anew. A longer file had data: it is
       // damaged, encrypted or from a newer engine, and must not be emptied. (TiKV 6.1 refuses it too; later engines empty it.)
-      const mayBeNew = sizeBytes <= fileHeaderBytesMax && header.fault !== 'version'
+      const mayBeNew = sizeBytes <= maxFileHeaderBytes && header.fault !== 'version'
       if (!mayBeNew || mode === 'absolute-consistency' || (!isLast && mode !== 'tolerate-any-corruption')) {
         throw new RaftLogCorruptionError(path, 0, header.detail)
       }
       return { handle, header: await beginAnew(handle, options), scan: undefined }
     }
     const scan = await scanBatches(handle, header, {
-      readBytesMin: options.recoveryReadBlockSize,
+      minReadBytes: options.recoveryReadBlockSize,
       // Only in the last file can writes be torn: each other file was synced before the next one was started. Any write since the
       // last sync can be torn, not only the last one.
       checkBlocks: isLast ? checksum : undefined,

@@ -5,7 +5,7 @@ import type { RaftEngineMetrics } from './metrics.ts'
 import type { SanitizedOptions } from './options.ts'
 
 /** Size of one write when a new file is filled with zeros. */
-const zeroBytesMax = MiB(16)
+const maxZeroBytes = MiB(16)
 
 interface SpareFile {
   readonly directory: string
@@ -90,7 +90,7 @@ export class RecycledFiles {
 
   /**
    * Gives the oldest spare file a new header and the name of the append file `seq`. To be called within `whileNaming`, and the
-   * caller must sync the folder. The header is durable before the name changes, because a file of this name with old contents
+   * caller must sync the directory. The header is durable before the name changes, because a file of this name with old contents
    * would look damaged.
    */
   async take(seq: number, headerBytes: Uint8Array): Promise<SpareFile | undefined> {
@@ -168,7 +168,7 @@ export class RecycledFiles {
     let file: File | undefined
     try {
       file = await this.#fileSystem.open(path, 'create')
-      const zeros = new Uint8Array(Math.min(zeroBytesMax, targetFileSize))
+      const zeros = new Uint8Array(Math.min(maxZeroBytes, targetFileSize))
       for (let at = 0; at < targetFileSize; at += zeros.length) {
         await file.writeAt([zeros.subarray(0, Math.min(zeros.length, targetFileSize - at))], at)
       }

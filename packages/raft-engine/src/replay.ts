@@ -79,7 +79,7 @@ export class Replay {
 
   #read({ file, batch }: PlacedBatch, visitor: LogItemVisitor): string | undefined {
     const { footer, header } = batch
-    return this.#reader.readItems(footer, file.signature, header.entriesBytesMax, visitor)?.detail
+    return this.#reader.readItems(footer, file.signature, header.maxEntriesBytes, visitor)?.detail
   }
 }
 

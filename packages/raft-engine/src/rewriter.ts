@@ -12,13 +12,13 @@ import type { CopiedFrom, EntryRun, RegionLog, StoredValue } from './region-log.
 import type { RegionLogs, RewriteMarks } from './region-logs.ts'
 
 /** A batch of copies ends when it has this many bytes of entries, as in the Rust engine. */
-const copyBytesMax = KiB(128)
+const maxCopyBytes = KiB(128)
 /** A batch of copies also ends when it has this many regions, because each takes a few bytes even without entries. */
-const copyRegionsMax = 4096
+const maxCopyRegions = 4096
 /** The queue is synced after this many bytes of copies, so that no later sync has much to write. */
 const copySyncBytes = KiB(512)
 /** Limit for the number of marks in one batch. */
-const marksMax = 4096
+const maxMarks = 4096
 
 export interface RewriterDeps {
   readonly clock: Clock
@@ -94,9 +94,9 @@ export class Rewriter {
     ]
     if (adds.length === 0) return
     await this.#deps.syncAppended()
-    for (let at = 0; at < adds.length; at += marksMax) {
+    for (let at = 0; at < adds.length; at += maxMarks) {
       await this.#writeBatch((writer) => {
-        for (const add of adds.slice(at, at + marksMax)) add(writer)
+        for (const add of adds.slice(at, at + maxMarks)) add(writer)
       })
     }
     await this.sync()
@@ -291,7 +291,7 @@ class PendingCopies {
 
   hasRoomFor(plan: CopyPlan): boolean {
     return (
-      this.#plans.length === 0 || (this.#bytes + sizeOf(plan) <= copyBytesMax && this.#plans.length < copyRegionsMax)
+      this.#plans.length === 0 || (this.#bytes + sizeOf(plan) <= maxCopyBytes && this.#plans.length < maxCopyRegions)
     )
   }
 
@@ -332,7 +332,7 @@ function partsOf(plan: CopyPlan): CopyPlan[] {
     bytes = 0
   }
   for (const [at, row] of plan.rows.entries()) {
-    if (bytes > 0 && bytes + row.entryBytes > copyBytesMax) cut(at)
+    if (bytes > 0 && bytes + row.entryBytes > maxCopyBytes) cut(at)
     bytes += row.entryBytes
   }
   cut(plan.rows.length)

@@ -10,7 +10,7 @@ import type { RegionLogs } from './region-logs.ts'
  * Writes of a group are merged into one batch until it has this many bytes of entries. Larger batches have less overhead and
  * compress better, but reading one entry means reading all entries of its batch.
  */
-const mergedEntriesBytesMax = KiB(64)
+const maxMergedEntriesBytes = KiB(64)
 
 /** A write that a caller waits for. The group reads `changes` until the write is settled. */
 export interface Write {
@@ -87,7 +87,7 @@ export class WriteGroup {
     this.#payloadBytes += write.payloadBytes
     this.#wantsSync ||= write.sync
     if (write.changes.length === 0) return
-    if (this.#members.length > 0 && writer.entriesBytes + write.payloadBytes > mergedEntriesBytesMax) this.seal()
+    if (this.#members.length > 0 && writer.entriesBytes + write.payloadBytes > maxMergedEntriesBytes) this.seal()
     if (this.#members.length === 0) writer.begin()
     this.#members.push(write)
     for (const change of write.changes) addChange(writer, change)

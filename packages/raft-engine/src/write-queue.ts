@@ -19,10 +19,10 @@ import type { RegionLogs } from './region-logs.ts'
 import { type Write, WriteGroup } from './write-group.ts'
 
 /** A group that has this many bytes takes no further write, because later writes should not wait long for it. */
-const groupBytesMax = MiB(4)
+const maxGroupBytes = MiB(4)
 
 /** Limit for the payload of one write: half of what a batch can hold. It keeps every offset in a file within 32 bits. */
-export const writeBytesMax = GiB(1)
+export const maxWriteBytes = GiB(1)
 
 /**
  * How many turns of the microtask queue a new group waits for more writes. Callers whose writes were answered together write
@@ -77,7 +77,7 @@ export class WriteQueue {
     const payloadBytes = payloadOf(changes)
     return new Promise((resolve, reject) => {
       this.#deps.poison.check()
-      if (payloadBytes > writeBytesMax) throw new RaftLogBatchTooLargeError(payloadBytes, writeBytesMax)
+      if (payloadBytes > maxWriteBytes) throw new RaftLogBatchTooLargeError(payloadBytes, maxWriteBytes)
       for (const change of changes) if (change.type === 'put') checkNotReserved(change.key)
       const calledAt = this.#deps.clock.now()
       const effective = changes.some(doesSomething) ? changes : []
@@ -129,7 +129,7 @@ export class WriteQueue {
   /** The next group, ready to be written. Undefined when no waiting write was accepted. */
   #takeNext(): Draft | undefined {
     const bytes = (this.#next?.group.payloadBytes ?? 0) + this.#waitingBytes
-    this.#assemble(this.#overlap.pays(bytes) ? bytes / 2 : groupBytesMax)
+    this.#assemble(this.#overlap.pays(bytes) ? bytes / 2 : maxGroupBytes)
     const draft = this.#next
     if (draft === undefined) return undefined
     this.#next = undefined
@@ -144,17 +144,17 @@ export class WriteQueue {
     this.#isGathering = false
     // After a failure, writes go one by one, each when the one before it is done.
     if (this.#flight === undefined || this.#singles > 0) return
-    this.#assemble(groupBytesMax)
+    this.#assemble(maxGroupBytes)
   }
 
-  /** Adds waiting writes to the next group until it has `bytesMax` bytes. Ends its batch unless more writes may join it. */
-  #assemble(bytesMax: number): void {
+  /** Adds waiting writes to the next group until it has `maxBytes` bytes. Ends its batch unless more writes may join it. */
+  #assemble(maxBytes: number): void {
     const { clock, poison } = this.#deps
     const started = clock.now()
     const isAhead = this.#flight !== undefined
     let taken = 0
-    const countMax = this.#singles > 0 ? 1 : this.#waiting.length
-    while (taken < countMax && (this.#next?.group.payloadBytes ?? 0) < bytesMax) {
+    const maxCount = this.#singles > 0 ? 1 : this.#waiting.length
+    while (taken < maxCount && (this.#next?.group.payloadBytes ?? 0) < maxBytes) {
       const write = this.#waiting[taken]!
       this.#next ??= this.#newDraft()
       try {

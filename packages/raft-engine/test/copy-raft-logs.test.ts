@@ -42,12 +42,12 @@ const onDisk = (fileSystem: FileSystem) =>
     { directory: '/log', targetFileSize: KiB(4), purgeThreshold: KiB(16), batchCompressionThreshold: 256 },
   )
 
-async function withFolder(body: (folder: string) => Promise<void>): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), 'copy-raft-logs-'))
+async function withDirectory(body: (directory: string) => Promise<void>): Promise<void> {
+  const directory = await mkdtemp(join(tmpdir(), 'copy-raft-logs-'))
   try {
-    await body(folder)
+    await body(directory)
   } finally {
-    await rm(folder, { recursive: true })
+    await rm(directory, { recursive: true })
   }
 }
 
@@ -77,9 +77,9 @@ describe('a copy', () => {
     ['RocksDB', (path: string) => openRocksdbEngine({ path }), ['tools']],
   ] as const) {
     it(`goes from ${name} into Raft Engine and back, entry for entry`, { tags: [...tags] }, () =>
-      withFolder(async (folder) => {
+      withDirectory(async (directory) => {
         for (const seed of [1, 2, 3]) {
-          const source = await openKvRaftLog({ engine: await open(join(folder, `source-${seed}`)) })
+          const source = await openKvRaftLog({ engine: await open(join(directory, `source-${seed}`)) })
           const state = await fill(source, seed)
           expect(state.length).toBeGreaterThan(3)
           const disk = createMemoryDisk({ random: seededRandom(seed) })
@@ -91,7 +91,7 @@ describe('a copy', () => {
           expect([seed, ...(await describeRaftLog(afterCut))]).toEqual([seed, ...state])
           expect(await isUnfinishedCopy(afterCut)).toBe(false)
           await afterCut.close()
-          const path = join(folder, `target-${seed}`)
+          const path = join(directory, `target-${seed}`)
           const target = await openKvRaftLog({ engine: await open(path) })
           await copyRaftLogs(middle, target)
           await Promise.all([middle.close(), target.close()])

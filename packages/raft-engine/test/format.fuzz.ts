@@ -17,8 +17,8 @@ function accepted<T extends object>(answer: T | BatchFault | HeaderFault): T {
   return answer
 }
 
-const some = (random: Random, lengthMax: number) =>
-  Uint8Array.from({ length: below(random, lengthMax) }, () => below(random, 256))
+const some = (random: Random, maxLength: number) =>
+  Uint8Array.from({ length: below(random, maxLength) }, () => below(random, 256))
 
 function someItems(random: Random): Item[] {
   const regionId = below(random, 300)

@@ -2,7 +2,7 @@ import { RaftLogCorruptionError, systemClock } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 import { openRaftEngine } from '../src/index.ts'
 import { naiveBatch } from './format/naive-batch.ts'
-import { diskWith, entries, fileBytes, folder, pathOf, payload, writeFile } from './tools/log-fixture.ts'
+import { directory, diskWith, entries, fileBytes, pathOf, payload, writeFile } from './tools/log-fixture.ts'
 
 const alignment = 256
 
@@ -20,10 +20,7 @@ function paddedFile(): Uint8Array {
 async function open(file: Uint8Array) {
   const disk = await diskWith()
   await writeFile(disk, pathOf({ seq: 1, batches: [] }), file)
-  return openRaftEngine(
-    { fileSystem: disk, clock: systemClock() },
-    { directory: folder, recoveryMode: 'absolute-consistency' },
-  )
+  return openRaftEngine({ fileSystem: disk, clock: systemClock() }, { directory, recoveryMode: 'absolute-consistency' })
 }
 
 describe('a file with padding before its batches', () => {

@@ -262,7 +262,7 @@ describe('traps', () => {
     const again = await openRaftEngine({ fileSystem: disk, clock }, options)
     expect((await again.entries(1, 1, 4)).map((bytes) => bytes[0])).toEqual([1, 2, 3])
     await again.close()
-    // Without a second folder the error goes to the caller, and nothing is lost by it.
+    // Without a second directory the error goes to the caller, and nothing is lost by it.
     isFull = true
     await disk.removeDirectory('/log')
     isFull = false

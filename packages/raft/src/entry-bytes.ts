@@ -25,14 +25,14 @@ export function payloadBytes(entries: readonly Pick<Entry, 'data'>[]): number {
   return bytes
 }
 
-/** The first entries that fit into `bytesMax` together. The first entry is always included, even if it is larger. */
-export function limitEntries(entries: readonly Entry[], bytesMax: number): readonly Entry[] {
+/** The first entries that fit into `maxBytes` together. The first entry is always included, even if it is larger. */
+export function limitEntries(entries: readonly Entry[], maxBytes: number): readonly Entry[] {
   checkArgument('entries', entries, is.array)
-  checkArgument('bytesMax', bytesMax, is.anyNumber)
+  checkArgument('maxBytes', maxBytes, is.anyNumber)
   let bytes = 0
   for (let at = 0; at < entries.length; at++) {
     bytes += entryBytes(entries[at]!)
-    if (bytes > bytesMax && at > 0) return entries.slice(0, at)
+    if (bytes > maxBytes && at > 0) return entries.slice(0, at)
   }
   return entries
 }

@@ -77,13 +77,13 @@ export class RaftCore {
     options: SanitizedRaftOptions,
     { storage, confChanges, random }: { storage: RaftStorage; confChanges: ConfChangeCodec; random: Random },
   ) {
-    const { id, logger, applyingBytesMax } = options
+    const { id, logger, maxApplyingBytes } = options
     this.id = id
     this.options = options
     this.needsSnapshot = options.needsSnapshot
     this.confChanges = confChanges
     this.#random = random
-    this.log = new RaftLog({ storage, logger, applyingBytesMax })
+    this.log = new RaftLog({ storage, logger, maxApplyingBytes })
     this.members = { membership: noMembership, progress: new Map() }
   }
 
@@ -96,8 +96,8 @@ export class RaftCore {
   }
 
   get changer(): MembershipChanger {
-    const { inflightCountMax, inflightBytesMax } = this.options
-    return new MembershipChanger({ lastIndex: this.log.lastIndex, inflightCountMax, inflightBytesMax })
+    const { maxInflightCount, maxInflightBytes } = this.options
+    return new MembershipChanger({ lastIndex: this.log.lastIndex, maxInflightCount, maxInflightBytes })
   }
 
   progress(id: NodeId): Progress | undefined {
@@ -196,12 +196,12 @@ export class RaftCore {
     this.electionTimeout = this.options.electionTicks + below(this.#random, this.options.electionTicks)
     this.transferee = 0
     this.votes.clear()
-    const { inflightCountMax, inflightBytesMax } = this.options
+    const { maxInflightCount, maxInflightBytes } = this.options
     const { lastIndex } = this.log
     const progress = new Map<NodeId, Progress>()
     for (const [id, { isLearner }] of this.members.progress) {
       const match = id === this.id ? lastIndex : 0
-      const inflights = new Inflights(inflightCountMax, inflightBytesMax)
+      const inflights = new Inflights(maxInflightCount, maxInflightBytes)
       progress.set(id, new Progress({ match, next: lastIndex + 1, isLearner, isRecentlyActive: false, inflights }))
     }
     this.members = { membership: this.members.membership, progress }
@@ -239,10 +239,10 @@ export class RaftCore {
   /** On a leader: appends the proposals to the log. Returns false, and appends nothing, when too many bytes are uncommitted. */
   appendProposals(proposals: readonly Proposal[]): boolean {
     const bytes = payloadBytes(proposals)
-    const { uncommittedBytesMax } = this.options
+    const { maxUncommittedBytes } = this.options
     // If nothing is uncommitted, proposals of any size are taken; otherwise large ones never could be. Those without payload are
     // always taken.
-    if (this.uncommittedBytes > 0 && bytes > 0 && this.uncommittedBytes + bytes > uncommittedBytesMax) {
+    if (this.uncommittedBytes > 0 && bytes > 0 && this.uncommittedBytes + bytes > maxUncommittedBytes) {
       this.say('warn', () => {
         return `${this.name} appending new entries to log would exceed uncommitted entry size limit; dropping proposal`
       })

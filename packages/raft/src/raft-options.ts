@@ -28,15 +28,15 @@ export interface RaftOptions {
    */
   readonly applied?: LogIndex
   /** Limit for the entries of one append. 0 sends one entry per message. Default: no limit. */
-  readonly messageBytesMax?: number
-  /** Limit for committed entries that are handed out and not applied yet. Default: the same as `messageBytesMax`. */
-  readonly applyingBytesMax?: number
+  readonly maxMessageBytes?: number
+  /** Limit for committed entries that are handed out and not applied yet. Default: the same as `maxMessageBytes`. */
+  readonly maxApplyingBytes?: number
   /** Payload of entries that a leader has taken and not yet applied. Above this limit it refuses proposals. Default: no limit. */
-  readonly uncommittedBytesMax?: number
+  readonly maxUncommittedBytes?: number
   /** Number of appends to one follower that may be unacknowledged. Default: no limit. */
-  readonly inflightCountMax?: number
+  readonly maxInflightCount?: number
   /** Payload of the unacknowledged appends to one follower. Default: no limit. */
-  readonly inflightBytesMax?: number
+  readonly maxInflightBytes?: number
   /**
    * A leader steps down when it has not heard from a majority for an election timeout, and followers ignore candidates while they
    * hear from their leader. Lease reads depend on this. Default: false.
@@ -89,17 +89,17 @@ export type SanitizedRaftOptions = Required<Omit<RaftOptions, 'applied'>> & {
 
 export function sanitizeRaftOptions(options: RaftOptions, logger: RaftLogger = silentLogger): SanitizedRaftOptions {
   const none = Number.POSITIVE_INFINITY
-  const messageBytesMax = options.messageBytesMax ?? none
+  const maxMessageBytes = options.maxMessageBytes ?? none
   const sanitized: SanitizedRaftOptions = {
     id: options.id,
     electionTicks: options.electionTicks,
     heartbeatTicks: options.heartbeatTicks,
     applied: options.applied,
-    messageBytesMax,
-    applyingBytesMax: options.applyingBytesMax ?? (messageBytesMax > 0 ? messageBytesMax : none),
-    uncommittedBytesMax: options.uncommittedBytesMax ?? none,
-    inflightCountMax: options.inflightCountMax ?? none,
-    inflightBytesMax: options.inflightBytesMax ?? none,
+    maxMessageBytes,
+    maxApplyingBytes: options.maxApplyingBytes ?? (maxMessageBytes > 0 ? maxMessageBytes : none),
+    maxUncommittedBytes: options.maxUncommittedBytes ?? none,
+    maxInflightCount: options.maxInflightCount ?? none,
+    maxInflightBytes: options.maxInflightBytes ?? none,
     checkQuorum: options.checkQuorum ?? false,
     preVote: options.preVote ?? false,
     reads: options.reads ?? 'safe',
@@ -114,8 +114,8 @@ export function sanitizeRaftOptions(options: RaftOptions, logger: RaftLogger = s
   assert(Number.isSafeInteger(sanitized.id) && sanitized.id > 0, 'a node id is a safe integer from 1 on')
   assert(sanitized.heartbeatTicks > 0, 'heartbeatTicks is greater than 0')
   assert(sanitized.electionTicks > sanitized.heartbeatTicks, 'electionTicks is greater than heartbeatTicks')
-  assert(sanitized.inflightCountMax > 0, 'inflightCountMax is greater than 0')
-  assert(sanitized.inflightBytesMax > 0, 'inflightBytesMax is greater than 0')
+  assert(sanitized.maxInflightCount > 0, 'maxInflightCount is greater than 0')
+  assert(sanitized.maxInflightBytes > 0, 'maxInflightBytes is greater than 0')
   assert(!sanitized.avoidsSplitVotes || sanitized.preVote, 'avoidsSplitVotes needs preVote')
   assert(sanitized.reads === 'safe' || sanitized.checkQuorum, 'lease reads need checkQuorum')
   return sanitized
@@ -132,11 +132,11 @@ export const raftOptionsCheck = is.object<RaftOptions>({
   electionTicks: is.nonNegative,
   heartbeatTicks: is.nonNegative,
   applied: is.optional(is.nonNegative),
-  messageBytesMax: is.optional(is.nonNegative),
-  applyingBytesMax: is.optional(is.nonNegative),
-  uncommittedBytesMax: is.optional(is.nonNegative),
-  inflightCountMax: is.optional(is.nonNegative),
-  inflightBytesMax: is.optional(is.nonNegative),
+  maxMessageBytes: is.optional(is.nonNegative),
+  maxApplyingBytes: is.optional(is.nonNegative),
+  maxUncommittedBytes: is.optional(is.nonNegative),
+  maxInflightCount: is.optional(is.nonNegative),
+  maxInflightBytes: is.optional(is.nonNegative),
   checkQuorum: is.optional(is.boolean),
   preVote: is.optional(is.boolean),
   reads: is.optional(is.oneOf('lease', 'safe')),

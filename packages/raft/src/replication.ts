@@ -19,7 +19,7 @@ export function sendAppend(core: RaftCore, to: NodeId, mayBeEmpty: boolean): boo
   try {
     const logTerm = log.term(index)
     const isFull = progress.state === 'replicate' && progress.inflights.isFull
-    const entries = isFull ? [] : log.entriesFrom(progress.next, core.options.messageBytesMax)
+    const entries = isFull ? [] : log.entriesFrom(progress.next, core.options.maxMessageBytes)
     if (entries.length === 0 && !mayBeEmpty) return false
     const commit = log.committed
     core.send('append', to, { index, logTerm, entries, commit })

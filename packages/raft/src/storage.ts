@@ -16,10 +16,10 @@ export interface RaftStorage {
   /** Term of an entry in `[firstIndex - 1, lastIndex]`. @throws RaftCompactedError, RaftUnavailableError */
   term(index: LogIndex): Term
   /**
-   * The entries of `[from, to)` that fit into `bytesMax` together; the first is always included.
+   * The entries of `[from, to)` that fit into `maxBytes` together; the first is always included.
    * @throws RaftCompactedError, RaftUnavailableError
    */
-  entries(from: LogIndex, to: LogIndex, bytesMax: number): readonly Entry[]
+  entries(from: LogIndex, to: LogIndex, maxBytes: number): readonly Entry[]
   /** The newest snapshot. @throws RaftSnapshotUnavailableError while one is being made; the node asks again later */
   snapshot(): Snapshot
 }

@@ -8,9 +8,9 @@ const seedCount = 100
 describe('the window of appends under way', () => {
   it('is what a list says: full by number or bytes, freed from the oldest on', async () => {
     await forSeeds(seedCount, (_seed, random) => {
-      const countMax = 1 + below(random, 600)
-      const bytesMax = below(random, 2) === 0 ? Number.POSITIVE_INFINITY : 1 + below(random, 5000)
-      let window = new Inflights(countMax, bytesMax)
+      const maxCount = 1 + below(random, 600)
+      const maxBytes = below(random, 2) === 0 ? Number.POSITIVE_INFINITY : 1 + below(random, 5000)
+      let window = new Inflights(maxCount, maxBytes)
       let twin: { readonly index: number; readonly bytes: number }[] = []
       let lastIndex = 0
       for (let step = 0; step < 1500; step++) {
@@ -31,7 +31,7 @@ describe('the window of appends under way', () => {
         }
         const bytes = twin.reduce((sum, append) => sum + append.bytes, 0)
         expect(window.count).toBe(twin.length)
-        expect(window.isFull).toBe(twin.length >= countMax || bytes >= bytesMax)
+        expect(window.isFull).toBe(twin.length >= maxCount || bytes >= maxBytes)
       }
     })
   })
@@ -56,13 +56,13 @@ describe('what a leader knows of a follower', () => {
       const leaderLast = 1 + below(random, 60)
       const same = below(random, leaderLast + 1)
       let followerLast = same
-      const countMax = 1 + below(random, 4)
+      const maxCount = 1 + below(random, 4)
       const progress = new Progress({
         match: 0,
         next: leaderLast + 1,
         isRecentlyActive: true,
         isLearner: false,
-        inflights: new Inflights(countMax),
+        inflights: new Inflights(maxCount),
       })
       const answers: { readonly isTaken: boolean; readonly index: number; readonly hint: number }[] = []
       const send = (isLost: boolean) => {
@@ -71,7 +71,7 @@ describe('what a leader knows of a follower', () => {
         const isFull = progress.state === 'replicate' && progress.inflights.isFull
         const count = isFull ? 0 : Math.min(below(random, 4), leaderLast - prevIndex)
         progress.entriesSent(count, count)
-        expect(progress.inflights.count).toBeLessThanOrEqual(countMax)
+        expect(progress.inflights.count).toBeLessThanOrEqual(maxCount)
         if (isLost) return
         // The follower's log is right up to `followerLast`.
         if (prevIndex > followerLast) answers.push({ isTaken: false, index: prevIndex, hint: followerLast })

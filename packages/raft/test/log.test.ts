@@ -66,7 +66,7 @@ class Run {
   readonly #log = new RaftLog({
     storage: this.#storage,
     logger: silentLogger,
-    applyingBytesMax: Number.POSITIVE_INFINITY,
+    maxApplyingBytes: Number.POSITIVE_INFINITY,
   })
   readonly #twin = new Twin()
   readonly #writes: Write[] = []
@@ -218,8 +218,8 @@ class Run {
     }
     const from = this.#from(twin.prev.index + 1, twin.lastIndex + 1)
     const to = this.#from(from, twin.lastIndex + 1)
-    const bytesMax = [0, 30, 100, Number.POSITIVE_INFINITY][this.#below(4)]!
-    expect(log.slice(from, to, bytesMax)).toEqual(fitting(twin.between(from, to), bytesMax))
+    const maxBytes = [0, 30, 100, Number.POSITIVE_INFINITY][this.#below(4)]!
+    expect(log.slice(from, to, maxBytes)).toEqual(fitting(twin.between(from, to), maxBytes))
     const at = this.#from(twin.prev.index, twin.lastIndex)
     const term = this.#below(this.#term + 2)
     const agreeing = [...twin.entries.map(({ index }) => index), twin.prev.index].filter(
@@ -247,12 +247,12 @@ class Run {
   }
 }
 
-/** The first entries that fit into `bytesMax` together, at least one. */
-function fitting(entries: readonly Entry[], bytesMax: number): Entry[] {
+/** The first entries that fit into `maxBytes` together, at least one. */
+function fitting(entries: readonly Entry[], maxBytes: number): Entry[] {
   let bytes = 0
   return entries.filter((entry, at) => {
     bytes += entryBytes(entry)
-    return at === 0 || bytes <= bytesMax
+    return at === 0 || bytes <= maxBytes
   })
 }
 

@@ -89,7 +89,7 @@ function changedBy(changer: MembershipChanger, members: Members, step: Step): Me
 describe('a membership that changes', () => {
   it('is what a naive twin says, refuses what it refuses, and is found again from its stored form', async () => {
     await forSeeds(seedCount, (_seed, random) => {
-      const changer = new MembershipChanger({ lastIndex: 10, inflightCountMax: 4, inflightBytesMax: 1000 })
+      const changer = new MembershipChanger({ lastIndex: 10, maxInflightCount: 4, maxInflightBytes: 1000 })
       let members: Members = { membership: noMembership, progress: new Map() }
       let twin: Twin = { roles: new Map(), outgoing: [], autoLeave: false }
       for (let count = 0; count < 20; count++) {

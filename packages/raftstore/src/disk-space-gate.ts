@@ -14,7 +14,7 @@ export interface DiskSpaceGateOptions {
 }
 
 /** A disk that writes 1 GiB/s fills this much between two reports of the free space, which come once a second. */
-const roomBytesMin = GiB(1)
+const minRoomBytes = GiB(1)
 
 const diskSpaceGateOptionsCheck = is.object<DiskSpaceGateOptions>({
   reserveBytes: is.anyOf(is.nonNegative, is.function),
@@ -64,7 +64,7 @@ export class DiskSpaceGate {
    * the first report.
    */
   get isRoomy(): boolean {
-    return this.#availableBytes >= roomBytesMin
+    return this.#availableBytes >= minRoomBytes
   }
 
   /** Why these changes are refused; `undefined` when they pass. @param addsData see `KvContext.addsData` */

@@ -116,7 +116,7 @@ export class ForeignSenderError extends StrataError {
   }
 }
 
-/** The Raft log and the data belong to two different stores, because folders were swapped. Nothing was changed. */
+/** The Raft log and the data belong to two different stores, because directories were swapped. Nothing was changed. */
 export class ForeignRaftLogError extends StrataError {
   readonly code = 'RAFTSTORE_FOREIGN_LOG'
   readonly storeId: StoreId

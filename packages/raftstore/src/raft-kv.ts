@@ -63,7 +63,7 @@ export interface KvFlow {
 }
 
 /** An EpochNotMatchError names the region and at most this many regions before it. */
-const neighboursMax = 10
+const maxNeighbours = 10
 
 const raftKvDepsCheck = is.object<RaftKvDeps>({
   store: raftStoreCheck,
@@ -245,7 +245,7 @@ export class RaftKv implements Kv {
     if (replica.merging !== undefined) throw new MergingModeError(regionId)
     const { region } = replica
     if (epoch !== undefined && epoch.version !== region.epoch.version) {
-      const neighbours = epoch.version < region.epoch.version ? this.#store.replicas.before(region, neighboursMax) : []
+      const neighbours = epoch.version < region.epoch.version ? this.#store.replicas.before(region, maxNeighbours) : []
       throw new EpochNotMatchError(regionId, epoch, [region, ...neighbours])
     }
     return replica

@@ -57,7 +57,7 @@ function heldLoop() {
       onDeleted: () => {},
       answersEarly: () => true,
     },
-    { batchBytesMax: 1 },
+    { maxBatchBytes: 1 },
   )
   const add = (target: ApplyTarget) => {
     const { epoch } = target.state.region

@@ -19,7 +19,7 @@ it('never cuts a region at or before its own start', async () => {
   // A boundary of raw bytes, which happens to lie among the versions of `a`.
   const startKey = versionOf('a', 1)
   const region: Region = { id: 1, startKey, endKey: text('z'), epoch: { confVer: 1, version: 1 }, peers: [] }
-  const options = { splitBytes: 1, maxBytes: 1, splitKeys: 1, maxKeys: 1, keysMax: 10 }
+  const options = { splitBytes: 1, maxBytes: 1, splitKeys: 1, maxKeys: 1, maxSplitKeyCount: 10 }
   const { splitKeys } = await scanForSplit(engine, region, options, () => Promise.resolve())
   expect(splitKeys).toEqual([encodeBytes(text('b'))])
 })

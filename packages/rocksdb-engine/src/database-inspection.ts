@@ -9,7 +9,7 @@ import { fromRocksdbError } from './rocksdb-errors.ts'
 export interface RocksdbDamage {
   /**
    * Where the damage is. `log`: in a write-ahead log; when the database is opened, everything after the damage is dropped. `tables`: in a
-   * table or the manifest. `format`: the folder has no database of this engine.
+   * table or the manifest. `format`: the directory has no database of this engine.
    */
   readonly in: 'log' | 'tables' | 'format'
   /** The error message of RocksDB. */
@@ -36,12 +36,12 @@ const readCount = 1000
  * @throws RocksdbUnavailableError; FileIoError when the system does not let a file be read
  */
 export async function inspectRocksdb(
-  folder: string,
+  directory: string,
   onProgress: (entryCount: number) => void = () => {},
 ): Promise<RocksdbInspection> {
-  checkArgument('folder', folder, is.string)
+  checkArgument('folder', directory, is.string)
   checkArgument('onProgress', onProgress, is.function)
-  const path = resolve(folder)
+  const path = resolve(directory)
   const damage: RocksdbDamage[] = []
   try {
     await checkManifest(path)

@@ -3,22 +3,22 @@ import type { RocksdbRange, RocksdbSession, RocksdbStream } from './rocksdb-bind
 export type Entry = readonly [key: Uint8Array, value: Uint8Array | null]
 
 /**
- * Reads up to `countMax` entries of `range` with a new RocksDB iterator. It runs on another thread three times: to open, read and close the
+ * Reads up to `maxCount` entries of `range` with a new RocksDB iterator. It runs on another thread three times: to open, read and close the
  * iterator, but nobody waits for the last. So it is faster to ask for many entries at once.
  */
 export class EntryRead {
   readonly entries: Promise<Entry[]>
   readonly #stream: RocksdbStream
 
-  constructor(session: RocksdbSession, range: RocksdbRange, countMax: number) {
+  constructor(session: RocksdbSession, range: RocksdbRange, maxCount: number) {
     // `capacity` is the number of entries in each read of RocksDB. It equals the limit, so that one read is enough.
-    this.#stream = session.iterator({ ...range, limit: countMax }, { capacity: countMax })
+    this.#stream = session.iterator({ ...range, limit: maxCount }, { capacity: maxCount })
     this.entries = new Promise((resolve, reject) => {
       const entries: Entry[] = []
       this.#stream.on('data', ({ key, value }) => {
         entries.push([key, value])
         // Without this, the stream would read from RocksDB once more, only to find the end.
-        if (entries.length === countMax) this.#stream.destroy()
+        if (entries.length === maxCount) this.#stream.destroy()
       })
       this.#stream.on('error', reject)
       this.#stream.on('end', () => resolve(entries))

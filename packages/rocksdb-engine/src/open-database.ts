@@ -4,9 +4,9 @@ import { equalBytes, MiB } from '@stratakv/core'
 import { EntryRead } from './entry-read.ts'
 import { formatKey, formatValue } from './key-space.ts'
 import { makeDatabase, type RocksdbDatabase, walRecoveryMode } from './rocksdb-binding.ts'
-import { defaultMemtableCountMax, type RocksdbEngineOptions } from './rocksdb-engine-options.ts'
+import { defaultMaxMemtableCount, type RocksdbEngineOptions } from './rocksdb-engine-options.ts'
 import { corruption, fromRocksdbError } from './rocksdb-errors.ts'
-import { syncFolder, WriteAheadLog } from './write-ahead-log.ts'
+import { syncDirectory, WriteAheadLog } from './write-ahead-log.ts'
 
 /** An open database of this engine, and the object that syncs its logs. */
 export interface OpenedDatabase {
@@ -16,12 +16,12 @@ export interface OpenedDatabase {
 
 export async function openDatabase(options: RocksdbEngineOptions): Promise<OpenedDatabase> {
   const path = resolve(options.path)
-  await createFolder(path)
+  await createDirectory(path)
   await checkManifest(path)
   const db = makeDatabase(path, {
     writeBufferSize: options.memtableBytes ?? MiB(32),
-    maxWriteBufferNumber: options.memtableCountMax ?? defaultMemtableCountMax,
-    maxBackgroundJobs: options.backgroundJobCountMax ?? 2,
+    maxWriteBufferNumber: options.maxMemtableCount ?? defaultMaxMemtableCount,
+    maxBackgroundJobs: options.maxBackgroundJobCount ?? 2,
     maxOpenFiles: options.maxOpenFiles ?? 1000,
     blockCache: options.blockCache ?? true,
     // The cache is too small for the indexes of a large database. They are kept outside of it, and `maxOpenFiles` limits their size.
@@ -45,10 +45,10 @@ export async function openDatabase(options: RocksdbEngineOptions): Promise<Opene
 }
 
 /**
- * Creates the folder and its missing parents, and makes their names durable, because RocksDB only syncs what is inside the folder. It does
- * not use the option `recursive` of `mkdir`, because Node 20 would then try for ever where the system allows no folders, as in /proc.
+ * Creates the directory and its missing parents, and makes their names durable, because RocksDB only syncs what is inside the directory. It does
+ * not use the option `recursive` of `mkdir`, because Node 20 would then try for ever where the system allows no directories, as in /proc.
  */
-async function createFolder(path: string): Promise<void> {
+async function createDirectory(path: string): Promise<void> {
   const parent = dirname(path)
   try {
     await mkdir(path)
@@ -56,14 +56,14 @@ async function createFolder(path: string): Promise<void> {
     const { code } = thrown as NodeJS.ErrnoException
     if (code === 'EEXIST') return
     if (code !== 'ENOENT' || parent === path) throw thrown
-    await createFolder(parent)
+    await createDirectory(parent)
     await mkdir(path)
   }
-  await syncFolder(parent)
+  await syncDirectory(parent)
 }
 
 /**
- * Refuses a folder that RocksDB would damage. If the file CURRENT is missing, RocksDB creates a new database and removes all tables of the
+ * Refuses a directory that RocksDB would damage. If the file CURRENT is missing, RocksDB creates a new database and removes all tables of the
  * old one. And RocksDB would convert a database of LevelDB, so that LevelDB could not read it any more.
  */
 export async function checkManifest(path: string): Promise<void> {

@@ -19,7 +19,7 @@ import { diskEnd, diskKey, diskStart } from './key-space.ts'
 import { openDatabase } from './open-database.ts'
 import type { RocksdbDatabase } from './rocksdb-binding.ts'
 import {
-  defaultMemtableCountMax,
+  defaultMaxMemtableCount,
   type RocksdbEngineOptions,
   rocksdbEngineOptionsCheck,
 } from './rocksdb-engine-options.ts'
@@ -40,7 +40,7 @@ const batchCheck = is.arrayOf(keyChangeCheck)
 export async function openRocksdbEngine(options: RocksdbEngineOptions): Promise<KvEngine> {
   checkArgument('options', options, rocksdbEngineOptionsCheck)
   const { db, log } = await openDatabase(options)
-  const flowSignals = await RocksdbFlowSignals.watch(db, options.memtableCountMax ?? defaultMemtableCountMax)
+  const flowSignals = await RocksdbFlowSignals.watch(db, options.maxMemtableCount ?? defaultMaxMemtableCount)
   return new RocksdbEngine(db, log, options.path, flowSignals)
 }
 

@@ -59,7 +59,7 @@ function innermost(thrown: unknown): NativeError {
   return error
 }
 
-/** The database file that a message of RocksDB names, if any. It is shown to people, and tells a missing file from a missing folder. */
+/** The database file that a message of RocksDB names, if any. It is shown to people, and tells a missing file from a missing directory. */
 function fileIn(text: string): string | undefined {
   return /\d+\.(?:sst|log)|MANIFEST-\d+|CURRENT/.exec(text)?.[0]
 }

@@ -13,14 +13,14 @@ export class RocksdbFlowSignals implements FlowSignals {
   #isClosed = false
   #rangeDeletionCount = 0
 
-  private constructor(db: RocksdbDatabase, memtableCountMax: number, debt: TreeDebt) {
+  private constructor(db: RocksdbDatabase, maxMemtableCount: number, debt: TreeDebt) {
     this.#db = db
     this.#debt = debt
     this.brakes = {
       // RocksDB slows writers down one memtable before it stops them, unless there are only a few.
       waitingMemtables: {
-        slow: memtableCountMax > 3 ? memtableCountMax - 1 : memtableCountMax,
-        stop: memtableCountMax,
+        slow: maxMemtableCount > 3 ? maxMemtableCount - 1 : maxMemtableCount,
+        stop: maxMemtableCount,
       },
       // The other lines are RocksDB's defaults. The binding cannot change them.
       level0Files: { slow: 20, stop: 36 },
@@ -28,8 +28,8 @@ export class RocksdbFlowSignals implements FlowSignals {
     }
   }
 
-  static async watch(db: RocksdbDatabase, memtableCountMax: number): Promise<RocksdbFlowSignals> {
-    return new RocksdbFlowSignals(db, memtableCountMax, await readDebt(db))
+  static async watch(db: RocksdbDatabase, maxMemtableCount: number): Promise<RocksdbFlowSignals> {
+    return new RocksdbFlowSignals(db, maxMemtableCount, await readDebt(db))
   }
 
   get rangeDeletionCount(): number {

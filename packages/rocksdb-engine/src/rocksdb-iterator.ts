@@ -27,7 +27,7 @@ const firstReadCount = 64
 const readGrowth = 4
 
 /** Most entries in one read. To receive so many keeps the event loop busy for about 2 ms. */
-const readCountMax = 1000
+const maxReadCount = 1000
 
 /** Size that a further read should have at most. The number of its entries is chosen by the average size of the entries before. */
 const readBytesTarget = KiB(256)
@@ -206,11 +206,11 @@ export class RocksdbIterator implements EngineIterator {
   }
 
   #nextReadCount(): number {
-    if (this.#readCount === 0) return Math.min(Math.max(this.#options.expectedCount ?? firstReadCount, 1), readCountMax)
+    if (this.#readCount === 0) return Math.min(Math.max(this.#options.expectedCount ?? firstReadCount, 1), maxReadCount)
     let bytes = 0
     for (const [key, value] of this.#entries) bytes += key.length + (value?.length ?? 0)
     const fitting = Math.floor((readBytesTarget * this.#entries.length) / Math.max(bytes, 1))
-    return Math.max(Math.min(this.#readCount * readGrowth, readCountMax, fitting), 1)
+    return Math.max(Math.min(this.#readCount * readGrowth, maxReadCount, fitting), 1)
   }
 
   #current(): Entry {

@@ -12,24 +12,24 @@ import { join } from 'node:path'
  * - When a memtable is full, RocksDB begins a new log and never returns to the old one.
  *
  * So this class keeps the newest log open, and checks its size after each write. If the log grew, the write went there. If not, there is a
- * new log, and the next sync includes all logs and the folder. This costs one fstat for each write.
+ * new log, and the next sync includes all logs and the directory. This costs one fstat for each write.
  *
  * Logs that RocksDB has removed need no sync. Before RocksDB removes a log, it syncs the table with the same data and the manifest that
  * lists the table.
  */
 export class WriteAheadLog {
-  readonly #folder: string
+  readonly #directory: string
   #newest: FileHandle | undefined
   #sizeBytes = 0
   #switched = false
 
-  private constructor(folder: string) {
-    this.#folder = folder
+  private constructor(directory: string) {
+    this.#directory = directory
   }
 
   /** Begins to watch the logs in `folder`. The database must be open, and no write may run. */
-  static async watch(folder: string): Promise<WriteAheadLog> {
-    const log = new WriteAheadLog(folder)
+  static async watch(directory: string): Promise<WriteAheadLog> {
+    const log = new WriteAheadLog(directory)
     await log.#syncAll()
     return log
   }
@@ -53,32 +53,32 @@ export class WriteAheadLog {
     this.#newest = undefined
   }
 
-  /** Syncs all logs, and also the folder, because the names of new logs may not be durable yet. */
+  /** Syncs all logs, and also the directory, because the names of new logs may not be durable yet. */
   async #syncAll(): Promise<void> {
-    const numbers = (await readdir(this.#folder))
+    const numbers = (await readdir(this.#directory))
       .map((name) => /^(\d+)\.log$/.exec(name)?.[1])
       .filter((digits) => digits !== undefined)
       .toSorted((left, right) => Number(left) - Number(right))
-    // First the log that has been open here. It may have been removed from the folder, but it can have unsynced writes.
+    // First the log that has been open here. It may have been removed from the directory, but it can have unsynced writes.
     await this.#newest?.datasync()
     for (const digits of numbers) {
       // Opened for writing, because Windows cannot sync a file that was opened for reading.
-      const handle = await openIfThere(join(this.#folder, `${digits}.log`))
+      const handle = await openIfThere(join(this.#directory, `${digits}.log`))
       if (handle === undefined) continue
       await this.#newest?.close()
       this.#newest = handle
       await handle.datasync()
     }
-    await syncFolder(this.#folder)
+    await syncDirectory(this.#directory)
     this.#sizeBytes = this.#newest === undefined ? 0 : (await this.#newest.stat()).size
     this.#switched = false
   }
 }
 
 /** Makes the names in `folder` durable. Does nothing on Windows, which has no such call and stores changes of names in a journal. */
-export async function syncFolder(folder: string): Promise<void> {
+export async function syncDirectory(directory: string): Promise<void> {
   if (process.platform === 'win32') return
-  const handle = await open(folder, 'r')
+  const handle = await open(directory, 'r')
   try {
     await handle.sync()
   } finally {

@@ -14,13 +14,13 @@ import { fromRocksdbError } from './rocksdb-errors.ts'
 import type { WriteAheadLog } from './write-ahead-log.ts'
 
 /** A group with this many changes takes no more batches. To give a change to the binding takes about 2 us on the event loop. */
-const groupChangeCountMax = 4096
+const maxGroupChangeCount = 4096
 
 /**
  * A group with this many bytes takes no more batches. RocksDB has the same limit for joining batches. Larger writes would only delay the
  * sync.
  */
-const groupBytesMax = MiB(1)
+const maxGroupBytes = MiB(1)
 
 export interface WriteQueueDeps {
   readonly db: RocksdbDatabase
@@ -115,7 +115,7 @@ export class WriteQueue {
 
   #openGroup(): Group {
     const open = this.#open
-    if (open !== undefined && open.changes.length < groupChangeCountMax && open.bytes < groupBytesMax) return open
+    if (open !== undefined && open.changes.length < maxGroupChangeCount && open.bytes < maxGroupBytes) return open
     const group: Group = { kind: 'group', changes: [], waiters: [], bytes: 0, sync: false }
     this.#open = group
     this.#waiting.push(group)

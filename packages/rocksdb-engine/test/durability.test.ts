@@ -28,21 +28,21 @@ const writerArguments = (scenario: string, path: string): string[] => [
   path,
 ]
 
-async function withFolder(body: (folder: string) => Promise<void>): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), 'rocksdb-durability-'))
+async function withDirectory(body: (directory: string) => Promise<void>): Promise<void> {
+  const directory = await mkdtemp(join(tmpdir(), 'rocksdb-durability-'))
   try {
-    await body(folder)
+    await body(directory)
   } finally {
-    await rm(folder, { recursive: true })
+    await rm(directory, { recursive: true })
   }
 }
 
 async function trace(scenario: string): Promise<SyncTrace> {
   let read: SyncTrace | undefined
-  await withFolder(async (folder) => {
-    const output = join(folder, 'trace')
+  await withDirectory(async (directory) => {
+    const output = join(directory, 'trace')
     const calls = 'trace=write,writev,pwrite64,fdatasync,fsync,unlink,unlinkat'
-    const writer = [process.execPath, ...writerArguments(scenario, join(folder, 'db'))]
+    const writer = [process.execPath, ...writerArguments(scenario, join(directory, 'db'))]
     await promisify(execFile)('strace', ['-f', '-y', '-s', '80', '-e', calls, '-o', output, ...writer])
     read = readSyncTrace((await readFile(output, 'utf8')).split('\n'))
   })
@@ -50,8 +50,8 @@ async function trace(scenario: string): Promise<SyncTrace> {
 }
 
 it('keeps a batch entirely or not at all when the log ends in the middle of it', () =>
-  withFolder(async (folder) => {
-    const path = join(folder, 'db')
+  withDirectory(async (directory) => {
+    const path = join(directory, 'db')
     const cell = (index: number): Uint8Array => new TextEncoder().encode(`cell ${index}`)
     const batch = (value: number) =>
       Array.from({ length: 20 }, (_, index) => ({
@@ -70,7 +70,7 @@ it('keeps a batch entirely or not at all when the log ends in the middle of it',
     // begins.
     const cuts = [firstEnd, firstEnd + 1, firstEnd + 8, 65_536, 65_537, 98_304, secondEnd - 1, secondEnd]
     for (const [turn, cut] of cuts.entries()) {
-      const copy = join(folder, `copy ${turn}`)
+      const copy = join(directory, `copy ${turn}`)
       await cp(path, copy, { recursive: true })
       await truncate(join(copy, log), cut)
       const after = await openRocksdbEngine({ path: copy })
@@ -86,10 +86,10 @@ it('keeps a batch entirely or not at all when the log ends in the middle of it',
   }))
 
 it('has, after SIGKILL, everything that was acknowledged, in order and without a hole', () =>
-  withFolder(async (folder) => {
-    const path = join(folder, 'db')
+  withDirectory(async (directory) => {
+    const path = join(directory, 'db')
     // The process writes to several logs and tables. It is killed soon after it has printed this many lines, at an arbitrary moment.
-    for (const acknowledgedMin of [1, 300, 3000]) {
+    for (const minAcknowledged of [1, 300, 3000]) {
       const writer = spawn(process.execPath, writerArguments('until killed', path), {
         stdio: ['ignore', 'pipe', 'inherit'],
       })
@@ -98,7 +98,7 @@ it('has, after SIGKILL, everything that was acknowledged, in order and without a
       await new Promise<void>((resolve) => {
         writer.stdout.on('data', (chunk) => {
           output += String(chunk)
-          if (last() >= acknowledgedMin) writer.kill('SIGKILL')
+          if (last() >= minAcknowledged) writer.kill('SIGKILL')
         })
         writer.once('close', () => resolve())
       })

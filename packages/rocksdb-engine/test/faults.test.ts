@@ -325,8 +325,8 @@ describe('a full disk', () => {
   }
 })
 
-function mount(folder: string, options: string[]): void {
-  const { status, stderr } = spawnSync('mount', [...options, folder], { encoding: 'utf8' })
+function mount(directory: string, options: string[]): void {
+  const { status, stderr } = spawnSync('mount', [...options, directory], { encoding: 'utf8' })
   if (status !== 0) throw new Error(`mount failed: ${stderr}`)
 }
 

@@ -23,7 +23,7 @@ describe('rocksdb engine', () => {
           signals: engine.flowSignals!,
           deleteRange,
           async failToDeleteRange() {
-            // Without its folder RocksDB cannot begin a new log. After the first write that fails, the engine refuses all others.
+            // Without its directory RocksDB cannot begin a new log. After the first write that fails, the engine refuses all others.
             await rm(path, { recursive: true })
             while (
               await write().then(

@@ -33,5 +33,5 @@ describe('rocksdb engine', () => {
 
 // With the smallest memtable that RocksDB allows, new logs and tables are made during most tests.
 describe('rocksdb engine, small memtables, no block cache', () => {
-  kvEngineCompliance({ describe, it, expect }, on({ memtableBytes: KiB(64), memtableCountMax: 2, blockCache: false }))
+  kvEngineCompliance({ describe, it, expect }, on({ memtableBytes: KiB(64), maxMemtableCount: 2, blockCache: false }))
 })

@@ -16,8 +16,8 @@ export function rawTimestampOptions(config: Config): StorageOptions['rawTimestam
   return {
     renewIntervalMs: config['causal-ts.renew-interval'],
     aheadMs: config['causal-ts.alloc-ahead-buffer'],
-    countMin: config['causal-ts.renew-batch-min-size'],
-    countMax: config['causal-ts.renew-batch-max-size'],
+    minCount: config['causal-ts.renew-batch-min-size'],
+    maxCount: config['causal-ts.renew-batch-max-size'],
   }
 }
 

@@ -76,7 +76,7 @@ export function openChangeData(deps: ChangeDataDeps, config: Config): ChangeData
     },
     {
       scanConcurrency: config['cdc.incremental-scan-concurrency'],
-      scanCountMax: config['cdc.incremental-scan-concurrency-limit'],
+      maxScanCount: config['cdc.incremental-scan-concurrency-limit'],
       scanBytesPerSecond: config['cdc.incremental-scan-speed-limit'],
     },
   )

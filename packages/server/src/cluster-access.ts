@@ -40,9 +40,9 @@ export interface ClusterAccessDeps {
 }
 
 /** A store that does not answer within this time counts as away. */
-const answerMsMax = 5000
+const maxAnswerMs = 5000
 /** A busy store needs some seconds to read the profiles of hours, or to add them up. */
-const profilesMsMax = 60_000
+const maxProfilesMs = 60_000
 
 /** Reaches the placement driver and the status ports of all stores over HTTP, with the certificate of this node and the cluster's token. */
 export function clusterAccess({ askPlacementDriver, token, security }: ClusterAccessDeps): NodeClusterAccess {
@@ -56,7 +56,7 @@ export function clusterAccess({ askPlacementDriver, token, security }: ClusterAc
     const { store } = JSON.parse(text) as { readonly store: { readonly status_address?: string } }
     if (!store.status_address) throw new NoStatusPortError(storeId)
     const headers = { authorization: `Bearer ${await token.current()}` }
-    const timeoutMs = call.path.startsWith('/profiles/') ? profilesMsMax : answerMsMax
+    const timeoutMs = call.path.startsWith('/profiles/') ? maxProfilesMs : maxAnswerMs
     const reply = await callHttp({ ...call, address: store.status_address, headers, security, timeoutMs })
     return { status: reply.status, contentType: reply.contentType, body: reply.body }
   }

@@ -110,7 +110,7 @@ async function compose(
   const { logEngine, placementDriver } = parts
   const live = new LiveConfig(config, parts.saveConfig, parts.loadConfig)
   const memory = memoryShares(config, machineMemoryBytes())
-  const answers = new ByteQuota(memory.answersBytesMax)
+  const answers = new ByteQuota(memory.maxAnswersBytes)
   const clock = parts.clock ?? systemClock()
   const random = parts.random ?? systemRandom()
   const telemetry = parts.telemetry ?? noTelemetry()
@@ -120,11 +120,11 @@ async function compose(
     parts.apiVersion ?? apiVersionOf(config),
   )
   const recordCache =
-    memory.recordCacheBytesMax === 0
+    memory.maxRecordCacheBytes === 0
       ? undefined
       : openRecordCache(
           { engine: parts.engine, telemetry },
-          { bytesMax: memory.recordCacheBytesMax, rawVersions: rawVersionKeys(apiVersion) },
+          { maxBytes: memory.maxRecordCacheBytes, rawVersions: rawVersionKeys(apiVersion) },
         )
   const engine = recordCache ?? parts.engine
   const checksum = parts.checksum ?? createChecksum({ kernels: createKernels(), native: findNativeChecksum() })
@@ -252,7 +252,7 @@ async function compose(
         get inMemory() {
           return live.current['pessimistic-txn.in-memory']
         },
-        get waitMsMax() {
+        get maxWaitMs() {
           return live.current['pessimistic-txn.wait-for-lock-timeout']
         },
       },
@@ -267,7 +267,7 @@ async function compose(
   undo.push(async () => resolvedTs.close())
   const readIndex: ReadIndex = (context, read) => raftKv.readIndex(context, read)
   const diskSpace =
-    parts.diskSpace ?? (isMemoryEngine ? memoryEngineSpace(engine, memory.memoryEngineBytesMax) : undefined)
+    parts.diskSpace ?? (isMemoryEngine ? memoryEngineSpace(engine, memory.maxMemoryEngineBytes) : undefined)
   const news = new PlacementDriverNews(logger)
   const changeData = openChangeData(
     {

@@ -3,7 +3,7 @@ import { constants, gzip } from 'node:zlib'
 import { type HttpAnswer, KiB } from '@stratakv/core'
 
 /** Compressing a smaller answer saves less time than it takes. */
-const plainBytesMax = KiB(4)
+const maxPlainBytes = KiB(4)
 
 /** Runs on a thread of libuv, so the event loop goes on meanwhile. */
 const zip = promisify(gzip)
@@ -16,7 +16,7 @@ const zip = promisify(gzip)
 export async function compressedAnswer(answer: HttpAnswer, accepted = ''): Promise<HttpAnswer> {
   const { body, contentType, headers } = answer
   const isText = /^(text\/|application\/json\b)/.test(contentType)
-  if (!isText || body.length <= plainBytesMax || headers?.['content-encoding'] || !acceptsGzip(accepted)) return answer
+  if (!isText || body.length <= maxPlainBytes || headers?.['content-encoding'] || !acceptsGzip(accepted)) return answer
   return {
     ...answer,
     // The fastest level: the others take several times as long for a text that is a little shorter.

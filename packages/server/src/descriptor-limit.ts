@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 const usualCount = 1024
 
 /** Number of files and connections that this process may have open (`ulimit -n`). Node raises the soft limit to the hard one itself. */
-export function descriptorCountMax(): number {
+export function maxDescriptorCount(): number {
   try {
     const limit = /^Max open files +(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1]
     return limit === undefined ? Number.POSITIVE_INFINITY : Number(limit)

@@ -5,7 +5,7 @@ import { audienceOf } from './access/path-audience.ts'
 import { compressedAnswer } from './compressed-answer.ts'
 
 /** Larger request bodies are refused. No request needs more than a small JSON object. */
-const bodyBytesMax = 1024 * 1024
+const maxBodyBytes = 1024 * 1024
 
 export interface HttpListenerDeps {
   readonly handle: HttpHandler
@@ -39,7 +39,7 @@ async function answerTo(
     const refused = await gate.refuse(request, path)
     if (refused !== undefined) return refused
     const body = await readBody(request)
-    if (body === undefined) return textAnswer(413, `a request body may have ${bodyBytesMax} bytes\n`)
+    if (body === undefined) return textAnswer(413, `a request body may have ${maxBodyBytes} bytes\n`)
     const answer = await handle({ method, path, query, search, headers: joinedHeaders(request), body, signal })
     if (answer === undefined) return textAnswer(404, '404 page not found\n')
     const hasRule = answer.status === 404 || audienceOf(method, path) !== undefined
@@ -71,14 +71,14 @@ function joinedHeaders({ headers }: IncomingMessage): Record<string, string | un
   return Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, value?.toString()]))
 }
 
-/** The body as text, or `undefined` when it is larger than `bodyBytesMax`. */
+/** The body as text, or `undefined` when it is larger than `maxBodyBytes`. */
 async function readBody(request: IncomingMessage): Promise<string | undefined> {
   const chunks: Buffer[] = []
   let length = 0
   // Leaving the loop early must not destroy the connection, because the answer still has to be sent on it.
   for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
     length += chunk.length
-    if (length > bodyBytesMax) return undefined
+    if (length > maxBodyBytes) return undefined
     chunks.push(chunk)
   }
   return Buffer.concat(chunks).toString('utf8')

@@ -2,7 +2,7 @@ import { type ByteQuota, StrataError } from '@stratakv/core'
 import { AddressInUseError, type ReportUnexpected, type RpcServer, type RpcServerOptions } from '@stratakv/grpc'
 import { type HostPort, parseAddress } from './config/addresses.ts'
 import type { Config, ConfigKeyName } from './config/keys.ts'
-import { descriptorCountMax } from './descriptor-limit.ts'
+import { maxDescriptorCount } from './descriptor-limit.ts'
 import type { Logger } from './log/logger.ts'
 
 /** Limits of each port: connections, streams, and bytes of requests and replies. */
@@ -11,11 +11,11 @@ export type ServingLimits = Omit<RpcServerOptions, 'host' | 'port'>
 /** @param answers memory budget for answers, shared by all ports of a node */
 export function servingLimits(config: Config, answers: ByteQuota): ServingLimits {
   return {
-    unreadReplies: { total: answers, connectionBytesMax: answers.limitBytes / 4 },
-    receiveBytesMax: config['server.grpc-receive-size-max'],
-    concurrentStreamsMax: config['server.grpc-concurrent-stream'],
+    unreadReplies: { total: answers, maxConnectionBytes: answers.limitBytes / 4 },
+    maxReceiveBytes: config['server.grpc-receive-size-max'],
+    maxConcurrentStreams: config['server.grpc-concurrent-stream'],
     // A quarter for each of up to three ports. The last quarter is for files: a store that cannot open its log has to stop.
-    connectionCountMax: Math.floor(descriptorCountMax() / 4),
+    maxConnectionCount: Math.floor(maxDescriptorCount() / 4),
   }
 }
 

@@ -29,7 +29,7 @@ export interface RecentDeadlock {
 }
 
 /** Number of deadlocks that are kept for reports. */
-const recentCountMax = 100
+const maxRecentCount = 100
 
 /** The pessimistic locks of a store: those in memory, the transactions that wait, and its part in the search for deadlocks. */
 export interface LockManager {
@@ -66,7 +66,7 @@ export function openLockManager({ clock, telemetry, placementDriver, rpc, config
         listen: (onDeadlock) =>
           detector.listen((deadlock) => {
             recentDeadlocks.push({ unixMs: clock.unixMs(), deadlock })
-            if (recentDeadlocks.length > recentCountMax) recentDeadlocks.shift()
+            if (recentDeadlocks.length > maxRecentCount) recentDeadlocks.shift()
             onDeadlock(deadlock)
           }),
       },

@@ -10,17 +10,17 @@ export interface MemoryShares {
    * For answers: lists that reads are building, and replies until clients have read them. When the share is full, long reads get
    * ServerIsBusy. New calls of connections that do not read their replies are refused, and such connections are closed in the end.
    */
-  readonly answersBytesMax: number
+  readonly maxAnswersBytes: number
   /** For keys and values of the memory engine. When the share is nearly full, new data is refused as on a full disk. */
-  readonly memoryEngineBytesMax: number
+  readonly maxMemoryEngineBytes: number
   /** For locks and write records that transactions lately read or wrote. 0 with the memory engine, which finds them as fast itself. */
-  readonly recordCacheBytesMax: number
+  readonly maxRecordCacheBytes: number
 }
 
 /** Memory of a node without data: runtime, code and tables. Measured: 75 MiB; rounded up. */
 const baseBytes = MiB(128)
 /** Room for one list of 64 MiB, the largest answer, while another is being sent. */
-const answersBytesMin = MiB(128)
+const minAnswersBytes = MiB(128)
 /** A larger share would not speed anything up, because a single thread builds all answers. */
 const answersBytesMost = MiB(256)
 /** Room for about half a million keys. */
@@ -39,7 +39,7 @@ export function memoryShares(config: Config, machineBytes: number): MemoryShares
   const isMemoryEngine = config['storage.engine'] === 'memory'
   const cacheBytes = isMemoryEngine ? 0 : config['storage.block-cache.capacity']
   const fixedBytes = baseBytes + cacheBytes + config['storage.scheduler-pending-write-threshold']
-  const limitMinBytes = fixedBytes + 2 * answersBytesMin
+  const limitMinBytes = fixedBytes + 2 * minAnswersBytes
   if (given !== 0 && given < limitMinBytes) {
     throw new ConfigValueError(
       'memory-usage-limit',
@@ -52,8 +52,8 @@ export function memoryShares(config: Config, machineBytes: number): MemoryShares
   const restBytes = limitBytes - fixedBytes
   return {
     limitBytes,
-    answersBytesMax: Math.min(Math.max(Math.floor(restBytes / 4), answersBytesMin), answersBytesMost),
-    memoryEngineBytesMax: isMemoryEngine ? Math.floor(restBytes / 2) : 0,
-    recordCacheBytesMax: isMemoryEngine ? 0 : Math.min(Math.floor(restBytes / 8), recordCacheBytesMost),
+    maxAnswersBytes: Math.min(Math.max(Math.floor(restBytes / 4), minAnswersBytes), answersBytesMost),
+    maxMemoryEngineBytes: isMemoryEngine ? Math.floor(restBytes / 2) : 0,
+    maxRecordCacheBytes: isMemoryEngine ? 0 : Math.min(Math.floor(restBytes / 8), recordCacheBytesMost),
   }
 }

@@ -30,7 +30,7 @@ export interface NodeIdentity {
   readonly storeId: StoreId
 }
 
-/** The folder for Raft snapshots that other stores send. */
+/** The directory for Raft snapshots that other stores send. */
 export interface SnapshotPlace {
   readonly fileSystem: FileSystem
   /** Used by this node alone. The node creates it; its parent must exist. */

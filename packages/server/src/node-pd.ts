@@ -2,7 +2,7 @@ import { type ClusterId, type ClusterRecords, type PlacementDriver, type Rpc, St
 import {
   type EmbeddedPlacementDriver,
   etcdRecords,
-  GroupFolderError,
+  GroupDirectoryError,
   openPlacementDriver,
   type PlacementDriverDeps,
 } from '@stratakv/pd-scheduler'
@@ -102,7 +102,7 @@ export async function openNodePd(
   }
 }
 
-/** The folder belongs to one of several placement drivers, and the configuration names no others. */
+/** The directory belongs to one of several placement drivers, and the configuration names no others. */
 export class JoinMissingError extends StrataError {
   readonly code = 'SERVER_JOIN_MISSING'
   readonly directory: string
@@ -127,7 +127,7 @@ export async function openEmbeddedPd(
   const keyHeat = { columnMs: config['embedded-pd.key-heat-interval'] }
   const placementDriver = await openPlacementDriver(deps, { directory, clientUrls, placement, keyHeat }).catch(
     (error) => {
-      throw error instanceof GroupFolderError ? new JoinMissingError(directory, { cause: error }) : error
+      throw error instanceof GroupDirectoryError ? new JoinMissingError(directory, { cause: error }) : error
     },
   )
   logPlacementSettings(placementDriver, logger)

@@ -9,7 +9,7 @@ import type { Logger } from './log/logger.ts'
 
 /** The profiler of the process that a node runs in. It starts by itself a little after the node. */
 export interface NodeProfiler {
-  /** The running profiler, which is started now if it was not before. @throws FileIoError when its folder cannot be read, ClosedError */
+  /** The running profiler, which is started now if it was not before. @throws FileIoError when its directory cannot be read, ClosedError */
   get(): Promise<ContinuousProfiler>
   close(): Promise<void>
 }
@@ -32,11 +32,11 @@ export interface NodeProfilerDeps {
 const startDelayMs = 3000
 
 /** Profiles of a node in memory take the memory of its data. */
-const memoryBytesMax = MiB(16)
+const maxMemoryBytes = MiB(16)
 
 /** The disk space that profiles leave free, as a multiple of what data leave free. So profiles are gone long before data are refused. */
 const reserveFactor = 4
-const freeBytesMin = MiB(256)
+const minFreeBytes = MiB(256)
 
 /** @param directory absent: profiles are kept in memory */
 export function openNodeProfiler(deps: NodeProfilerDeps, directory: string | undefined): NodeProfiler {
@@ -125,11 +125,11 @@ function optionsOf(config: Config, isInMemory: boolean): AdjustableOptions {
   return {
     isEnabled: config['continuous-profiling.enable'],
     intervalMs: config['continuous-profiling.interval'],
-    overloadDelayMsMax: config['continuous-profiling.overload-delay'],
-    recentMsMax: config['continuous-profiling.retention'],
-    mergedMsMax: config['continuous-profiling.merged-retention'],
-    bytesMax: isInMemory ? Math.min(memoryBytesMax, sizeLimit) : sizeLimit,
-    freeBytesMin: Math.max(freeBytesMin, reserveFactor * config['storage.reserve-space']),
+    maxOverloadDelayMs: config['continuous-profiling.overload-delay'],
+    maxRecentMs: config['continuous-profiling.retention'],
+    maxMergedMs: config['continuous-profiling.merged-retention'],
+    maxBytes: isInMemory ? Math.min(maxMemoryBytes, sizeLimit) : sizeLimit,
+    minFreeBytes: Math.max(minFreeBytes, reserveFactor * config['storage.reserve-space']),
   }
 }
 

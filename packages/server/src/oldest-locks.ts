@@ -12,9 +12,9 @@ export interface FoundLock {
 }
 
 /** More locks are of no use to a person. */
-const countMax = 1000
+const maxCount = 1000
 /** Keys can be long, so the size of the list is limited too. */
-const keyBytesMax = KiB(512)
+const maxKeyBytes = KiB(512)
 
 /** The locks of the oldest transactions, the oldest first, as many as one answer may have. */
 export function oldestLocks(locks: readonly FoundLock[]): readonly FoundLock[] {
@@ -22,7 +22,7 @@ export function oldestLocks(locks: readonly FoundLock[]): readonly FoundLock[] {
   let keyBytes = 0
   const end = sorted.findIndex(({ key, lock }, at) => {
     keyBytes += key.length + lock.primary.length
-    return at >= countMax || keyBytes > keyBytesMax
+    return at >= maxCount || keyBytes > maxKeyBytes
   })
   return end < 0 ? sorted : sorted.slice(0, end)
 }

@@ -5,10 +5,10 @@ import { openKvRaftLog } from '@stratakv/raft-engine/kv-engine'
 import type { Config } from './config/keys.ts'
 import {
   type DataDirectory,
-  levelLogFolder,
-  type RaftLogFolder,
-  raftEngineFolder,
-  raftLogFolder,
+  levelLogDirectory,
+  type RaftLogDirectory,
+  raftEngineDirectory,
+  raftLogDirectory,
 } from './data-directory/data-directory.ts'
 import type { Logger } from './log/logger.ts'
 import { raftEngineOptions } from './raft-options.ts'
@@ -30,24 +30,24 @@ const levelCacheBytes = 8 * 1024 * 1024
  * @throws what opening and copying the logs throws
  */
 export async function openRaftLog(deps: RaftLogDeps, directory: DataDirectory, config: Config): Promise<RaftLogEngine> {
-  const wanted = raftLogFolder(config)
-  const other = wanted === raftEngineFolder ? levelLogFolder : raftEngineFolder
+  const wanted = raftLogDirectory(config)
+  const other = wanted === raftEngineDirectory ? levelLogDirectory : raftEngineDirectory
   if (directory.parts.includes(other)) await exchange(deps, directory, config, other, wanted)
-  else if (directory.parts.includes(wanted)) await removeOwnFolder(deps, directory, other)
-  return openFolder(deps, directory, config, wanted)
+  else if (directory.parts.includes(wanted)) await removeOwnDirectory(deps, directory, other)
+  return openDirectory(deps, directory, config, wanted)
 }
 
 async function exchange(
   deps: RaftLogDeps,
   directory: DataDirectory,
   config: Config,
-  from: RaftLogFolder,
-  to: RaftLogFolder,
+  from: RaftLogDirectory,
+  to: RaftLogDirectory,
 ): Promise<void> {
   deps.logger.info('copying the Raft log, as raft-engine.enable has changed', { from, to })
-  const source = await openFolder(deps, directory, config, from)
+  const source = await openDirectory(deps, directory, config, from)
   try {
-    const target = await openFolder(deps, directory, config, to)
+    const target = await openDirectory(deps, directory, config, to)
     try {
       await copyRaftLogs(source, target)
     } finally {
@@ -57,30 +57,30 @@ async function exchange(
     await source.close()
   }
   await directory.setParts(directory.parts.map((part) => (part === from ? to : part)))
-  await removeOwnFolder(deps, directory, from)
+  await removeOwnDirectory(deps, directory, from)
 }
 
-function pathOf(directory: DataDirectory, folder: RaftLogFolder): string {
-  return folder === raftEngineFolder ? directory.raftEnginePath : directory.levelLogPath
+function pathOf(directory: DataDirectory, folder: RaftLogDirectory): string {
+  return folder === raftEngineDirectory ? directory.raftEnginePath : directory.levelLogPath
 }
 
-function openFolder(
+function openDirectory(
   deps: RaftLogDeps,
   directory: DataDirectory,
   config: Config,
-  folder: RaftLogFolder,
+  folder: RaftLogDirectory,
 ): Promise<RaftLogEngine> {
   return openRaftLogAt(deps, pathOf(directory, folder), config, folder)
 }
 
-/** @param folder says which kind of log is at `path` */
+/** @param directory says which kind of log is at `path` */
 export async function openRaftLogAt(
   { fs, clock, telemetry }: Omit<RaftLogDeps, 'logger'>,
   path: string,
   config: Config,
-  folder: RaftLogFolder,
+  directory: RaftLogDirectory,
 ): Promise<RaftLogEngine> {
-  if (folder === raftEngineFolder) {
+  if (directory === raftEngineDirectory) {
     await fs.createDirectory(path)
     const { capacityBytes } = await fs.diskSpace(path)
     return openRaftEngine({ fileSystem: fs, clock, telemetry }, raftEngineOptions(config, path, capacityBytes))
@@ -95,13 +95,13 @@ export async function openRaftLogAt(
 }
 
 /**
- * Removes the Raft log that is no longer used after a change of `raft-engine.enable`. A folder outside the data directory stays, and a
+ * Removes the Raft log that is no longer used after a change of `raft-engine.enable`. A directory outside the data directory stays, and a
  * warning asks the operator to remove it.
  */
-async function removeOwnFolder(
+async function removeOwnDirectory(
   { fs, logger }: RaftLogDeps,
   directory: DataDirectory,
-  folder: RaftLogFolder,
+  folder: RaftLogDirectory,
 ): Promise<void> {
   const path = pathOf(directory, folder)
   if ((await fs.stat(path)) === undefined) return

@@ -3,7 +3,7 @@ import { PdClient, type PdClientOptions, PdUnavailableError, validEndpoints } fr
 import { type Logger, validLogger } from './log/logger.ts'
 
 /** After this time without an answer the log says that the store is waiting. */
-const silenceMsMax = 2000
+const maxSilenceMs = 2000
 
 export interface AwaitPlacementDriverDeps {
   readonly rpc: Rpc
@@ -30,7 +30,7 @@ export async function awaitPlacementDriver(
   checkArgument('endpoints', endpoints, validEndpoints)
   checkArgument('signal', signal, is.optional(is.abortSignal))
   checkArgument('expectedId', expectedId, is.optional(is.uint64))
-  const { client } = new PdConnection(deps, { endpoints, clusterId: expectedId, budgetMs: silenceMsMax })
+  const { client } = new PdConnection(deps, { endpoints, clusterId: expectedId, budgetMs: maxSilenceMs })
   const { logger } = deps
   let isWaiting = false
   try {

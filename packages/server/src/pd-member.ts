@@ -66,10 +66,10 @@ export interface OpenPdMember {
 
 /** Files of the Raft log. They are small because the log holds a few entries a minute. */
 const logFileBytes = MiB(1)
-const logBytesMax = MiB(4)
+const maxLogBytes = MiB(4)
 
 /**
- * Opens a member with its folder and its port. The port has to be open before there is a placement driver, because the members find each
+ * Opens a member with its directory and its port. The port has to be open before there is a placement driver, because the members find each
  * other through it. So this resolves without waiting for the others.
  *
  * @param config with the addresses that `joinedConfig` has completed
@@ -118,7 +118,7 @@ export async function openPdMember(deps: PdMemberDeps, directory: string, config
         logger,
       },
       config,
-      servingLimits(config, new ByteQuota(memoryShares(config, machineMemoryBytes()).answersBytesMax)),
+      servingLimits(config, new ByteQuota(memoryShares(config, machineMemoryBytes()).maxAnswersBytes)),
     )
     steps.push(() => edge.close())
     const diskFailed = new Promise<Error>((resolve) => {
@@ -174,7 +174,7 @@ async function openLog(
   await fs.createDirectory(path)
   return openRaftEngine(
     { fileSystem: fs, clock, telemetry },
-    { directory: path, targetFileSize: logFileBytes, purgeThreshold: logBytesMax },
+    { directory: path, targetFileSize: logFileBytes, purgeThreshold: maxLogBytes },
   )
 }
 

@@ -18,7 +18,7 @@ import { type PrometheusTelemetry, prometheusTelemetry } from './prometheus-tele
 import { type ShutdownStep, shutDown } from './shutdown.ts'
 
 export interface PlacementDriverNodeOptions {
-  /** Folder of the placement driver's metadata. Created if missing. Ignored with `storage.engine = "memory"`, which keeps nothing. */
+  /** Directory of the placement driver's metadata. Created if missing. Ignored with `storage.engine = "memory"`, which keeps nothing. */
   readonly directory: string
   /** Keys that are left out have their defaults. Keys that concern only a store have no effect. */
   readonly config?: Partial<Config>
@@ -126,7 +126,7 @@ export class PlacementDriverNode implements AsyncDisposable {
         logger: this.#logger,
       },
       this.#config,
-      servingLimits(this.#config, new ByteQuota(memoryShares(this.#config, machineMemoryBytes()).answersBytesMax)),
+      servingLimits(this.#config, new ByteQuota(memoryShares(this.#config, machineMemoryBytes()).maxAnswersBytes)),
     )
     this.#edge = edge
     this.#steps.push(() => edge.close())

@@ -34,8 +34,8 @@ export function raftStoreOptions(
     electionTicks,
     heartbeatTicks,
     leaseMs: Math.min(config['raftstore.raft-store-max-leader-lease'], (electionTicks - 1) * baseTickMs),
-    messageBytesMax: config['raftstore.raft-max-size-per-msg'],
-    inflightCountMax: config['raftstore.raft-max-inflight-msgs'],
+    maxMessageBytes: config['raftstore.raft-max-size-per-msg'],
+    maxInflightCount: config['raftstore.raft-max-inflight-msgs'],
     hibernation: {
       isOn: config['raftstore.hibernate-regions'],
       staleCheckTicks: Math.ceil(config['raftstore.peer-stale-state-check-interval'] / baseTickMs),
@@ -47,14 +47,14 @@ export function raftStoreOptions(
     logGc: {
       intervalMs: config['raftstore.raft-log-gc-tick-interval'],
       threshold: config['raftstore.raft-log-gc-threshold'],
-      countMax: config['raftstore.raft-log-gc-count-limit'],
-      bytesMax: config['raftstore.raft-log-gc-size-limit'],
-      reserveRoundsMax: config['raftstore.raft-log-reserve-max-ticks'],
+      maxCount: config['raftstore.raft-log-gc-count-limit'],
+      maxBytes: config['raftstore.raft-log-gc-size-limit'],
+      maxReserveRounds: config['raftstore.raft-log-reserve-max-ticks'],
     },
     merge: {
       checkMs: config['raftstore.merge-check-tick-interval'],
-      logGapMax: config['raftstore.merge-max-log-gap'],
-      entryBytesMax: config['raftstore.raft-entry-max-size'],
+      maxLogGap: config['raftstore.merge-max-log-gap'],
+      maxEntryBytes: config['raftstore.raft-entry-max-size'],
     },
   }
 }
@@ -75,14 +75,14 @@ export function regionAgentOptions(config: Config): RegionAgentOptions {
     splitCheckDiffBytes: config['raftstore.region-split-check-diff'],
     stalePeers: {
       checkMs: config['raftstore.peer-stale-state-check-interval'],
-      leaderMissingMsMax: config['raftstore.max-leader-missing-duration'],
+      maxLeaderMissingMs: config['raftstore.max-leader-missing-duration'],
     },
     split: {
       splitBytes: config['coprocessor.region-split-size'],
       maxBytes: config['coprocessor.region-max-size'],
       splitKeys: config['coprocessor.region-split-keys'],
       maxKeys: config['coprocessor.region-max-keys'],
-      keysMax: config['coprocessor.batch-split-limit'],
+      maxSplitKeyCount: config['coprocessor.batch-split-limit'],
     },
   }
 }
@@ -90,14 +90,14 @@ export function regionAgentOptions(config: Config): RegionAgentOptions {
 /** The Raft log may take this share of the disk before it gives back old files, even if raft-engine.purge-threshold allows more. */
 const logShare = 1 / 16
 /** The share of a small disk is never less than this. */
-const logBytesMin = MiB(16)
+const minLogBytes = MiB(16)
 /** The share holds at least this many log files. Fewer and larger ones could not be given back in time: a file is removed as a whole. */
-const logFileCountMin = 4
+const minLogFileCount = 4
 
 /** @param diskBytes size of the disk that holds `directory` */
 export function raftEngineOptions(config: Config, directory: string, diskBytes: number): RaftEngineOptions {
   const formatVersion = config['raft-engine.format-version']
-  const shareBytes = Math.max(logBytesMin, Math.floor(diskBytes * logShare))
+  const shareBytes = Math.max(minLogBytes, Math.floor(diskBytes * logShare))
   return {
     directory,
     recoveryMode: config['raft-engine.recovery-mode'],
@@ -105,7 +105,7 @@ export function raftEngineOptions(config: Config, directory: string, diskBytes: 
     recoveryThreads: config['raft-engine.recovery-threads'],
     batchCompressionThreshold: config['raft-engine.batch-compression-threshold'],
     bytesPerSync: config['raft-engine.bytes-per-sync'],
-    targetFileSize: Math.min(config['raft-engine.target-file-size'], Math.floor(shareBytes / logFileCountMin)),
+    targetFileSize: Math.min(config['raft-engine.target-file-size'], Math.floor(shareBytes / minLogFileCount)),
     purgeThreshold: Math.min(config['raft-engine.purge-threshold'], shareBytes),
     formatVersion: formatVersion === 1 ? 1 : 2,
     enableLogRecycle: config['raft-engine.enable-log-recycle'] && formatVersion !== 1,

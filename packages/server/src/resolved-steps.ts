@@ -1,7 +1,7 @@
 import type { Clock, Instant, Timer } from '@stratakv/core'
 
 /** Resolved timestamps that are told in a second. With many regions, each gets fewer. */
-const resolvedPerSecondMax = 50_000
+const maxResolvedPerSecond = 50_000
 /** Time between two steps right after a change. Shorter would cost writers more than subscribers gain. */
 const shortestMs = 5
 
@@ -42,7 +42,7 @@ export class StepPace {
 
   /** When the next step should begin. Can be in the past. */
   nextAt(regionCount: number): Instant {
-    return this.#endedAt + Math.max(this.#delayMs, (regionCount * 1000) / resolvedPerSecondMax)
+    return this.#endedAt + Math.max(this.#delayMs, (regionCount * 1000) / maxResolvedPerSecond)
   }
 }
 

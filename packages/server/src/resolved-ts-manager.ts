@@ -38,7 +38,7 @@ export interface ResolvedTsManagerDeps {
 }
 
 /** Room for about half a million locked keys. */
-const lockBytesMax = MiB(64)
+const maxLockBytes = MiB(64)
 
 /** The resolved timestamps of a store, which move forward by themselves, and what its leaders tell the other replicas about them. */
 export class ResolvedTsManager {
@@ -76,7 +76,7 @@ export class ResolvedTsManager {
         onError: (error, regionId) =>
           logger.warn('the locks of a region cannot be read', { regionId, error: String(error) }),
       },
-      { lockBytesMax },
+      { maxLockBytes },
     )
     this.safe = deps.config.current['resolved-ts.enable'] ? this.timestamps.safe : { at: () => 0n, heard() {} }
     this.#reports = new ResolvedTsReports(

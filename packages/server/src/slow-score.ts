@@ -3,7 +3,7 @@ export const inspectionMs = 500
 /** The score changes once in so many inspections. */
 const roundCount = 30
 /** With this share of late inspections, or a greater one, the score doubles. */
-const lateRatioMax = 0.1
+const maxLateRatio = 0.1
 /** Without late inspections the score falls from 100 to 1 within this time. */
 const recoveryMs = 5 * 60_000
 
@@ -28,7 +28,7 @@ export class SlowScore {
     if (this.#count < roundCount) return
     const lateRatio = this.#lateCount / this.#count
     if (this.#lateCount === 0) this.#value -= (100 * roundCount * inspectionMs) / recoveryMs
-    else this.#value *= 1 + Math.min(lateRatio, lateRatioMax) / lateRatioMax
+    else this.#value *= 1 + Math.min(lateRatio, maxLateRatio) / maxLateRatio
     this.#value = Math.min(100, Math.max(1, this.#value))
     this.#lateCount = 0
     this.#count = 0

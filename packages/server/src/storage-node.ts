@@ -39,10 +39,10 @@ import { nodeConfig } from './config/join-list.ts'
 import type { Config } from './config/keys.ts'
 import {
   type DataDirectory,
-  engineFolder,
+  engineDirectory,
   openDataDirectory,
-  placementDriverFolder,
-  raftLogFolder,
+  placementDriverDirectory,
+  raftLogDirectory,
 } from './data-directory/data-directory.ts'
 import { type DiskWatchdog, watchDisks } from './disk-watchdog.ts'
 import { faultableMethods } from './edge/faulty-calls.ts'
@@ -228,8 +228,8 @@ export class StorageNode implements AsyncDisposable {
         ),
       )
       undo.push(() => node.close())
-      const pdFolder = config['pd.endpoints'].length > 0 ? [] : [placementDriverFolder]
-      await directory?.claim(node.clusterId, [engineFolder, ...pdFolder, raftLogFolder(config)])
+      const pdDirectory = config['pd.endpoints'].length > 0 ? [] : [placementDriverDirectory]
+      await directory?.claim(node.clusterId, [engineDirectory, ...pdDirectory, raftLogDirectory(config)])
       const { profiling } = options
       const recordingStore = profiling instanceof StorageNode ? profiling.#owned.node.storeId : undefined
       profiler =
@@ -416,7 +416,7 @@ function memoryDisk(random: Random): NodeDisk {
 }
 
 /** Drawn seeds are below this, so that a person can type them. */
-const drawnSeedsMax = 1_000_000
+const maxDrawnSeeds = 1_000_000
 
 function openFaults(
   options: FaultOptions | undefined,
@@ -428,13 +428,13 @@ function openFaults(
     if (!options.exposed && config[key] !== '' && !isLoopback(config[key]))
       throw new FaultsExposedError(key, config[key])
   }
-  const seed = options.seed ?? below(deps.random, drawnSeedsMax)
+  const seed = options.seed ?? below(deps.random, maxDrawnSeeds)
   deps.logger.info('this node can fail on purpose', { faultSeed: seed })
   return new NodeFaults(deps, { seed, methods: faultableMethods() })
 }
 
-const memtableBytesMin = MiB(4)
-const memtableBytesMax = MiB(32)
+const minMemtableBytes = MiB(4)
+const maxMemtableBytes = MiB(32)
 
 /** Opens the engine and, if the node keeps its data on disk, the Raft log. Closes the engine again when the log cannot be opened. */
 async function openEngines(
@@ -451,7 +451,7 @@ async function openEngines(
     path: directory.enginePath,
     blockCacheBytes: config['storage.block-cache.capacity'],
     // While a memtable is written to a table, its log takes the same space again. A small disk therefore gets small memtables.
-    memtableBytes: Math.min(memtableBytesMax, Math.max(memtableBytesMin, Math.floor(capacityBytes / 64))),
+    memtableBytes: Math.min(maxMemtableBytes, Math.max(minMemtableBytes, Math.floor(capacityBytes / 64))),
   })
   try {
     return { engine, logEngine: await openRaftLog(deps, directory, config) }

@@ -31,10 +31,10 @@ export function storeTransport(deps: StoreTransportDeps, self: NodeIdentity, con
     },
     {
       ...self,
-      queueCountMax: config['server.raft-client-queue-size'],
-      batchCountMax: config['server.raft-msg-max-batch-size'],
-      sendingCountMax: config['server.concurrent-send-snap-limit'],
-      receivingCountMax: config['server.concurrent-recv-snap-limit'],
+      maxQueueCount: config['server.raft-client-queue-size'],
+      maxBatchCount: config['server.raft-msg-max-batch-size'],
+      maxSendingCount: config['server.concurrent-send-snap-limit'],
+      maxReceivingCount: config['server.concurrent-recv-snap-limit'],
       snapshotBytesPerSecond: config['server.snap-max-write-bytes-per-sec'],
     },
   )

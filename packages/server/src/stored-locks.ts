@@ -20,9 +20,9 @@ export interface StoredLocksDeps {
 }
 
 /** Number of locks between two pauses. LevelDB gives as many at a time. */
-const pageCountMax = 1000
+const maxPageSize = 1000
 /** Time for one search. A store that finds more than about 100,000 locks does not get to the last. */
-const searchMsMax = 1000
+const maxSearchMs = 1000
 
 /** Finds the locks that are on disk, in the regions that a store leads. */
 export class StoredLocks {
@@ -43,7 +43,7 @@ export class StoredLocks {
 
   async #run(): Promise<StoredLockList> {
     const { engine, clock } = this.#deps
-    const deadline = clock.now() + searchMsMax
+    const deadline = clock.now() + maxSearchMs
     const cursor = engine.iterate('lock', { lowerBound: dataMinKey, upperBound: dataMaxKey })
     let oldest: readonly FoundLock[] = []
     let foundCount = 0
@@ -52,7 +52,7 @@ export class StoredLocks {
       let isThere = isPromise(first) ? await first : first
       while (isThere) {
         const page: LockRecord[] = []
-        while (isThere && page.length < pageCountMax) {
+        while (isThere && page.length < maxPageSize) {
           page.push({ key: logicalKey(cursor.key), record: cursor.value })
           const moved = cursor.next()
           isThere = isPromise(moved) ? await moved : moved

@@ -51,15 +51,15 @@ const ttlSeconds = {
   ...large,
   mutated: anything.filter((value) => !isCount(value) || value === 0 || (value as number) > 1000),
 }
-const paging = { pageCount: count, keyOnly: flag }
+const paging = { pageSize: count, keyOnly: flag }
 const runOptions = options({
   mode: oneOf('optimistic', 'pessimistic'),
   lockWaitMs: unset(duration),
   asyncCommit: flag,
   onePhaseCommit: flag,
-  entryCountMax: large,
-  entryBytesMax: large,
-  transactionBytesMax: large,
+  maxEntryCount: large,
+  maxEntryBytes: large,
+  maxTransactionBytes: large,
 })
 
 /** Values by key, both in hex, which sorts like the bytes. */
@@ -93,7 +93,7 @@ const put = (model: Model, _: unknown, key: Bytes, value: Bytes) => model.set(he
 const deleted = (model: Model, _: unknown, key: Bytes) => model.delete(hex(key))
 const scanned = (reverse: boolean) => (model: Model, pairs: KeyValue[], keys: KeyRange, given?: RawScanOptions) => {
   const all = select(model, keys, given?.keyOnly)
-  expect(hexPairs(pairs)).toEqual((reverse ? all.reverse() : all).slice(0, given?.limitCount))
+  expect(hexPairs(pairs)).toEqual((reverse ? all.reverse() : all).slice(0, given?.limit))
 }
 
 const rawMethods = {
@@ -124,12 +124,12 @@ const rawMethods = {
       if (model.get(hex(key)) === (previous && hex(previous))) put(model, _, key, value)
     },
   ),
-  scan: method([range, rawOptions({ ...paging, readFrom, limitCount: count })], scanned(false)),
-  reverseScan: method([range, rawOptions({ ...paging, readFrom, limitCount: count })], scanned(true)),
+  scan: method([range, rawOptions({ ...paging, readFrom, limit: count })], scanned(false)),
+  reverseScan: method([range, rawOptions({ ...paging, readFrom, limit: count })], scanned(true)),
   batchScan: method(
     [arrayOf(range), count, rawOptions({ ...paging, readFrom })],
-    (model, found: KeyValue[][], ranges: KeyRange[], limitCount: number, given?: RawScanOptions) =>
-      ranges.map((keys, index) => scanned(false)(model, found[index]!, keys, { ...given, limitCount })),
+    (model, found: KeyValue[][], ranges: KeyRange[], limit: number, given?: RawScanOptions) =>
+      ranges.map((keys, index) => scanned(false)(model, found[index]!, keys, { ...given, limit })),
   ),
   checksum: method([range, options()], (model, sum: { pairCount: number }, keys: KeyRange) =>
     expect(sum.pairCount).toBe(select(model, keys).length),
@@ -139,8 +139,8 @@ const rawMethods = {
 const snapshotMethods = {
   get: method([bytes, options()], got),
   batchGet: method([arrayOf(bytes), options()], gotAll),
-  scan: method([optional(range), options({ ...paging, limitCount: count })], scanned(false)),
-  reverseScan: method([optional(range), options({ ...paging, limitCount: count })], scanned(true)),
+  scan: method([optional(range), options({ ...paging, limit: count })], scanned(false)),
+  reverseScan: method([optional(range), options({ ...paging, limit: count })], scanned(true)),
 }
 
 const release: Method = { takes: { ...parameters(), allows: () => true } }
@@ -168,7 +168,7 @@ const sharedMethods = {
       from: timestamp,
       kind: oneOf('raw', 'txn'),
       keepFor: record({ name, seconds: count }, 'name', 'seconds'),
-      bufferBytesMax: large,
+      maxBufferBytes: large,
       checkpointIntervalMs: duration,
     }),
   ]),
@@ -211,7 +211,7 @@ const subjects: Record<string, Subject> = {
       ...sharedMethods,
       versions: method([bytes, options()]),
       timestamp: method([options()]),
-      resolveLocksBefore: method([timestamp, optional(range), options({ pageCount: count })]),
+      resolveLocksBefore: method([timestamp, optional(range), options({ pageSize: count })]),
     },
     open: ({ client, pd }, closes) => (closes ? connect({ pd: [pd] }) : client),
   },

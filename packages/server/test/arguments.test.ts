@@ -72,7 +72,7 @@ describe('arguments of the client', () => {
 
   it('rejects options that it would ignore', async () => {
     await using node = await StorageNode.open({ config })
-    await expectInvalid('range.limitCount', () => node.raw.scan({ start: 'a', limitCount: 1 } as never))
+    await expectInvalid('range.limit', () => node.raw.scan({ start: 'a', limit: 1 } as never))
     await expectInvalid('options.ttlSeconds', () => node.raw.batchPut([], { ttlSeconds: 1 } as never))
     // @ts-expect-error Transactional keys have no TTL.
     await expectInvalid('arguments[2]', () => node.txn((txn) => txn.put('a', 'a', { ttlSeconds: 1 })))
@@ -98,17 +98,17 @@ describe('arguments of the client', () => {
       await node.txn((txn) => txn.put(key, key))
     }
     for (const reader of [node.raw, await node.begin(), await node.snapshot()]) {
-      const [prefix, options] = [Buffer.from('a'), { limitCount: 1 }]
+      const [prefix, options] = [Buffer.from('a'), { limit: 1 }]
       const scan = reader.scan({ prefix }, options)
       prefix.write('b')
-      options.limitCount = 2
+      options.limit = 2
       expect(await keysOf(scan)).toEqual(['a1'])
     }
   })
 
   it('locks all keys of a call or none', async () => {
     await using node = await StorageNode.open({ config })
-    const txn = await node.begin({ entryCountMax: 1 })
+    const txn = await node.begin({ maxEntryCount: 1 })
     await expectInvalid('keys[1]', () => txn.lock('a', 1 as never))
     expect(() => txn.lock('a', 'b')).toThrow(clientApi.TransactionTooLargeError)
     expect(await txn.commit()).toBeUndefined()
@@ -117,10 +117,10 @@ describe('arguments of the client', () => {
   it('does not drop a batch when an option of the client is undefined or 0', async () => {
     await using served = await serveTestNode()
     const pd = [served.endpoints.pd]
-    await expectInvalid('options.raw.parallelRequestsMax', () => connect({ pd, raw: { parallelRequestsMax: 0 } }))
+    await expectInvalid('options.raw.maxParallelRequests', () => connect({ pd, raw: { maxParallelRequests: 0 } }))
     await using client = await connect({
       pd,
-      raw: { parallelRequestsMax: undefined },
+      raw: { maxParallelRequests: undefined },
       grpc: { connectionsPerAddress: undefined },
     } as never)
     await client.raw.batchPut([{ key: 'a', value: 'a' }])
@@ -193,7 +193,7 @@ describe('arguments of the server and of gRPC', () => {
   })
 
   it('rejects TLS settings that would have no effect', async () => {
-    const options = { host: '127.0.0.1', port: 0, receiveBytesMax: 1024, concurrentStreamsMax: 1 }
+    const options = { host: '127.0.0.1', port: 0, maxReceiveBytes: 1024, maxConcurrentStreams: 1 }
     const serverDeps = { clock: deps.clock, methods: [], onUnexpectedError() {} }
     await expectInvalid('deps.tls', () => grpc.startRpcServer({ ...serverDeps, tls: {} } as never, options))
     await expectInvalid('options.security', () =>

@@ -88,7 +88,7 @@ class ScriptedStream implements RpcStream<BatchCommandsRequest, BatchCommandsRes
   }
 }
 
-const inFlightMax = 4
+const maxInFlight = 4
 /** A command with this id is refused at once. */
 const refusedId = 255
 /** The answer to this one is so large that it leaves at once. */
@@ -125,7 +125,7 @@ function open() {
       responseBatchSize: histogram,
       onUnexpectedError: (_path, error) => unexpected.push(error),
     },
-    { inFlightMax },
+    { maxInFlight },
   )
   const stream = new ScriptedStream()
   serve(stream)
@@ -230,10 +230,10 @@ describe('BatchCommands', () => {
       await stream.say(id)
       sent++
     }
-    expect(sent).toBe(inFlightMax)
+    expect(sent).toBe(maxInFlight)
     for (const id of [1, 3, 5, 7]) await finish(id)
     // All are answered into the full buffer, and still nothing more is read.
-    expect(stream.answered).toHaveLength(inFlightMax)
+    expect(stream.answered).toHaveLength(maxInFlight)
     expect(stream.isPaused).toBe(true)
     await stream.drain()
     expect(stream.isPaused).toBe(false)

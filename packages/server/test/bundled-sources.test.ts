@@ -7,19 +7,19 @@ import { findBundledSources } from '../src/bundled-sources.ts'
 
 it('names file and line of a function that was bundled', async () => {
   const { lineTable } = await import(new URL('../../stratakv/line-table.mjs', import.meta.url).href)
-  const folder = await mkdtemp(join(tmpdir(), 'stratakv-bundle-'))
+  const directory = await mkdtemp(join(tmpdir(), 'stratakv-bundle-'))
   try {
     await writeFile(
-      join(folder, 'first.ts'),
+      join(directory, 'first.ts'),
       'export interface Gone {\n  a: 1\n}\n\nexport function first(): number {\n  return 1\n}\n',
     )
     await writeFile(
-      join(folder, 'main.ts'),
+      join(directory, 'main.ts'),
       "import { first } from './first.ts'\n\nclass Second {\n  // Gone too.\n  #field: number = first()\n\n  method(): number {\n    return this.#field\n  }\n}\nconsole.log(new Second().method())\n",
     )
-    const file = join(folder, 'out.js')
+    const file = join(directory, 'out.js')
     const { outputFiles } = await build({
-      entryPoints: [join(folder, 'main.ts')],
+      entryPoints: [join(directory, 'main.ts')],
       outfile: file,
       bundle: true,
       format: 'esm',
@@ -40,8 +40,8 @@ it('names file and line of a function that was bundled', async () => {
     expect(locate({ name: 'method', file, line: lineOf('method() {') })).toMatchObject({ line: 7 })
     const other = { name: 'read', file: 'node:fs', line: 3 }
     expect(locate(other)).toBe(other)
-    expect(await findBundledSources(join(folder, 'main.ts'))).toBeUndefined()
+    expect(await findBundledSources(join(directory, 'main.ts'))).toBeUndefined()
   } finally {
-    await rm(folder, { recursive: true })
+    await rm(directory, { recursive: true })
   }
 })

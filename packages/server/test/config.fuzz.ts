@@ -24,7 +24,7 @@ function wholeFile(dotted: boolean): string {
 export const configFileTarget: FuzzTarget<CheckedConfig> = {
   name: 'server/config-file',
   refusals: [ConfigFileError, ConfigValueError, ConfigValuesError],
-  inputBytesMax: 4096,
+  maxInputBytes: 4096,
   seeds: () => [
     bytes(wholeFile(true)),
     bytes(wholeFile(false)),
@@ -54,7 +54,7 @@ export const quantitiesTarget: FuzzTarget<Quantities> = {
   name: 'server/quantities',
   refusals: [],
   seeds: () => ['8MiB', '1.5 GB', '0', '17', '1d2h3m4.5s', '100ms', '9'.repeat(400).concat('s')].map(bytes),
-  inputBytesMax: 600,
+  maxInputBytes: 600,
   decode: (input) => ({ size: parseSize(text(input)), duration: parseDuration(text(input)) }),
   check({ size, duration }) {
     if (size !== undefined) deepStrictEqual(parseSize(formatSize(size)), size)
@@ -68,7 +68,7 @@ export const quantitiesTarget: FuzzTarget<Quantities> = {
 export const addressTarget: FuzzTarget<unknown> = {
   name: 'server/addresses',
   refusals: [],
-  inputBytesMax: 300,
+  maxInputBytes: 300,
   seeds: () =>
     ['127.0.0.1:20160', '[::1]:2379', 'host.name:65535', '/pd/api/v1/stores?state=0', '//', '/a%2Fb'].map(bytes),
   decode: (input) => ({ address: parseAddress(text(input)), target: parseTarget(text(input))?.pathname }),

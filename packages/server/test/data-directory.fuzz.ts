@@ -7,7 +7,7 @@ const bytes = (text: string) => new TextEncoder().encode(text)
 export const markerTarget: FuzzTarget<MarkerReading> = {
   name: 'server/marker',
   refusals: [],
-  inputBytesMax: 4096,
+  maxInputBytes: 4096,
   seeds: () => [
     bytes('{"product":"stratakv","format":1,"engine":"level"}\n'),
     bytes(

@@ -131,7 +131,7 @@ describe('openDataDirectory', () => {
       }
       const file = await disk.open('/node/STRATAKV', 'read')
       expect(await file.sizeBytes()).toBe(marker.length)
-      // As the message of a damaged one says: the right line brings the folder back.
+      // As the message of a damaged one says: the right line brings the directory back.
       const line = /this line will do too: (.*)$/.exec(String(await failure(openOn(disk, '/node'))))?.[1]
       await write(disk, '/node/STRATAKV', `${line ?? '{"product":"stratakv","format":1,"engine":"level"}'}\n`)
       await (await openOn(disk, '/node')).release()
@@ -180,8 +180,8 @@ describe('a node on a real folder', () => {
     return new TextDecoder().decode(value)
   }
 
-  async function nodeWith(folder: string, value: string): Promise<void> {
-    await using node = await StorageNode.open({ dataDir: folder })
+  async function nodeWith(directory: string, value: string): Promise<void> {
+    await using node = await StorageNode.open({ dataDir: directory })
     await put(node, value)
   }
 
@@ -257,8 +257,8 @@ describe('a node on a real folder', () => {
 
   it('is refused when the manifest of the engine is damaged, naming it and what to do', async () => {
     await nodeWith(dataDir, 'safe')
-    const folder = join(dataDir, 'kv')
-    const manifest = join(folder, (await readdir(folder)).find((name) => name.startsWith('MANIFEST'))!)
+    const directory = join(dataDir, 'kv')
+    const manifest = join(directory, (await readdir(directory)).find((name) => name.startsWith('MANIFEST'))!)
     const whole = await readFile(manifest)
     await writeFile(
       manifest,
@@ -271,11 +271,11 @@ describe('a node on a real folder', () => {
     await nodeWith(dataDir, 'safe')
     // The next start makes a table of the log.
     await (await StorageNode.open({ dataDir })).close()
-    const folder = join(dataDir, 'kv')
-    const table = (await readdir(folder)).find((name) => name.endsWith('.ldb'))!
-    await rename(join(folder, table), join(parent, table))
+    const directory = join(dataDir, 'kv')
+    const table = (await readdir(directory)).find((name) => name.endsWith('.ldb'))!
+    await rename(join(directory, table), join(parent, table))
     await refuses(EngineCorruptionError, new RegExp(`${table} is corrupted`), () =>
-      rename(join(parent, table), join(folder, table)),
+      rename(join(parent, table), join(directory, table)),
     )
   })
 
@@ -297,10 +297,10 @@ describe('a node on a real folder', () => {
       error: (text, fields) => logged.push(`${text} ${JSON.stringify(fields)}`),
     }
     await using served = await serveTestNode({}, { dataDir, logger })
-    const folder = join(dataDir, 'kv')
-    const tables = (await readdir(folder)).filter((name) => name.endsWith('.ldb'))
+    const directory = join(dataDir, 'kv')
+    const tables = (await readdir(directory)).filter((name) => name.endsWith('.ldb'))
     for (const name of tables) {
-      const file = await open(join(folder, name), 'r+')
+      const file = await open(join(directory, name), 'r+')
       const { size } = await file.stat()
       // A stretch in the middle of a large table: the index is at the end. LevelDB maps it into memory and trusts it, so that damage there ends the process.
       if (size > KiB(64)) await file.write(new Uint8Array(size >> 2).fill(0xff), 0, size >> 2, size >> 1)

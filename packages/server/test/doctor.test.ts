@@ -19,7 +19,7 @@ import { createChecksum, createKernels } from '@stratakv/wasm'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { anyPorts, bytes } from './support/test-node.ts'
 
-/** A node's folder with raw keys in tables, and transactions in all forms; copied for each test. */
+/** A node's directory with raw keys in tables, and transactions in all forms; copied for each test. */
 let parent: string
 let healthy: string
 let dataDir: string
@@ -83,10 +83,10 @@ const examine = (
   )
 const codes = async (repair = false) => (await examine({ repair })).findings.map(({ code }) => code)
 
-/** Every file of a folder with its bytes, to show that nothing has changed. */
-async function content(folder: string): Promise<Map<string, string>> {
+/** Every file of a directory with its bytes, to show that nothing has changed. */
+async function content(directory: string): Promise<Map<string, string>> {
   const found = new Map<string, string>()
-  for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {
+  for (const entry of await readdir(directory, { recursive: true, withFileTypes: true })) {
     const path = join(entry.parentPath, entry.name)
     if (entry.isFile() && entry.name !== 'LOCK') found.set(path, (await readFile(path)).toString('base64'))
   }
@@ -228,15 +228,15 @@ describe('a Raft log that ends before the data', () => {
 
   /** As if the file's last page had not come to the disk: what is left of the log is whole by itself. */
   async function cutLog(): Promise<void> {
-    const folder = join(dataDir, 'raft-engine')
-    const name = (await readdir(folder))
+    const directory = join(dataDir, 'raft-engine')
+    const name = (await readdir(directory))
       .filter((file) => file.endsWith('.raftlog'))
       .sort()
       .at(-1)!
-    const file = await readFile(join(folder, name))
+    const file = await readFile(join(directory, name))
     let end = file.length
     while (file[end - 1] === 0) end--
-    await writeFile(join(folder, name), file.subarray(0, end - 500))
+    await writeFile(join(directory, name), file.subarray(0, end - 500))
   }
 
   beforeEach(async () => {
@@ -293,9 +293,9 @@ describe('folders that do not belong together', () => {
 
   it('are written down by --repair when all were exchanged', async () => {
     const other = await otherNode()
-    for (const folder of ['kv', 'pd', 'raft-engine']) {
-      await rm(join(dataDir, folder), { recursive: true })
-      await rename(join(other, folder), join(dataDir, folder))
+    for (const directory of ['kv', 'pd', 'raft-engine']) {
+      await rm(join(dataDir, directory), { recursive: true })
+      await rename(join(other, directory), join(dataDir, directory))
     }
     expect(await codes()).toEqual(['CLUSTER_MISMATCH'])
     await expect(StorageNode.open({ dataDir })).rejects.toThrow(/is that of cluster/)
@@ -305,11 +305,11 @@ describe('folders that do not belong together', () => {
   })
 
   it('are missed when they are gone', async () => {
-    for (const folder of ['kv', 'pd']) {
-      await rename(join(dataDir, folder), join(parent, 'aside'))
+    for (const directory of ['kv', 'pd']) {
+      await rename(join(dataDir, directory), join(parent, 'aside'))
       const { findings } = await examine()
-      expect(findings).toMatchObject([{ code: 'FOLDER_MISSING', place: join(dataDir, folder) }])
-      await rename(join(parent, 'aside'), join(dataDir, folder))
+      expect(findings).toMatchObject([{ code: 'FOLDER_MISSING', place: join(dataDir, directory) }])
+      await rename(join(parent, 'aside'), join(dataDir, directory))
     }
   })
 })

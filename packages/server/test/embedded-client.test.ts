@@ -63,7 +63,7 @@ describe('a node in its own process', () => {
         startKey: bytes(''),
         endKey: bytes(''),
         maxVersion: 2n ** 63n,
-        limitCount: 0,
+        limit: 0,
       })
       expect(locks).toEqual([])
     } finally {

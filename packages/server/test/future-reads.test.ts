@@ -36,7 +36,7 @@ const readers: Record<string, (version: Timestamp) => unknown> = {
       maxVersion,
       startKey: key,
       endKey: emptyBytes,
-      limitCount: 1,
+      limit: 1,
     }),
   'replica read': (readTs) => world.node.storage.replicaReadGuard.check({ readTs, ranges: [] }),
 }

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { type Config, StorageNode } from '@stratakv/server'
 import { expect, it } from 'vitest'
-import { certificateFolder, createAuthority } from '../../grpc/test/certificates.ts'
+import { certificateDirectory, createAuthority } from '../../grpc/test/certificates.ts'
 import { callHttp } from '../src/pd-http/http-call.ts'
 
 /** An address of this machine that nobody listened on a moment ago. The nodes have to know each other's before they listen. */
@@ -17,13 +17,13 @@ async function freeAddress(): Promise<string> {
 }
 
 it('three nodes with the same list are a cluster, which goes on when the one that leads has ended; all over TLS', async () => {
-  const folder = await certificateFolder()
+  const directory = await certificateDirectory()
   const authority = await createAuthority('joined nodes')
   const own = await authority.issue({ name: 'node' })
   const security = {
-    caPath: await folder.write('ca.pem', authority.cert),
-    certPath: await folder.write('node.pem', own.cert),
-    keyPath: await folder.write('node.key', own.key),
+    caPath: await directory.write('ca.pem', authority.cert),
+    certPath: await directory.write('node.pem', own.cert),
+    keyPath: await directory.write('node.key', own.key),
   }
   const join = await Promise.all([freeAddress(), freeAddress(), freeAddress()])
   const start = async (address: string) => {
@@ -64,6 +64,6 @@ it('three nodes with the same list are a cluster, which goes on when the one tha
     for (const { node } of others) expect(await node.placementDriver.timestamps(1)).toBeGreaterThan(before)
   } finally {
     await Promise.all(nodes.map(({ node }) => node.close()))
-    await folder.remove()
+    await directory.remove()
   }
 }, 60_000)

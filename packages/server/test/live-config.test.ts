@@ -7,11 +7,11 @@ import { ConfigChangeError, ConfigNotSavedError, LiveConfig, onlineKeys } from '
 import { defaultConfig } from '../src/index.ts'
 import { serveTestNode } from './support/test-node.ts'
 
-let folder: string
+let directory: string
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'stratakv-config-'))
+  directory = await mkdtemp(join(tmpdir(), 'stratakv-config-'))
 })
-afterEach(() => rm(folder, { recursive: true }))
+afterEach(() => rm(directory, { recursive: true }))
 
 const source = `# Our node
 [storage]
@@ -50,14 +50,14 @@ describe('a change of the configuration', () => {
   })
 
   it('says when it is not saved, and has taken effect', async () => {
-    const config = new LiveConfig(defaultConfig(), savingTo(join(folder, 'missing.toml')))
+    const config = new LiveConfig(defaultConfig(), savingTo(join(directory, 'missing.toml')))
     const change = config.change({ 'pessimistic-txn.pipelined': false })
     await expect(change).rejects.toThrow(ConfigNotSavedError)
     expect(config.current['pessimistic-txn.pipelined']).toBe(false)
   })
 
   it('leaves all else in the file as it is', async () => {
-    const path = join(folder, 'node.toml')
+    const path = join(directory, 'node.toml')
     await writeFile(path, source)
     const config = new LiveConfig(defaultConfig(), savingTo(path))
     await Promise.all([
@@ -72,7 +72,7 @@ describe('a change of the configuration', () => {
         )
         .replace('# a fast disk\n', '# a fast disk\nreserve-space = "1GiB"\n'),
     )
-    expect(await readdir(folder)).toEqual(['node.toml'])
+    expect(await readdir(directory)).toEqual(['node.toml'])
   })
 
   it('begins a file that has no such table', () => {
@@ -82,7 +82,7 @@ describe('a change of the configuration', () => {
 })
 
 it('POST /config changes a node and its file', async () => {
-  const configFile = join(folder, 'node.toml')
+  const configFile = join(directory, 'node.toml')
   await writeFile(configFile, source)
   await using served = await serveTestNode({}, { configFile })
   const url = `http://${served.endpoints.status}/config`

@@ -15,8 +15,8 @@ async function ask(handle: HttpHandler, body: string, method = 'POST', path = '/
 }
 
 it('changes what a running node logs', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'log-level-'))
-  const path = join(folder, 'log')
+  const directory = await mkdtemp(join(tmpdir(), 'log-level-'))
+  const path = join(directory, 'log')
   const fd = openSync(path, 'w')
   const logger = pinoLogger({ clock: simulatedClock() }, { level: 'info', format: 'text', output: { fd } })
   const handle = logLevelHttp(logger, () => undefined)
@@ -31,7 +31,7 @@ it('changes what a running node logs', async () => {
   logger.warn('third')
   expect(readFileSync(path, 'utf8')).toMatch(/^\[.*\[DEBUG\].*\[second\]\n$/)
   closeSync(fd)
-  await rm(folder, { recursive: true })
+  await rm(directory, { recursive: true })
 })
 
 it('says when the logger of the program around the node has no level', async () => {

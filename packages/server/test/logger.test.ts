@@ -8,11 +8,11 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { expiredBackups } from '../src/log/log-file.ts'
 import { logTime, textLine } from '../src/log/log-line.ts'
 
-let folder: string
+let directory: string
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'log-'))
+  directory = await mkdtemp(join(tmpdir(), 'log-'))
 })
-afterEach(() => rm(folder, { recursive: true }))
+afterEach(() => rm(directory, { recursive: true }))
 
 const startMs = Date.UTC(2026, 10, 25, 22, 28, 14, 123)
 const clock = simulatedClock({ unixMs: startMs })
@@ -20,7 +20,7 @@ const timePattern = String.raw`\d{4}/\d\d/\d\d \d\d:\d\d:\d\d\.\d{3} [+-]\d\d:\d
 
 describe('pinoLogger', () => {
   it.each(['json', 'text'] as const)("has written TiKV's line when the call returns (%s)", async (format) => {
-    const path = join(folder, 'log')
+    const path = join(directory, 'log')
     const fd = openSync(path, 'w')
     const logger = pinoLogger({ clock }, { level: 'info', format, output: { fd } })
     logger.debug('not asked for')
@@ -71,18 +71,18 @@ describe('a text line', () => {
 })
 
 describe('a log file', () => {
-  const path = () => join(folder, 'logs', 'tikv.log')
-  const fileLogger = (limits: Partial<{ sizeBytesMax: number; daysMax: number; backupCountMax: number }>) =>
+  const path = () => join(directory, 'logs', 'tikv.log')
+  const fileLogger = (limits: Partial<{ maxSizeBytes: number; maxDays: number; maxBackupCount: number }>) =>
     pinoLogger(
       { clock },
       {
         level: 'info',
         format: 'text',
-        output: { path: path(), sizeBytesMax: 0, daysMax: 0, backupCountMax: 0, ...limits },
+        output: { path: path(), maxSizeBytes: 0, maxDays: 0, maxBackupCount: 0, ...limits },
       },
     )
   const lines = (name: string) =>
-    readFileSync(join(folder, 'logs', name), 'utf8')
+    readFileSync(join(directory, 'logs', name), 'utf8')
       .trimEnd()
       .split('\n')
 
@@ -93,9 +93,9 @@ describe('a log file', () => {
   })
 
   it('is put aside under its time before it would pass its size; no line is lost or cut', () => {
-    const logger = fileLogger({ sizeBytesMax: 300 })
+    const logger = fileLogger({ maxSizeBytes: 300 })
     for (let index = 0; index < 40; index++) logger.info(`line ${index}`)
-    const names = readdirSync(join(folder, 'logs'))
+    const names = readdirSync(join(directory, 'logs'))
     expect(names.length).toBeGreaterThan(5)
     for (const name of names) expect(name).toMatch(/^tikv(-2026-11-25T22-28-14\.\d{3})?\.log$/)
     const said = names
@@ -106,24 +106,24 @@ describe('a log file', () => {
   })
 
   it('counts what an earlier run wrote, and lets a longer line in whole', () => {
-    fileLogger({ sizeBytesMax: 300 }).info('x'.repeat(1000))
-    fileLogger({ sizeBytesMax: 300 }).info('next')
+    fileLogger({ maxSizeBytes: 300 }).info('x'.repeat(1000))
+    fileLogger({ maxSizeBytes: 300 }).info('next')
     expect(lines('tikv.log')).toHaveLength(1)
-    expect(readdirSync(join(folder, 'logs'))).toHaveLength(2)
+    expect(readdirSync(join(directory, 'logs'))).toHaveLength(2)
   })
 
   it('leaves as many files aside as it may', () => {
-    const logger = fileLogger({ sizeBytesMax: 200, backupCountMax: 2 })
+    const logger = fileLogger({ maxSizeBytes: 200, maxBackupCount: 2 })
     for (let index = 0; index < 20; index++) logger.info(`line ${index}`)
-    expect(readdirSync(join(folder, 'logs'))).toHaveLength(3)
+    expect(readdirSync(join(directory, 'logs'))).toHaveLength(3)
   })
 
   it('goes on when it cannot be put aside, and anew when it can', () => {
-    const logger = fileLogger({ sizeBytesMax: 200 })
+    const logger = fileLogger({ maxSizeBytes: 200 })
     logger.info('first')
-    const [logs, moved] = [join(folder, 'logs'), join(folder, 'moved')]
+    const [logs, moved] = [join(directory, 'logs'), join(directory, 'moved')]
     renameSync(logs, moved)
-    // Where its folder was there is a file now: there is nothing to rename, and no way to make a new one.
+    // Where its directory was there is a file now: there is nothing to rename, and no way to make a new one.
     writeFileSync(logs, '')
     for (let index = 0; index < 10; index++) logger.info(`line ${index}`)
     expect(readFileSync(join(moved, 'tikv.log'), 'utf8').trimEnd().split('\n')).toHaveLength(11)
@@ -135,7 +135,7 @@ describe('a log file', () => {
   })
 
   it('that cannot be opened is named, with its key', () => {
-    writeFileSync(join(folder, 'logs'), 'a file where the folder should be')
+    writeFileSync(join(directory, 'logs'), 'a file where the folder should be')
     expect(() => fileLogger({})).toThrow(LogFileError)
     expect(() => fileLogger({})).toThrow(/log\.file\.filename: .*tikv\.log cannot be written: E/)
   })
@@ -150,8 +150,8 @@ describe('a log file', () => {
       'tikv-notes.log',
       'other-2020-01-01T00-00-00.000.log',
     ]
-    const expired = (daysMax: number, backupCountMax: number) =>
-      expiredBackups(files, { path: '/logs/tikv.log', sizeBytesMax: 0, daysMax, backupCountMax }, startMs)
+    const expired = (maxDays: number, maxBackupCount: number) =>
+      expiredBackups(files, { path: '/logs/tikv.log', maxSizeBytes: 0, maxDays, maxBackupCount }, startMs)
     expect(expired(0, 0)).toEqual([])
     expect(expired(3, 0)).toEqual(['tikv-2026-11-20T00-00-00.000.log'])
     expect(expired(0, 1)).toEqual(['tikv-2026-11-24T00-00-00.000.log', 'tikv-2026-11-20T00-00-00.000.log'])

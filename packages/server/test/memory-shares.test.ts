@@ -14,17 +14,17 @@ describe('the shares of memory-usage-limit', () => {
     const shares = sharesOf({}, GiB(16))
     expect(shares.limitBytes).toBe(GiB(12))
     expect(sharesOf({ config: { 'memory-usage-limit': GiB(1) } }, GiB(16)).limitBytes).toBe(GiB(1))
-    expect(shares.answersBytesMax).toBe(MiB(256))
+    expect(shares.maxAnswersBytes).toBe(MiB(256))
   })
 
   it('always leave room for one list and one reply, however small the machine', () => {
-    expect(sharesOf({}, MiB(256)).answersBytesMax).toBe(MiB(128))
+    expect(sharesOf({}, MiB(256)).maxAnswersBytes).toBe(MiB(128))
   })
 
   it('have room for a record cache, but not beside the memory engine', () => {
-    expect(sharesOf({}, GiB(16)).recordCacheBytesMax).toBe(MiB(64))
-    expect(sharesOf({}, MiB(256)).recordCacheBytesMax).toBe(MiB(32))
-    expect(sharesOf({ config: { 'storage.engine': 'memory' } }, GiB(16)).recordCacheBytesMax).toBe(0)
+    expect(sharesOf({}, GiB(16)).maxRecordCacheBytes).toBe(MiB(64))
+    expect(sharesOf({}, MiB(256)).maxRecordCacheBytes).toBe(MiB(32))
+    expect(sharesOf({ config: { 'storage.engine': 'memory' } }, GiB(16)).maxRecordCacheBytes).toBe(0)
   })
 
   it('refuse a limit below what the fixed parts take, naming what to change', () => {

@@ -15,7 +15,7 @@ afterEach(() => rm(parent, { recursive: true }))
 
 const open = (config: Partial<Config> = {}) => StorageNode.open({ dataDir, config })
 const text = (value: Uint8Array | undefined) => new TextDecoder().decode(value)
-const folders = async () => (await readdir(dataDir)).sort()
+const directories = async () => (await readdir(dataDir)).sort()
 const parts = async () => JSON.parse(await readFile(join(dataDir, 'STRATAKV'), 'utf8')).parts
 
 describe('the Raft log of a node', () => {
@@ -24,17 +24,17 @@ describe('the Raft log of a node', () => {
       await using node = await open()
       await node.raw.put('a', '1')
     }
-    expect(await folders()).toEqual(['LOCK', 'STRATAKV', 'kv', 'pd', 'raft-engine', 'snap'])
+    expect(await directories()).toEqual(['LOCK', 'STRATAKV', 'kv', 'pd', 'raft-engine', 'snap'])
     {
       await using node = await open({ 'raft-engine.enable': false })
       expect(text(await node.raw.get('a'))).toBe('1')
       await node.raw.put('b', '2')
     }
-    expect(await folders()).toEqual(['LOCK', 'STRATAKV', 'kv', 'pd', 'raft', 'snap'])
+    expect(await directories()).toEqual(['LOCK', 'STRATAKV', 'kv', 'pd', 'raft', 'snap'])
     expect(await parts()).toEqual(['kv', 'pd', 'raft'])
     await using node = await open()
     expect([text(await node.raw.get('a')), text(await node.raw.get('b'))]).toEqual(['1', '2'])
-    expect(await folders()).toEqual(['LOCK', 'STRATAKV', 'kv', 'pd', 'raft-engine', 'snap'])
+    expect(await directories()).toEqual(['LOCK', 'STRATAKV', 'kv', 'pd', 'raft-engine', 'snap'])
   })
 
   it('may lie elsewhere', async () => {
@@ -43,7 +43,7 @@ describe('the Raft log of a node', () => {
       await using node = await open(config)
       await node.raw.put('a', '1')
     }
-    expect(await folders()).toEqual(['LOCK', 'STRATAKV', 'kv', 'pd', 'snap'])
+    expect(await directories()).toEqual(['LOCK', 'STRATAKV', 'kv', 'pd', 'snap'])
     // Forgotten, it is missed before anything is made in its place.
     await expect(open()).rejects.toThrow(/raft-engine is gone/)
     await using node = await open(config)
@@ -54,6 +54,6 @@ describe('the Raft log of a node', () => {
     await (await open()).close()
     await rm(join(dataDir, 'raft-engine'), { recursive: true })
     await expect(open()).rejects.toMatchObject({ code: 'SERVER_DATA_DIRECTORY_INCOMPLETE' })
-    expect(await folders()).toEqual(['LOCK', 'STRATAKV', 'kv', 'pd', 'snap'])
+    expect(await directories()).toEqual(['LOCK', 'STRATAKV', 'kv', 'pd', 'snap'])
   })
 })

@@ -8,7 +8,7 @@ import { openRecordCache } from '@stratakv/mvcc'
 import { describe, expect, it } from 'vitest'
 
 async function open(path: string) {
-  return openRecordCache({ engine: await openLevelEngine({ path }), telemetry: noTelemetry() }, { bytesMax: KiB(256) })
+  return openRecordCache({ engine: await openLevelEngine({ path }), telemetry: noTelemetry() }, { maxBytes: KiB(256) })
 }
 
 // A node on disk puts these two together. The cache alone is tested in its own package.

@@ -57,8 +57,8 @@ it('PUT /log-level changes what a store logs', async () => {
 })
 
 it('PUT /config/reload takes what has changed in the file, as far as that is possible', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'stratakv-reload-'))
-  const configFile = join(folder, 'stratakv.toml')
+  const directory = await mkdtemp(join(tmpdir(), 'stratakv-reload-'))
+  const configFile = join(directory, 'stratakv.toml')
   await writeFile(configFile, '')
   await using served = await serveTestNode(anyPorts, { configFile })
   const { status } = served.endpoints
@@ -71,7 +71,7 @@ it('PUT /config/reload takes what has changed in the file, as far as that is pos
   const [code, text] = await ask(status, 'PUT', '/config/reload')
   expect([code, text]).toEqual([500, expect.stringMatching(/^failed to update, error: .*pipelined/)])
   expect(served.node.config['pessimistic-txn.pipelined']).toBe(false)
-  await rm(folder, { recursive: true })
+  await rm(directory, { recursive: true })
 })
 
 it('PUT /config/reload needs a file', async () => {

@@ -9,8 +9,8 @@ import { ConfigValueError, type Endpoints, StorageNode } from '@stratakv/server'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import {
   type Authority,
-  type CertificateFolder,
-  certificateFolder,
+  type CertificateDirectory,
+  certificateDirectory,
   createAuthority,
 } from '../../grpc/test/certificates.ts'
 
@@ -23,7 +23,7 @@ const anyPorts = {
   'embedded-pd.addr': '127.0.0.1:0',
 } as const
 
-let folder: CertificateFolder
+let directory: CertificateDirectory
 let authority: Authority
 let node: StorageNode
 let endpoints: Endpoints
@@ -31,28 +31,28 @@ let server: { 'security.ca-path': string; 'security.cert-path': string; 'securit
 let client: { caPath: string; certPath: string; keyPath: string; cert: string; key: string }
 
 beforeAll(async () => {
-  folder = await certificateFolder()
+  directory = await certificateDirectory()
   authority = await createAuthority('node test')
-  const caPath = await folder.write('ca.pem', authority.cert)
+  const caPath = await directory.write('ca.pem', authority.cert)
   const own = await authority.issue({ name: 'node' })
   server = {
     'security.ca-path': caPath,
-    'security.cert-path': await folder.write('node.pem', own.cert),
-    'security.key-path': await folder.write('node.key', own.key),
+    'security.cert-path': await directory.write('node.pem', own.cert),
+    'security.key-path': await directory.write('node.key', own.key),
   }
   const theirs = await authority.issue({ name: 'app' })
   client = {
     ...theirs,
     caPath,
-    certPath: await folder.write('app.pem', theirs.cert),
-    keyPath: await folder.write('app.key', theirs.key),
+    certPath: await directory.write('app.pem', theirs.cert),
+    keyPath: await directory.write('app.key', theirs.key),
   }
   node = await StorageNode.open({ config: { ...anyPorts, ...server, 'security.cert-allowed-cn': ['app'] } })
   endpoints = await node.serve()
 })
 afterAll(async () => {
   await node.close()
-  await folder.remove()
+  await directory.remove()
 })
 
 function get(address: string, path: string, own: object): Promise<{ status: number | undefined; text: string }> {
@@ -108,8 +108,8 @@ describe('a node with security.*', () => {
     await expect(get(endpoints.pd, '/pd/api/v1/members', other)).rejects.toThrow()
     const security = {
       caPath: client.caPath,
-      certPath: await folder.write('other.pem', other.cert),
-      keyPath: await folder.write('other.key', other.key),
+      certPath: await directory.write('other.pem', other.cert),
+      keyPath: await directory.write('other.key', other.key),
     }
     const rpc = grpcRpc({ clock, random }, { security })
     await expect(rpc.unary(endpoints.pd, pdMethods.getMembers, { header: undefined })).rejects.toThrow()
@@ -140,7 +140,7 @@ describe('a node with security.*', () => {
       { config: { 'security.cert-path': server['security.cert-path'] }, error: ConfigValueError },
       { config: { 'security.ca-path': server['security.ca-path'] }, error: ConfigValueError },
       { config: { 'security.cert-allowed-cn': ['app'] }, error: ConfigValueError },
-      { config: { ...server, 'security.key-path': folder.path('missing.key') }, error: SecurityFilesError },
+      { config: { ...server, 'security.key-path': directory.path('missing.key') }, error: SecurityFilesError },
     ]
     for (const { config, error } of refused) {
       const start = async () => {

@@ -94,8 +94,8 @@ export class CommandAdmission {
   }
 
   #refusalOf({ purpose }: Admitted, priority: 'normal' | 'high'): AdmissionRefusal | undefined {
-    const { pendingCommandCountMax, pendingWriteThresholdBytes } = this.#options
-    if (this.#pendingCount >= pendingCommandCountMax) return { retryAfterMs: 0 }
+    const { maxPendingCommandCount, pendingWriteThresholdBytes } = this.#options
+    if (this.#pendingCount >= maxPendingCommandCount) return { retryAfterMs: 0 }
     if (priority === 'high') return undefined
     if (this.#pendingBytes >= pendingWriteThresholdBytes) return { retryAfterMs: 0 }
     if (purpose === 'release') return undefined

@@ -32,7 +32,7 @@ export interface CommandSchedulerOptions {
    */
   readonly pendingWriteThresholdBytes: number
   /** Greatest number of commands in flight. Commands of high priority count too, and are refused at this limit. */
-  readonly pendingCommandCountMax: number
+  readonly maxPendingCommandCount: number
   /** `storage.max-key-size`. */
   readonly maxKeyBytes: number
   /** `raftstore.raft-entry-max-size`: a larger write is refused before it is charged. The Kv may refuse smaller ones as well. */
@@ -76,7 +76,7 @@ export const commandSchedulerDepsCheck = is.having<CommandSchedulerDeps>({
 export const commandSchedulerOptionsCheck = is.having<CommandSchedulerOptions>({
   latchSlotCount: is.number(1),
   pendingWriteThresholdBytes: is.nonNegative,
-  pendingCommandCountMax: is.nonNegative,
+  maxPendingCommandCount: is.nonNegative,
   maxKeyBytes: is.nonNegative,
   raftEntryMaxBytes: is.nonNegative,
 })

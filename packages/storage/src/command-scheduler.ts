@@ -44,8 +44,8 @@ const estimateMarginBytes = MiB(64)
 /** Heap that a running command needs for each key, however short. Measured with rollbacks. */
 const heapBytesPerKey = 1024
 /** Heap for all running commands, whatever their priority: about 500,000 keys. Small commands are limited by their number instead. */
-const heapBytesMax = MiB(512)
-const smallHeapBytesMax = 64 * heapBytesPerKey
+const maxHeapBytes = MiB(512)
+const maxSmallHeapBytes = 64 * heapBytesPerKey
 
 const defaultDeadlineMs = 24 * 60 * 60 * 1000
 
@@ -230,10 +230,10 @@ export class CommandScheduler {
       return Promise.reject(new RaftEntryTooLargeError(work.kv.regionId, work.writeBytes, raftEntryMaxBytes))
     }
     const heapBytes = work.writeBytes + work.latchKeys.length * heapBytesPerKey
-    if (heapBytes > smallHeapBytesMax && this.#heapBytes + heapBytes > heapBytesMax) {
+    if (heapBytes > maxSmallHeapBytes && this.#heapBytes + heapBytes > maxHeapBytes) {
       return Promise.reject(
-        heapBytes > heapBytesMax
-          ? new RaftEntryTooLargeError(work.kv.regionId, heapBytes, heapBytesMax)
+        heapBytes > maxHeapBytes
+          ? new RaftEntryTooLargeError(work.kv.regionId, heapBytes, maxHeapBytes)
           : new ServerIsBusyError('scheduler is busy'),
       )
     }

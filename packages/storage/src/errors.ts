@@ -59,7 +59,7 @@ export class TtlCountMismatchError extends StrataError {
 }
 
 /**
- * The result of a scan or batch get would be larger than `replyBytesMax`. It is not cut short, because
+ * The result of a scan or batch get would be larger than `maxReplyBytes`. It is not cut short, because
  * clients take a short list for the end of the range.
  */
 export class ReplyTooLargeError extends StrataError {

@@ -69,7 +69,7 @@ export {
   GcWorker,
   type GcWorkerDeps,
   type GcWorkerOptions,
-  safePointAgeMsMax,
+  maxSafePointAgeMs,
 } from './gc/gc-worker.ts'
 export { SafePointGuard, type SafePointGuardDeps } from './gc/safe-point-guard.ts'
 export { type TtlSweepEvent, TtlSweeper, type TtlSweeperDeps } from './gc/ttl-sweeper.ts'

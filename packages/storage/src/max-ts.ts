@@ -16,11 +16,11 @@ export interface MaxTsDeps {
 }
 
 /** How far a commit timestamp may be ahead of the last timestamp seen from PD. This also bounds the commit wait. */
-const driftMax = composeTimestamp(500, 0)
+const maxDrift = composeTimestamp(500, 0)
 const requestTimeoutMs = 1000
 const retryMs = 200
 const commitWaitPollMs = 20
-const commitWaitMsMax = 2000
+const maxCommitWaitMs = 2000
 
 /**
  * `max_ts`, the highest timestamp that a store has served a read at, checked against PD in the background.
@@ -39,7 +39,7 @@ export class MaxTs {
   #issued: Timestamp = 0n
   #limit: Timestamp
   /** Half-way to the limit, so that the limit stays ahead of valid reads at four requests to PD a second. */
-  #refreshAbove: Timestamp = driftMax / 2n
+  #refreshAbove: Timestamp = maxDrift / 2n
   #request: Promise<void> | undefined
   #abandonRequest: (() => void) | undefined
   /** Set while the last request has failed. */
@@ -49,7 +49,7 @@ export class MaxTs {
   /** Without `deps`, every timestamp is trusted. */
   constructor(deps?: MaxTsDeps) {
     this.#deps = deps
-    this.#limit = deps === undefined ? maxTimestamp : driftMax
+    this.#limit = deps === undefined ? maxTimestamp : maxDrift
   }
 
   get value(): Timestamp {
@@ -74,8 +74,8 @@ export class MaxTs {
     if (timestamp > this.#value) this.#value = timestamp
     if (timestamp <= this.#issued || this.#deps === undefined) return
     this.#issued = timestamp
-    this.#limit = timestamp + driftMax
-    this.#refreshAbove = timestamp + driftMax / 2n
+    this.#limit = timestamp + maxDrift
+    this.#refreshAbove = timestamp + maxDrift / 2n
   }
 
   /** True when PD is known to have reached `timestamp`. */
@@ -87,7 +87,7 @@ export class MaxTs {
   async awaitIssued(timestamp: Timestamp): Promise<boolean> {
     if (this.#deps === undefined) return true
     const { clock } = this.#deps
-    const deadline = clock.now() + commitWaitMsMax
+    const deadline = clock.now() + maxCommitWaitMs
     for (let attempt = 0; !this.isIssued(timestamp); attempt++) {
       if (this.#isClosed || clock.now() >= deadline) return false
       // The first attempt may join a request that is older than the timestamp. The second confirms any valid one.

@@ -49,7 +49,7 @@ export interface RawBatchDeleteRequest extends RawRequest {
 export interface RawScanRequest extends RawRequest {
   readonly startKey: Uint8Array
   readonly endKey: Uint8Array
-  readonly limitCount: number
+  readonly limit: number
   /** True: all values are returned empty. */
   readonly keyOnly?: boolean
   readonly reverse?: boolean
@@ -153,7 +153,7 @@ export const rawBatchDeleteRequestCheck = is.object<RawBatchDeleteRequest>({
 export const rawScanRequestCheck = is.object<RawScanRequest>({
   startKey: is.bytes,
   endKey: is.bytes,
-  limitCount: is.nonNegative,
+  limit: is.nonNegative,
   keyOnly: is.optional(is.boolean),
   reverse: is.optional(is.boolean),
   context: requestContextCheck,

@@ -23,7 +23,7 @@ export interface RawScan {
   readonly density: VersionDensity
   readonly cf: ColumnFamily
   /** Greatest number of pairs from each range. */
-  readonly limitCount: number
+  readonly limit: number
   readonly keyOnly: boolean
   readonly reverse: boolean
   readonly nowUnixSeconds: number
@@ -37,7 +37,7 @@ export function scanRawRange(
   { start, end }: RequestRange,
   scan: RawScan,
 ): MaybePromise<readonly RawPair[]> {
-  const { apiVersion, cf, reverse, keyOnly, limitCount } = scan
+  const { apiVersion, cf, reverse, keyOnly, limit } = scan
   // In a reverse scan, an empty start means that there is no upper bound. In a forward scan, it is the smallest key.
   const first = start.length === 0 && reverse ? emptyBytes : apiVersion.encodeRawKey(start)
   const last = end.length === 0 ? emptyBytes : apiVersion.encodeRawKey(end)
@@ -51,12 +51,12 @@ export function scanRawRange(
     const pair = { key: apiVersion.decodeRawKey(storedKey), value: keyOnly ? emptyBytes : decoded.value }
     scan.budget.take(pair.key, pair.value)
     pairs.push(pair)
-    return pairs.length < limitCount
+    return pairs.length < limit
   }
   const cursor = rawRecords(apiVersion, snapshot, scan.density).iterate(cf, {
     lowerBound,
     upperBound,
-    expectedCount: limitCount,
+    expectedCount: limit,
     // The time at which a value expires is stored in the value, so values must be read to find out.
     keysOnly: keyOnly && !apiVersion.hasTtl,
   })

@@ -98,7 +98,7 @@ const rawStoreDepsCheck = is.having<RawStoreDeps>({
 const rawStoreOptionsCheck = is.having<RawStoreOptions>({
   maxKeyBytes: is.nonNegative,
   readSliceMs: is.nonNegative,
-  replyBytesMax: is.nonNegative,
+  maxReplyBytes: is.nonNegative,
   quota: is.implementing('ByteQuota', 'tryTake', 'take'),
 })
 const requestsCheck = is.arrayOf(rawGetRequestCheck)
@@ -159,8 +159,8 @@ export class RawStore {
           }
         })
       }
-      const pageCount = Math.ceil(keys.length / pageKeyCount)
-      return chain(repeatTimes(this.#slice('raw_batch_get', context), pageCount, readPage), () => pairs)
+      const pageSize = Math.ceil(keys.length / pageKeyCount)
+      return chain(repeatTimes(this.#slice('raw_batch_get', context), pageSize, readPage), () => pairs)
     })
   }
 
@@ -226,11 +226,11 @@ export class RawStore {
   /** Returns pairs within the region. Fewer than the limit means that the range, or the region, ends there. @throws ReplyTooLargeError */
   scan(request: RawScanRequest): MaybePromise<readonly RawPair[]> {
     checkArgument('request', request, rawScanRequestCheck)
-    const { context, startKey: start, endKey: end, limitCount } = request
+    const { context, startKey: start, endKey: end, limit } = request
     this.#count('raw_scan')
     this.#deps.apiVersion.checkRanges(context.apiVersion ?? 0, 'raw', 'raw_scan', [{ start, end }])
-    const scan = this.#startScan('raw_scan', request, limitCount)
-    if (limitCount <= 0) return []
+    const scan = this.#startScan('raw_scan', request, limit)
+    if (limit <= 0) return []
     return this.#readList(context, (snapshot, budget) => scanRawRange(snapshot, { start, end }, { ...scan, budget }))
   }
 
@@ -415,14 +415,14 @@ export class RawStore {
   #startScan(
     command: string,
     request: Pick<RawScanRequest, 'context' | 'cf' | 'keyOnly' | 'reverse'>,
-    limitCount: number,
+    limit: number,
   ): Omit<RawScan, 'budget'> {
     const { apiVersion } = this.#deps
     return {
       apiVersion,
       density: this.#density,
       cf: apiVersion.rawColumnFamily(request.cf ?? ''),
-      limitCount,
+      limit,
       keyOnly: request.keyOnly ?? false,
       reverse: request.reverse ?? false,
       nowUnixSeconds: this.#unixSeconds(),

@@ -10,7 +10,7 @@ export interface ReplyBudget {
 
 export interface ReplyLimits {
   /** Greatest size of one result. */
-  readonly replyBytesMax: number
+  readonly maxReplyBytes: number
   /** Memory for all results that are being put together, or are still being sent to clients. */
   readonly quota: ByteQuota
 }
@@ -22,10 +22,10 @@ const pairOverheadBytes = 16
  * Results up to this size are never refused because of other results. Otherwise clients that do not read
  * their results could lock out those that ask for little.
  */
-const smallBytesMax = KiB(64)
+const maxSmallBytes = KiB(64)
 
 /** Most bytes of values or locks in the response of one write command. A request can name a key with a large value many times. */
-export const commandReplyBytesMax = MiB(64)
+export const maxCommandReplyBytes = MiB(64)
 
 /** Estimated memory of a lock in a response. Each of its keys is an object of its own. */
 export function lockInfoBytes({ key, primary, secondaries }: LockInfo): number {
@@ -34,15 +34,15 @@ export function lockInfoBytes({ key, primary, secondaries }: LockInfo): number {
 
 /** Runs a read that puts a list together. Its memory is given back when the list is returned or the read fails. */
 export function withReplyBudget<T>(
-  { replyBytesMax, quota }: ReplyLimits,
+  { maxReplyBytes, quota }: ReplyLimits,
   read: (budget: ReplyBudget) => MaybePromise<T>,
 ): MaybePromise<T> {
   let takenBytes = 0
   const budget: ReplyBudget = {
     take(key, value, lock) {
       const pairBytes = key.length + value.length + pairOverheadBytes + (lock === undefined ? 0 : lockInfoBytes(lock))
-      if (takenBytes + pairBytes > replyBytesMax) throw new ReplyTooLargeError(replyBytesMax)
-      if (takenBytes + pairBytes <= smallBytesMax) quota.take(pairBytes)
+      if (takenBytes + pairBytes > maxReplyBytes) throw new ReplyTooLargeError(maxReplyBytes)
+      if (takenBytes + pairBytes <= maxSmallBytes) quota.take(pairBytes)
       else if (!quota.tryTake(pairBytes)) {
         throw new ServerIsBusyError(`the results of other reads have used up the ${quota.limitBytes} bytes for results`)
       }

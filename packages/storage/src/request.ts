@@ -50,7 +50,7 @@ export interface ScanRequest {
   /** Forward: exclusive upper bound. Reverse: inclusive lower bound. Empty is unbounded. */
   readonly endKey: Uint8Array
   /** Greatest number of pairs in the result, locked keys included. */
-  readonly limitCount: number
+  readonly limit: number
   readonly version: Timestamp
   /** True: all values are returned empty. */
   readonly keyOnly?: boolean
@@ -73,7 +73,7 @@ export interface ScanLockRequest {
   /** Exclusive; empty is unbounded. */
   readonly endKey: Uint8Array
   /** Greatest number of locks to return. 0: only the size of the result is limited. */
-  readonly limitCount: number
+  readonly limit: number
 }
 
 /**
@@ -133,7 +133,7 @@ export const scanRequestCheck = is.object<ScanRequest>({
   context: readContextCheck,
   startKey: is.bytes,
   endKey: is.bytes,
-  limitCount: is.nonNegative,
+  limit: is.nonNegative,
   version: is.uint64,
   keyOnly: is.optional(is.boolean),
   reverse: is.optional(is.boolean),
@@ -144,7 +144,7 @@ export const scanLockRequestCheck = is.object<ScanLockRequest>({
   maxVersion: is.uint64,
   startKey: is.bytes,
   endKey: is.bytes,
-  limitCount: is.nonNegative,
+  limit: is.nonNegative,
 })
 export const mvccGetByKeyRequestCheck = is.object<MvccGetByKeyRequest>({ context: requestContextCheck, key: is.bytes })
 export const mvccGetByStartTsRequestCheck = is.object<MvccGetByStartTsRequest>({

@@ -83,7 +83,7 @@ export interface StorageDeps {
   /** Deletes `[start, end)` (logical keys) from the engine of this store only, without Raft. */
   destroyRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<void>
   /**
-   * Memory for the results of scans and batch gets, at least `replyBytesMax`. While it is used up, reads with
+   * Memory for the results of scans and batch gets, at least `maxReplyBytes`. While it is used up, reads with
    * long results are refused with ServerIsBusy. Whoever sends the results to clients should take from the
    * same quota until they are read. Absent: 256 MiB for this storage alone.
    */
@@ -107,14 +107,14 @@ export interface StorageOptions {
    */
   readonly pendingWriteThresholdBytes: number
   /** Greatest number of commands in flight, however small they are. TiKV has no such limit. */
-  readonly pendingCommandCountMax: number
+  readonly maxPendingCommandCount: number
   /** `raftstore.raft-entry-max-size`. */
   readonly raftEntryMaxBytes: number
   /**
    * Greatest size of the result of one scan or batch get: its keys, its values and 16 bytes for each pair.
    * TiKV has no such limit; there gRPC refuses to send the result.
    */
-  readonly replyBytesMax: number
+  readonly maxReplyBytes: number
   /** How long a read may run on the event loop before it pauses for others. TiKV has threads for reads instead. */
   readonly readSliceMs: number
   /** `pessimistic-txn.*`. Read anew for each request, so the owner of this object may change it at any time. */
@@ -133,11 +133,11 @@ export const defaultStorageOptions: StorageOptions = {
   maxKeyBytes: KiB(8),
   latchSlotCount: 524_288,
   pendingWriteThresholdBytes: MiB(100),
-  pendingCommandCountMax: 65_536,
+  maxPendingCommandCount: 65_536,
   raftEntryMaxBytes: MiB(8),
-  replyBytesMax: MiB(64),
+  maxReplyBytes: MiB(64),
   readSliceMs: 5,
-  pessimisticLocks: { pipelined: true, inMemory: true, waitMsMax: 1_000 },
+  pessimisticLocks: { pipelined: true, inMemory: true, maxWaitMs: 1_000 },
   rawTimestamps: defaultTimestampStockOptions,
 }
 
@@ -165,9 +165,9 @@ const storageOptionsCheck = is.object<StorageOptions>({
   maxKeyBytes: is.nonNegative,
   latchSlotCount: is.number(1),
   pendingWriteThresholdBytes: is.nonNegative,
-  pendingCommandCountMax: is.nonNegative,
+  maxPendingCommandCount: is.nonNegative,
   raftEntryMaxBytes: is.nonNegative,
-  replyBytesMax: is.nonNegative,
+  maxReplyBytes: is.nonNegative,
   readSliceMs: is.nonNegative,
   pessimisticLocks: pessimisticLockOptionsCheck,
   rawTimestamps: timestampStockOptionsCheck,

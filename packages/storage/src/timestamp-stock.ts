@@ -20,22 +20,22 @@ export interface TimestampStockOptions {
   /** `causal-ts.alloc-ahead-buffer`: a stock should last for this long without the placement driver. It is not used any longer. */
   readonly aheadMs: number
   /** `causal-ts.renew-batch-min-size` and `causal-ts.renew-batch-max-size`: limits of the number of timestamps in one stock. */
-  readonly countMin: number
-  readonly countMax: number
+  readonly minCount: number
+  readonly maxCount: number
 }
 
 /** TiKV's values. TiKV 6.1 has only the first and the third as settings; the other two are from 6.5. */
 export const defaultTimestampStockOptions: TimestampStockOptions = {
   renewIntervalMs: 100,
   aheadMs: 3_000,
-  countMin: 100,
-  countMax: 8_192,
+  minCount: 100,
+  maxCount: 8_192,
 }
 
 /** When the placement driver has not answered after this time, those who wait for timestamps are refused. */
-const answerMsMax = 1_000
+const maxAnswerMs = 1_000
 /** How often to ask again when an answer is of no use, because `startAbove` was called meanwhile. */
-const requestCountMax = 3
+const maxRequestCount = 3
 const refusal = 'no timestamps from the placement driver'
 
 /**
@@ -55,7 +55,7 @@ export class TimestampStock {
   #waitingCount = 0
 
   constructor(deps: TimestampStockDeps, options: TimestampStockOptions) {
-    assert(options.countMin >= 1 && options.countMin <= options.countMax, 'the limits of a stock are in order')
+    assert(options.minCount >= 1 && options.minCount <= options.maxCount, 'the limits of a stock are in order')
     this.#deps = deps
     this.#options = options
   }
@@ -100,7 +100,7 @@ export class TimestampStock {
   #startFetch(): Promise<void> {
     let late: Timer | undefined
     const lateness = new Promise<never>((_, reject) => {
-      late = this.#deps.clock.after(answerMsMax, () => reject(new ServerIsBusyError(refusal)))
+      late = this.#deps.clock.after(maxAnswerMs, () => reject(new ServerIsBusyError(refusal)))
     })
     // An answer that comes too late is ignored. The answer to a later request may be there by then.
     this.#fetch = Promise.race([this.#request(), lateness])
@@ -119,7 +119,7 @@ export class TimestampStock {
   }
 
   async #request(): Promise<{ readonly count: number; readonly last: Timestamp }> {
-    for (let requestCount = 0; requestCount < requestCountMax; requestCount++) {
+    for (let requestCount = 0; requestCount < maxRequestCount; requestCount++) {
       const count = this.#neededCount()
       const last = await this.#deps.placementDriver.timestamps(count).catch(() => {
         // Other parts of the node need the placement driver more often, and report its failures.
@@ -132,16 +132,16 @@ export class TimestampStock {
 
   /** As many as are taken in `aheadMs`, if they go on being taken as since the last fetch. */
   #neededCount(): number {
-    const { aheadMs, countMin, countMax } = this.#options
+    const { aheadMs, minCount, maxCount } = this.#options
     const ageMs = Math.max(1, this.#deps.clock.now() - this.#fetchedAt)
     const expectedCount = Math.ceil((this.#takenCount / ageMs) * aheadMs)
-    return Math.min(countMax, Math.max(countMin, expectedCount, this.#waitingCount))
+    return Math.min(maxCount, Math.max(minCount, expectedCount, this.#waitingCount))
   }
 }
 
 export const timestampStockOptionsCheck = is.object<TimestampStockOptions>({
   renewIntervalMs: is.nonNegative,
   aheadMs: is.nonNegative,
-  countMin: is.nonNegative,
-  countMax: is.nonNegative,
+  minCount: is.nonNegative,
+  maxCount: is.nonNegative,
 })

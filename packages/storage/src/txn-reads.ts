@@ -141,13 +141,13 @@ export class TxnReads {
     const read = (snapshot: KvSnapshot, budget: ReplyBudget) => {
       checkRangeInRegion(range, snapshot)
       this.#deps.checkSafePoint?.(version)
-      if (request.limitCount <= 0 || isEmptyRange(range)) return []
+      if (request.limit <= 0 || isEmptyRange(range)) return []
       return this.#scanPages(snapshot, range, view, request, budget)
     }
     return this.#readList(context, read, replicaRead)
   }
 
-  scanLock({ context, startKey, endKey, maxVersion, limitCount }: ScanLockRequest): MaybePromise<readonly LockInfo[]> {
+  scanLock({ context, startKey, endKey, maxVersion, limit }: ScanLockRequest): MaybePromise<readonly LockInfo[]> {
     const { concurrency, commandCounter } = this.#deps
     // The API version is not checked, as in TiKV: garbage collection scans whole regions, with the keys of all versions.
     commandCounter('scan_lock')
@@ -163,8 +163,8 @@ export class TxnReads {
     return this.#readList(context, (snapshot, budget) => {
       let start = range.start
       const done = repeat(slice, () => {
-        const wantedCount = limitCount === 0 ? pageEntryCount : Math.min(pageEntryCount, limitCount - found.length)
-        const scan = { start, end: range.end, maxTs: maxVersion, limitCount: wantedCount }
+        const wantedCount = limit === 0 ? pageEntryCount : Math.min(pageEntryCount, limit - found.length)
+        const scan = { start, end: range.end, maxTs: maxVersion, limit: wantedCount }
         const page = scanLocks(snapshot, scan, snapshot.locks)
         return chain(page, ({ locks, hasMore }) => {
           for (const { key, lock } of locks) {
@@ -173,7 +173,7 @@ export class TxnReads {
             found.push(info)
           }
           const last = locks.at(-1)
-          if (!hasMore || last === undefined || found.length === limitCount) return false
+          if (!hasMore || last === undefined || found.length === limit) return false
           start = concatBytes(last.key, Uint8Array.of(0))
           return true
         })
@@ -222,27 +222,27 @@ export class TxnReads {
     request: ScanRequest,
     budget: ReplyBudget,
   ): MaybePromise<KvPair[]> {
-    const { limitCount, sampleStep = 0 } = request
+    const { limit, sampleStep = 0 } = request
     const scanner = openScanner(snapshot, {
       ...view,
       lowerBound: range.start,
       upperBound: range.end,
       order: request.reverse ? 'descending' : 'ascending',
       keysOnly: request.keyOnly ?? false,
-      expectedCount: limitCount * Math.max(1, sampleStep),
+      expectedCount: limit * Math.max(1, sampleStep),
     })
     const slice = this.#slice('scan', request.context)
     const pairs: KvPair[] = []
     let visibleCount = 0
     const readPage = () => {
       // With sampling, only one entry in `sampleStep` is used, so the page has to be larger. Entries beyond the limit are dropped.
-      const wantedCount = Math.min(pageEntryCount, (limitCount - pairs.length) * Math.max(1, sampleStep))
-      return chain(scanner.scan({ limitCount: wantedCount }), (entries) => {
+      const wantedCount = Math.min(pageEntryCount, (limit - pairs.length) * Math.max(1, sampleStep))
+      return chain(scanner.scan({ limit: wantedCount }), (entries) => {
         for (const entry of entries) {
           if (entry.error === undefined && sampleStep > 1 && visibleCount++ % sampleStep !== 0) continue
           take(budget, entry)
           pairs.push(entry)
-          if (pairs.length === limitCount) return false
+          if (pairs.length === limit) return false
         }
         return entries.length === wantedCount
       })

@@ -1,7 +1,7 @@
 /** How much one scan changes the average. About ten scans then replace what was known before. */
 const weight = 0.1
 /** Few keys say little about the others. */
-const keyCountMin = 8
+const minKeyCount = 8
 /** Keys differ in their number of versions. A little too much costs less than a second read. */
 const margin = 1.1
 /** From so many versions on, it is cheaper to read the values of the newest ones by themselves than to read all values. */
@@ -25,6 +25,6 @@ export class VersionDensity {
   }
 
   scanned(versionCount: number, keyCount: number): void {
-    if (keyCount >= keyCountMin) this.#versionsPerKey += (versionCount / keyCount - this.#versionsPerKey) * weight
+    if (keyCount >= minKeyCount) this.#versionsPerKey += (versionCount / keyCount - this.#versionsPerKey) * weight
   }
 }

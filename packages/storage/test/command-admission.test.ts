@@ -152,7 +152,7 @@ describe('while the engine is behind', () => {
   })
 
   it('a pessimistic lock that is kept in memory costs nothing', async () => {
-    const kv = memoryKv(undefined, plainMemoryLocks({ lockCountMax: 1 }))
+    const kv = memoryKv(undefined, plainMemoryLocks({ maxLockCount: 1 }))
     const { storage } = storageOn(undefined, {}, { admission, kv })
     await lockPessimistically(storage, context)
     expect([charges, kv.writes]).toEqual([[], []])
@@ -180,7 +180,7 @@ describe('the charge of a command', () => {
     const options = {
       latchSlotCount: 16,
       pendingWriteThresholdBytes: 1e6,
-      pendingCommandCountMax: 1000,
+      maxPendingCommandCount: 1000,
       maxKeyBytes: 100,
       raftEntryMaxBytes: 500,
     }

@@ -29,7 +29,7 @@ import {
 const options: CommandSchedulerOptions = {
   latchSlotCount: 1024,
   pendingWriteThresholdBytes: 1000,
-  pendingCommandCountMax: 50,
+  maxPendingCommandCount: 50,
   maxKeyBytes: 100,
   raftEntryMaxBytes: 500,
 }
@@ -190,7 +190,7 @@ describe('commands that share a key', () => {
   it('may be thousands that wake each other without writing', async () => {
     const many = new CommandScheduler(
       { kv, admission, clock, concurrency, telemetry: noTelemetry() },
-      { ...options, pendingCommandCountMax: 30_000, pendingWriteThresholdBytes: 1e9 },
+      { ...options, maxPendingCommandCount: 30_000, pendingWriteThresholdBytes: 1e9 },
     )
     const write = deferred<void>()
     kv.onWrite = () => write.promise

@@ -96,7 +96,7 @@ async function answers(storage: Storage, random: SeededRandom): Promise<string[]
     const [startKey, endKey] = [keyAt(low!), below(random, 4) === 0 ? emptyBytes : keyAt(high!)]
     const reverse = below(random, 2) === 0
     const bounds = reverse ? { startKey: endKey, endKey: startKey } : { startKey, endKey }
-    const limitCount = below(random, 200)
+    const limit = below(random, 200)
     const keyOnly = below(random, 2) === 0
     const ranges = [
       { start: bounds.startKey, end: bounds.endKey },
@@ -105,10 +105,10 @@ async function answers(storage: Storage, random: SeededRandom): Promise<string[]
     const keys = Array.from({ length: below(random, 150) }, () => keyAt(below(random, keyCount)))
     const sampleStep = below(random, 4)
     const read = [
-      await storage.scan({ context, ...bounds, limitCount, version, keyOnly, reverse, sampleStep }),
+      await storage.scan({ context, ...bounds, limit, version, keyOnly, reverse, sampleStep }),
       await storage.batchGet({ context, keys, version }),
-      await storage.scanLock({ context, startKey, endKey, maxVersion: version, limitCount }),
-      await storage.raw.scan({ context, cf: 'write', ...bounds, limitCount, keyOnly, reverse }),
+      await storage.scanLock({ context, startKey, endKey, maxVersion: version, limit }),
+      await storage.raw.scan({ context, cf: 'write', ...bounds, limit, keyOnly, reverse }),
       await storage.raw.batchGet({ context, cf: 'lock', keys: keys.slice(0, 5) }),
       await storage.raw.checksum({ context, ranges }),
       await storage.mvccGetByKey({ context, key: startKey }),

@@ -15,7 +15,7 @@ const clientCount = 24
 const roundCount = 12
 const keys = ['a', 'b', 'c'].map(bytes)
 /** Attempts of one increment, many more than contention needs. A lock that nobody removes then fails the test instead of hanging it. */
-const attemptCountMax = 5_000
+const maxAttemptCount = 5_000
 
 function tardyStorage(seed: number): { storage: Storage; random: SeededRandom } {
   const random = seededRandom(seed)
@@ -41,11 +41,11 @@ async function clients(
 }
 
 async function untilDone(attempt: () => Promise<boolean>): Promise<void> {
-  for (let count = 0; count < attemptCountMax; count++) {
+  for (let count = 0; count < maxAttemptCount; count++) {
     if (await attempt()) return
     await Promise.resolve()
   }
-  throw new Error(`not done after ${attemptCountMax} attempts`)
+  throw new Error(`not done after ${maxAttemptCount} attempts`)
 }
 
 const numberIn = (value: Uint8Array | undefined) => Number(text(value) ?? 0)

@@ -21,22 +21,22 @@ interface Call {
 
 const names = ['a', 'b', 'c', 'd', 'e', 'f']
 const context = { kv: { regionId: 1 } }
-const waitMsMax = 1000
+const maxWaitMs = 1000
 
 /** The same storage three times: clients must not notice where their locks are. */
 const kinds = {
   'in memory': { locks: plainMemoryLocks, pipelined: true, inMemory: true },
   'in memory, with little room': {
-    locks: () => plainMemoryLocks({ lockCountMax: 2 }),
+    locks: () => plainMemoryLocks({ maxLockCount: 2 }),
     pipelined: true,
     inMemory: true,
   },
   'on disk': { locks: noMemoryLocks, pipelined: false, inMemory: false },
 }
 
-function opened({ locks, ...options }: Omit<PessimisticLockOptions, 'waitMsMax'> & { locks: () => MemoryLocks }) {
+function opened({ locks, ...options }: Omit<PessimisticLockOptions, 'maxWaitMs'> & { locks: () => MemoryLocks }) {
   const kv = memoryKv([wholeRegion], locks())
-  return storageOn([wholeRegion], { pessimisticLocks: { ...options, waitMsMax } }, { kv }).storage
+  return storageOn([wholeRegion], { pessimisticLocks: { ...options, maxWaitMs } }, { kv }).storage
 }
 
 describe('the answers of storage', () => {
@@ -139,7 +139,7 @@ function callOf(random: SeededRandom, now: Timestamp): Call {
     }
     case 10: {
       const range = { startKey: pick([bytes(''), bytes('b')]), endKey: pick([bytes(''), bytes('e')]) }
-      const request = { context, maxVersion: pick([now, startTs]), ...range, limitCount: below(random, 4) }
+      const request = { context, maxVersion: pick([now, startTs]), ...range, limit: below(random, 4) }
       return { name: 'scan locks', run: (storage) => storage.scanLock(request) }
     }
     case 11:

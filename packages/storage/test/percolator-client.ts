@@ -33,7 +33,7 @@ export interface TxnTrace {
 }
 
 /** Attempts of one call, many more than contention needs. A lock that nobody can ever remove then fails the test instead of hanging it. */
-const attemptCountMax = 20_000
+const maxAttemptCount = 20_000
 const lockTtlMs = 30
 
 /** Gives out timestamps that are a millisecond apart, so that locks expire while the test goes on. */
@@ -78,7 +78,7 @@ export class PercolatorClient {
   }
 
   async read(key: string, version: Timestamp): Promise<string | undefined> {
-    for (let attempt = 0; attempt < attemptCountMax; attempt++) {
+    for (let attempt = 0; attempt < maxAttemptCount; attempt++) {
       try {
         return text(await this.#storage.get({ context, key: bytes(key), version }))
       } catch (error) {
@@ -214,7 +214,7 @@ export class PercolatorClient {
         tryOnePhase: mode === 'one-phase',
         ...(mode === 'async' ? { asyncCommitSecondaries: keys.slice(1) } : {}),
       })
-    for (let attempt = 0; attempt < attemptCountMax; attempt++) {
+    for (let attempt = 0; attempt < maxAttemptCount; attempt++) {
       try {
         const answer = await this.#storage.execute(command())
         if (answer.locked.length === 0) return answer

@@ -35,7 +35,7 @@ let locks: MemoryLocks
 let waits: PlainLockWaits
 let kv: MemoryKv
 let storage: Storage
-let pessimisticLocks: { pipelined: boolean; inMemory: boolean; waitMsMax: number }
+let pessimisticLocks: { pipelined: boolean; inMemory: boolean; maxWaitMs: number }
 
 function open(memoryLocks: MemoryLocks): void {
   clock = simulatedClock()
@@ -46,7 +46,7 @@ function open(memoryLocks: MemoryLocks): void {
   storage = storageOn([wholeRegion], { pessimisticLocks }, { kv, clock, lockWaits: waits }).storage
 }
 
-beforeEach(() => open(plainMemoryLocks({ lockCountMax: 10 })))
+beforeEach(() => open(plainMemoryLocks({ maxLockCount: 10 })))
 
 function lock(startTs: Timestamp, names: string, more: Partial<PessimisticLockRequest> = {}) {
   const keys = [...names].map((name) => ({ key: bytes(name) }))
@@ -71,7 +71,7 @@ function throwing(error: Error): never {
 
 /** The keys that are locked, with the kind of each lock. */
 async function locked(): Promise<string[]> {
-  const range = { startKey: bytes(''), endKey: bytes(''), limitCount: 0 }
+  const range = { startKey: bytes(''), endKey: bytes(''), limit: 0 }
   const found = await storage.scanLock({ context, maxVersion: maxTimestamp, ...range })
   return found.map(({ key, kind, startTs }) => `${text(key)} ${kind}@${startTs}`)
 }
@@ -217,7 +217,7 @@ it('is not taken for lost when its region has changed', async () => {
 it.each([
   ['proposed', { pipelined: true, inMemory: false }, plainMemoryLocks],
   ['proposed', { pipelined: true, inMemory: true }, noMemoryLocks],
-  ['applied', { pipelined: true, inMemory: true }, () => plainMemoryLocks({ lockCountMax: 0 })],
+  ['applied', { pipelined: true, inMemory: true }, () => plainMemoryLocks({ maxLockCount: 0 })],
   ['applied', { pipelined: false, inMemory: true }, plainMemoryLocks],
 ])('is answered when its write is %s, with %o', async (stage, changed, create) => {
   open(create())
@@ -287,7 +287,7 @@ describe('a wait for a lock', () => {
       await clock.settle(failed, 10_000)
       expect(clock.now() - before).toBe(waitedMs)
     }
-    pessimisticLocks.waitMsMax = 50
+    pessimisticLocks.maxWaitMs = 50
     await clock.settle(expect(lock(6n, 'a')).rejects.toBeInstanceOf(KeyIsLockedError), 10_000)
     expect(clock.now() - begunAt).toBe(2350)
   })

@@ -97,12 +97,12 @@ async function step(fixture: RawFixture, model: Model, random: SeededRandom, cou
       return
     default: {
       if (!isRange) return
-      const limitCount = 1 + below(random, 12)
+      const limit = 1 + below(random, 12)
       const expected = model.range(start, end)
       const { startKey, endKey } = range(start, end)
-      expect(shown(await raw.scan({ context, startKey, endKey, limitCount }))).toEqual(expected.slice(0, limitCount))
-      const back = await raw.scan({ context, startKey: endKey, endKey: startKey, limitCount, reverse: true })
-      expect(shown(back)).toEqual(expected.toReversed().slice(0, limitCount))
+      expect(shown(await raw.scan({ context, startKey, endKey, limit }))).toEqual(expected.slice(0, limit))
+      const back = await raw.scan({ context, startKey: endKey, endKey: startKey, limit, reverse: true })
+      expect(shown(back)).toEqual(expected.toReversed().slice(0, limit))
       const { totalKvCount } = await raw.checksum({ context, ranges: [{ start: startKey, end: endKey }] })
       expect(totalKvCount).toBe(expected.length)
     }

@@ -40,15 +40,15 @@ describe.each(rawModes)('raw commands of $name', (mode) => {
     for (let round = 0; round < 12; round++) await fill(fixture, 'bd')
     await fill(fixture, 'abcdef')
     await storage.raw.batchDelete({ context, keys: [key('a'), key('c'), key('f')] })
-    const scan = async (start: string, end: string, limitCount: number) =>
-      shown(await storage.raw.scan({ context, ...range(start, end), limitCount }))
+    const scan = async (start: string, end: string, limit: number) =>
+      shown(await storage.raw.scan({ context, ...range(start, end), limit }))
     expect(await scan('', '', 9)).toEqual(['b=B', 'd=D', 'e=E'])
     expect(await scan('b', 'd', 9)).toEqual(['b=B'])
     expect(await scan('', '', 2)).toEqual(['b=B', 'd=D'])
-    const back = async (start: string, end: string, limitCount: number) => {
+    const back = async (start: string, end: string, limit: number) => {
       const { startKey, endKey } = range(start, end)
       const bounds = { startKey: endKey, endKey: startKey }
-      return shown(await storage.raw.scan({ context, ...bounds, limitCount, reverse: true, keyOnly: true }))
+      return shown(await storage.raw.scan({ context, ...bounds, limit, reverse: true, keyOnly: true }))
     }
     expect(await back('', '', 9)).toEqual(['e=', 'd=', 'b='])
     expect(await back('b', 'd', 9)).toEqual(['b='])
@@ -64,7 +64,7 @@ describe.each(rawModes)('raw commands of $name', (mode) => {
     await fill(fixture, 'abcd')
     await storage.raw.deleteRange({ context, ...range('b', 'd') })
     expect(await storage.raw.get(at('b'))).toBeUndefined()
-    expect(shown(await storage.raw.scan({ context, ...range('', ''), limitCount: 9 }))).toEqual(['a=A', 'd=D'])
+    expect(shown(await storage.raw.scan({ context, ...range('', ''), limit: 9 }))).toEqual(['a=A', 'd=D'])
   })
 
   it('swap only what is as expected', async () => {
@@ -120,7 +120,7 @@ describe.each(rawModes.filter(({ name }) => name !== 'V1'))('raw values of $name
     expect(await raw.getKeyTtl(at('brief'))).toBeUndefined()
     expect(await raw.getKeyTtl(at('long'))).toBe(3)
     const { startKey, endKey } = range('', '')
-    expect(await raw.scan({ context, startKey, endKey, limitCount: 2 })).toHaveLength(2)
+    expect(await raw.scan({ context, startKey, endKey, limit: 2 })).toHaveLength(2)
     expect(await raw.batchGet({ context, keys: pairs.map((pair) => pair.key) })).toHaveLength(2)
     const { totalKvCount } = await raw.checksum({ context, ranges: [{ start: startKey, end: endKey }] })
     expect(totalKvCount).toBe(2)

@@ -52,7 +52,7 @@ describe('raw put, get and delete', () => {
     const { raw } = storageOn().storage
     await filled(raw, 'a')
     expect(raw.get(at('a'))).toEqual(bytes('A'))
-    expect(raw.scan({ context, startKey: emptyBytes, endKey: emptyBytes, limitCount: 9 })).toHaveLength(1)
+    expect(raw.scan({ context, startKey: emptyBytes, endKey: emptyBytes, limit: 9 })).toHaveLength(1)
     expect(raw.batchGet({ context, keys: [bytes('a')] })).toHaveLength(1)
   })
 
@@ -126,7 +126,7 @@ describe('raw requests that are refused', () => {
 
 describe('a raw scan', () => {
   const scan = async (raw: RawStore, startKey: string, endKey: string, more: object = {}) =>
-    shown(await raw.scan({ context, startKey: bytes(startKey), endKey: bytes(endKey), limitCount: 10, ...more }))
+    shown(await raw.scan({ context, startKey: bytes(startKey), endKey: bytes(endKey), limit: 10, ...more }))
 
   it('ascends over [start, end), and descends over [end, start)', async () => {
     const { raw } = storageOn().storage
@@ -134,25 +134,25 @@ describe('a raw scan', () => {
     expect(await scan(raw, 'b', 'd')).toEqual(['b=B', 'c=C'])
     expect(await scan(raw, 'd', 'b', { reverse: true })).toEqual(['c=C', 'b=B'])
     expect(await scan(raw, '', '')).toHaveLength(5)
-    expect(await scan(raw, '', '', { reverse: true, limitCount: 2 })).toEqual(['e=E', 'd=D'])
-    expect(await scan(raw, 'c', '', { limitCount: 2 })).toEqual(['c=C', 'd=D'])
-    expect(await scan(raw, 'c', '', { reverse: true, limitCount: 5 })).toEqual(['b=B', 'a=A'])
+    expect(await scan(raw, '', '', { reverse: true, limit: 2 })).toEqual(['e=E', 'd=D'])
+    expect(await scan(raw, 'c', '', { limit: 2 })).toEqual(['c=C', 'd=D'])
+    expect(await scan(raw, 'c', '', { reverse: true, limit: 5 })).toEqual(['b=B', 'a=A'])
   })
 
   it('can leave values out, and answers nothing for a limit of 0 or a range upside down', async () => {
     const { raw } = storageOn().storage
     await filled(raw, 'abc')
     expect(await scan(raw, 'a', 'c', { keyOnly: true })).toEqual(['a=', 'b='])
-    expect(await scan(raw, 'a', 'c', { limitCount: 0 })).toEqual([])
+    expect(await scan(raw, 'a', 'c', { limit: 0 })).toEqual([])
     expect(await scan(raw, 'c', 'a')).toEqual([])
     expect(await scan(raw, 'a', 'c', { reverse: true })).toEqual([])
   })
 
   it('is refused, not cut short, when the answer gets too large', async () => {
-    const { storage, kv } = storageOn([wholeRegion], { replyBytesMax: 50 })
+    const { storage, kv } = storageOn([wholeRegion], { maxReplyBytes: 50 })
     await filled(storage.raw, 'abcde')
-    expect(await scan(storage.raw, 'a', '', { limitCount: 2 })).toHaveLength(2)
-    expect(() => storage.raw.scan({ context, startKey: bytes('a'), endKey: emptyBytes, limitCount: 3 })).toThrow(
+    expect(await scan(storage.raw, 'a', '', { limit: 2 })).toHaveLength(2)
+    expect(() => storage.raw.scan({ context, startKey: bytes('a'), endKey: emptyBytes, limit: 3 })).toThrow(
       ReplyTooLargeError,
     )
     expect(() => storage.raw.batchGet({ context, keys: [...'abc'].map(bytes) })).toThrow(ReplyTooLargeError)
@@ -163,7 +163,7 @@ describe('a raw scan', () => {
     const { storage, clock } = storageOn([wholeRegion], { readSliceMs: 0 })
     const keys = Array.from({ length: 300 }, (_, index) => `k${String(index).padStart(3, '0')}`)
     await storage.raw.batchPut({ context, pairs: keys.map((key) => ({ key: bytes(key), value: bytes('v') })) })
-    const running = storage.raw.scan({ context, startKey: bytes('k'), endKey: emptyBytes, limitCount: 250 })
+    const running = storage.raw.scan({ context, startKey: bytes('k'), endKey: emptyBytes, limit: 250 })
     await settled()
     expect(clock.pendingTimers()).toHaveLength(1)
     const pairs = await clock.settle(Promise.resolve(running), 1000)
@@ -175,7 +175,7 @@ describe('a raw scan', () => {
     const pairs = Array.from({ length: 200 }, (_, index) => ({ key: bytes(`k${index}`), value: bytes('v') }))
     await storage.raw.batchPut({ context, pairs })
     const client = new AbortController()
-    const everything = { startKey: emptyBytes, endKey: emptyBytes, limitCount: 1000 }
+    const everything = { startKey: emptyBytes, endKey: emptyBytes, limit: 1000 }
     const running = storage.raw.scan({ context: { ...context, signal: client.signal }, ...everything })
     const refused = expect(running).rejects.toThrow(CommandCancelledError)
     client.abort()
@@ -192,7 +192,7 @@ describe('a raw scan', () => {
     const pairs = Array.from({ length: 300 }, (_, index) => ({ key: bytes(`k${index}`), value: bytes('v') }))
     await storage.raw.batchPut({ context, pairs })
     const hurried = { ...context, maxExecutionDurationMs: 4 }
-    const running = storage.raw.scan({ context: hurried, startKey: emptyBytes, endKey: emptyBytes, limitCount: 1000 })
+    const running = storage.raw.scan({ context: hurried, startKey: emptyBytes, endKey: emptyBytes, limit: 1000 })
     const refused = expect(running).rejects.toThrow('deadline is exceeded')
     await still.advance(0)
     await refused
@@ -305,7 +305,7 @@ describe('a region', () => {
     expect(() => raw.get(at('c'))).toThrow(KeyNotInRegionError)
     expect(() => raw.get(at('h'))).toThrow(KeyNotInRegionError)
     expect(() => raw.batchGet({ context, keys: [bytes('d'), bytes('z')] })).toThrow(KeyNotInRegionError)
-    const range = { context, endKey: emptyBytes, limitCount: 9 }
+    const range = { context, endKey: emptyBytes, limit: 9 }
     expect(() => raw.scan({ ...range, startKey: bytes('a') })).toThrow(KeyNotInRegionError)
     expect(raw.scan({ ...range, startKey: bytes('h') })).toEqual([])
     expect(raw.scan({ ...range, startKey: bytes('h'), reverse: true })).toHaveLength(2)
@@ -330,7 +330,7 @@ describe('a region', () => {
     await expect(deleteRange('f', 'e')).rejects.toThrow(InvalidRequestRangeError)
     await deleteRange('e', 'e')
     await deleteRange('d', 'e')
-    const left = storage.raw.scan({ context, startKey: bytes('d'), endKey: emptyBytes, limitCount: 9 })
+    const left = storage.raw.scan({ context, startKey: bytes('d'), endKey: emptyBytes, limit: 9 })
     expect(shown(await left)).toEqual(['e=E', 'f=F', 'g=G'])
     await deleteRange('f', '')
     expect(await storage.raw.get(at('e'))).toEqual(bytes('E'))

@@ -31,7 +31,7 @@ beforeEach(() => {
     {
       latchSlotCount: 16,
       pendingWriteThresholdBytes: 1000,
-      pendingCommandCountMax: 50,
+      maxPendingCommandCount: 50,
       maxKeyBytes: 100,
       raftEntryMaxBytes: 500,
     },

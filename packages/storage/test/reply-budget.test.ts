@@ -11,7 +11,7 @@ const pairBytes = key.length + value.length + 16
 describe('the budget of lists', () => {
   it('is given back when a list is handed on, at once or later, and when a read fails', async () => {
     const quota = new ByteQuota(KiB(100))
-    const limits = { replyBytesMax: KiB(100), quota }
+    const limits = { maxReplyBytes: KiB(100), quota }
     withReplyBudget(limits, (budget) => budget.take(key, value))
     expect(quota.usedBytes).toBe(0)
     let finish = () => {}
@@ -36,7 +36,7 @@ describe('the budget of lists', () => {
 
   it('refuses a list that is too long, and one for which others leave no room', () => {
     const quota = new ByteQuota(pairBytes * 3)
-    const limits = { replyBytesMax: pairBytes * 2, quota }
+    const limits = { maxReplyBytes: pairBytes * 2, quota }
     expect(() =>
       withReplyBudget(limits, (budget) => {
         for (let count = 0; count < 3; count++) budget.take(key, value)

@@ -28,7 +28,7 @@ beforeEach(() => {
     {
       latchSlotCount: 16,
       pendingWriteThresholdBytes: 1000,
-      pendingCommandCountMax: 10,
+      maxPendingCommandCount: 10,
       maxKeyBytes: 100,
       raftEntryMaxBytes: 100,
     },

@@ -30,7 +30,7 @@ async function write(storage: Storage, keys: string, startTs: bigint): Promise<v
 }
 
 async function keysLeft(storage: Storage): Promise<string> {
-  const pairs = await storage.scan({ context, startKey: emptyBytes, endKey: emptyBytes, limitCount: 99, version: 99n })
+  const pairs = await storage.scan({ context, startKey: emptyBytes, endKey: emptyBytes, limit: 99, version: 99n })
   return pairs.map(({ key }) => text(key)).join('')
 }
 

@@ -25,7 +25,7 @@ beforeEach(() => {
   isAway = false
 })
 
-const options = { renewIntervalMs: 100, aheadMs: 3000, countMin: 10, countMax: 500 }
+const options = { renewIntervalMs: 100, aheadMs: 3000, minCount: 10, maxCount: 500 }
 
 async function filledStock(): Promise<TimestampStock> {
   const stock = new TimestampStock({ clock, placementDriver }, options)

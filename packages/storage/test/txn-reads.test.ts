@@ -63,7 +63,7 @@ const shown = (pairs: readonly KvPair[]) =>
 
 async function scan(more: Partial<ScanRequest> & { from?: string; to?: string } = {}): Promise<string[]> {
   const { from = '', to = '', ...rest } = more
-  const request = { context, startKey: bytes(from), endKey: bytes(to), limitCount: 100, version: 100n, ...rest }
+  const request = { context, startKey: bytes(from), endKey: bytes(to), limit: 100, version: 100n, ...rest }
   return shown(await fixture.storage.scan(request))
 }
 
@@ -126,7 +126,7 @@ describe('a read and the locks in memory', () => {
     held.release()
     await scan({ version: 60n })
     await storage.batchGet({ context, keys: [], version: 70n })
-    await storage.scanLock({ context, maxVersion: 80n, startKey: emptyBytes, endKey: emptyBytes, limitCount: 0 })
+    await storage.scanLock({ context, maxVersion: 80n, startKey: emptyBytes, endKey: emptyBytes, limit: 0 })
     expect(storage.concurrency.maxTs()).toBe(80n)
   })
 
@@ -186,7 +186,7 @@ describe('a read and the locks in memory', () => {
     const { storage } = fixture
     const held = guard('k', 20n, 'lock')
     const scanLock = (maxVersion: Timestamp, startKey: string, endKey: string) =>
-      storage.scanLock({ context, maxVersion, startKey: bytes(startKey), endKey: bytes(endKey), limitCount: 0 })
+      storage.scanLock({ context, maxVersion, startKey: bytes(startKey), endKey: bytes(endKey), limit: 0 })
     expect(() => scanLock(20n, '', '')).toThrow(KeyIsLockedError)
     expect(scanLock(19n, '', '')).toEqual([])
     expect(scanLock(20n, 'l', '')).toEqual([])
@@ -245,32 +245,32 @@ describe('a transactional scan', () => {
     await write('a=1 b=2 c=3 d=4', 10n, 11n)
     expect(await scan({ from: 'b', to: 'd' })).toEqual(['b=2', 'c=3'])
     expect(await scan({ from: 'd', to: 'b', reverse: true })).toEqual(['c=3', 'b=2'])
-    expect(await scan({ reverse: true, limitCount: 3 })).toEqual(['d=4', 'c=3', 'b=2'])
+    expect(await scan({ reverse: true, limit: 3 })).toEqual(['d=4', 'c=3', 'b=2'])
     expect(await scan({ from: 'c' })).toEqual(['c=3', 'd=4'])
-    expect(await scan({ limitCount: 0 })).toEqual([])
+    expect(await scan({ limit: 0 })).toEqual([])
     expect(await scan({ from: 'd', to: 'b' })).toEqual([])
-    expect(await scan({ keyOnly: true, limitCount: 2 })).toEqual(['a=', 'b='])
+    expect(await scan({ keyOnly: true, limit: 2 })).toEqual(['a=', 'b='])
   })
 
   it('counts locked keys against the limit and goes on behind them', async () => {
     await write('a=1 c=3 d=4', 10n, 11n)
     await prewrite('b=2', 20n)
-    expect(await scan({ limitCount: 3 })).toEqual(['a=1', 'b=MVCC_KEY_IS_LOCKED', 'c=3'])
+    expect(await scan({ limit: 3 })).toEqual(['a=1', 'b=MVCC_KEY_IS_LOCKED', 'c=3'])
   })
 
   it('samples every n-th visible key across pages, beginning with the first', async () => {
     const keys = Array.from({ length: 700 }, (_, index) => `k${String(index).padStart(3, '0')}`)
     await write(keys.map((key) => `${key}=v`).join(' '), 10n, 11n)
-    for (const [sampleStep, limitCount] of [
+    for (const [sampleStep, limit] of [
       [3, 1000],
       [7, 40],
       [150, 3],
       [1, 300],
     ] as const) {
-      const expected = keys.filter((_, index) => index % sampleStep === 0).slice(0, limitCount)
-      expect(await scan({ sampleStep, limitCount })).toEqual(expected.map((key) => `${key}=v`))
+      const expected = keys.filter((_, index) => index % sampleStep === 0).slice(0, limit)
+      expect(await scan({ sampleStep, limit })).toEqual(expected.map((key) => `${key}=v`))
     }
-    expect(await scan({ reverse: true, limitCount: 260 })).toEqual(
+    expect(await scan({ reverse: true, limit: 260 })).toEqual(
       keys
         .toReversed()
         .slice(0, 260)
@@ -279,9 +279,9 @@ describe('a transactional scan', () => {
   })
 
   it('is refused when the answer gets too large', async () => {
-    fixture = storageOn([wholeRegion], { replyBytesMax: 40 })
+    fixture = storageOn([wholeRegion], { maxReplyBytes: 40 })
     await write('a=1 b=2 c=3', 10n, 11n)
-    expect(await scan({ limitCount: 2 })).toHaveLength(2)
+    expect(await scan({ limit: 2 })).toHaveLength(2)
     await expect(scan()).rejects.toThrow(ReplyTooLargeError)
     expect(fixture.kv.openSnapshotCount()).toBe(0)
   })
@@ -289,7 +289,7 @@ describe('a transactional scan', () => {
   it('gives the loop back between its slices', async () => {
     fixture = storageOn([wholeRegion], { readSliceMs: 0 })
     await write(Array.from({ length: 300 }, (_, index) => `k${index}=v`).join(' '), 10n, 11n)
-    const running = scan({ limitCount: 290 })
+    const running = scan({ limit: 290 })
     await settled()
     expect(fixture.clock.pendingTimers()).toHaveLength(1)
     expect(await fixture.clock.settle(running, 100)).toHaveLength(290)
@@ -302,8 +302,8 @@ describe('a lock scan', () => {
     const keys = Array.from({ length: 300 }, (_, index) => `k${String(index).padStart(3, '0')}`)
     await prewrite(keys.map((key) => `${key}=v`).join(' '), 20n)
     await prewrite('z=later', 30n)
-    const scanLock = (limitCount: number, maxVersion: Timestamp, startKey = '', endKey = '') =>
-      fixture.storage.scanLock({ context, maxVersion, startKey: bytes(startKey), endKey: bytes(endKey), limitCount })
+    const scanLock = (limit: number, maxVersion: Timestamp, startKey = '', endKey = '') =>
+      fixture.storage.scanLock({ context, maxVersion, startKey: bytes(startKey), endKey: bytes(endKey), limit })
     const found = async (...call: Parameters<typeof scanLock>) => (await scanLock(...call)).map(({ key }) => text(key))
     expect(await found(0, 20n)).toEqual(keys)
     expect(await found(0, 30n)).toEqual([...keys, 'z'])

@@ -24,7 +24,7 @@ function schedulerOn(of: Kv = kv): CommandScheduler {
     {
       latchSlotCount: 1024,
       pendingWriteThresholdBytes: 1000,
-      pendingCommandCountMax: 50,
+      maxPendingCommandCount: 50,
       maxKeyBytes: 100,
       raftEntryMaxBytes: 500,
     },

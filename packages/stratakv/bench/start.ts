@@ -16,7 +16,7 @@ const { values: args } = parseArgs({
 const warmCount = args.quick === true ? 3 : 20
 const clock = systemClock()
 const command = args.command ?? join(import.meta.dirname, '..', '..', 'dist', 'main.js')
-const folder = await mkdtemp(join(tmpdir(), 'stratakv-start-'))
+const directory = await mkdtemp(join(tmpdir(), 'stratakv-start-'))
 
 interface Start {
   readonly readyMs: number
@@ -27,7 +27,7 @@ interface Start {
 
 async function start(): Promise<Start> {
   const ports = ['--addr', '127.0.0.1:0', '--pd-addr', '127.0.0.1:0', '--status-addr', '']
-  const flags = ['server', ...ports, '--log-level', 'error', '--data-dir', join(folder, 'data')]
+  const flags = ['server', ...ports, '--log-level', 'error', '--data-dir', join(directory, 'data')]
   const startedAt = clock.now()
   const child = spawn(process.execPath, [command, ...flags], { stdio: ['ignore', 'pipe', 'inherit'] })
   const ended = once(child, 'exit')
@@ -49,7 +49,7 @@ function median(values: readonly number[]): number {
 const first = await start()
 const warm: Start[] = []
 for (let round = 0; round < warmCount; round++) warm.push(await start())
-await rm(folder, { recursive: true })
+await rm(directory, { recursive: true })
 
 const figures = [
   ['first-start', first.readyMs, 'ms'],

@@ -92,9 +92,9 @@ function runBackup(directory: string, flags: BackupFlags): Promise<void> {
         ...(flags.at === undefined ? {} : { at: timestampOf(flags.at) }),
         version: productVersion,
         compress: flags.compress,
-        fileBytesMax:
+        maxFileBytes:
           flags.fileSize === undefined
-            ? defaultBackupOptions.fileBytesMax
+            ? defaultBackupOptions.maxFileBytes
             : sizeOf('--file-size', flags.fileSize, fileBytesLimits),
         protectSeconds:
           flags.gcTtl === undefined ? defaultBackupOptions.protectSeconds : secondsOf('--gc-ttl', flags.gcTtl),

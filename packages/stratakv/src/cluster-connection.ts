@@ -2,7 +2,7 @@ import { createClient, findKeyspace, type TikvClient } from '@stratakv/client'
 import { type Clock, noTelemetry, type Random } from '@stratakv/core'
 import { type ChannelSecurityOptions, grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
-import { ClientCluster, rawBatchBytesMax } from './backup/client-cluster.ts'
+import { ClientCluster, maxRawBatchBytes } from './backup/client-cluster.ts'
 import { ttlSetting } from './backup/ttl-setting.ts'
 
 export interface ClusterConnection extends AsyncDisposable {
@@ -57,7 +57,7 @@ export async function connectCluster(
     const keyspace = name === undefined ? undefined : await findKeyspace(placementDriver, name)
     client = createClient(
       { ...deps, rpc, placementDriver, telemetry: noTelemetry() },
-      { requestSource: 'stratakv-backup', raw: { batchBytesMax: rawBatchBytesMax }, keyspace },
+      { requestSource: 'stratakv-backup', raw: { maxBatchBytes: maxRawBatchBytes }, keyspace },
     )
     const hasTtl = async () => ttl ?? (name !== undefined || (await ttlSetting(placementDriver)))
     const cluster = await ClientCluster.open({ client, placementDriver, keyspace: name, hasTtl })

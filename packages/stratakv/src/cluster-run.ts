@@ -13,12 +13,12 @@ import { StoreProcess } from './store-process.ts'
 
 /** Options of {@link runCluster}. */
 export interface ClusterRun {
-  /** Configuration of the placement driver and of all stores. `stores` has the addresses and folders. */
+  /** Configuration of the placement driver and of all stores. `stores` has the addresses and directories. */
   readonly checked: CheckedConfig
   readonly stores: readonly ClusterStoreRun[]
-  /** The placement driver's folder. */
+  /** The placement driver's directory. */
   readonly pdDirectory: string
-  /** Tells in the greeting where the data is, such as a folder or `in memory`. */
+  /** Tells in the greeting where the data is, such as a directory or `in memory`. */
   readonly data: string
   /** Runs each store in a process of its own. */
   readonly processes: boolean

@@ -27,7 +27,7 @@ interface KeyspacePage {
 }
 
 /** Keyspaces that are asked for at a time. */
-const pageCount = 1000
+const pageSize = 1000
 
 /** An entry of a keyspace's config is not written as `key=value`. */
 class ConfigEntryError extends StrataError {
@@ -107,7 +107,7 @@ function changing(command: Command, request: (pd: PdHttp) => Promise<readonly Ke
 export async function keyspacesOf(pd: PdHttp): Promise<readonly KeyspaceAnswer[]> {
   const all: KeyspaceAnswer[] = []
   for (let token = '0'; token !== ''; ) {
-    const page = await pd.callV2<KeyspacePage>('GET', `/keyspaces?limit=${pageCount}&page_token=${token}`)
+    const page = await pd.callV2<KeyspacePage>('GET', `/keyspaces?limit=${pageSize}&page_token=${token}`)
     all.push(...(page.keyspaces ?? []))
     token = page.next_page_token
   }

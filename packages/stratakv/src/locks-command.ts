@@ -19,7 +19,7 @@ export class NoLocksReportError extends StrataError {
 }
 
 /** A store that does not answer within this time is passed over. */
-const answerMsMax = 5000
+const maxAnswerMs = 5000
 
 /** `stratakv locks` shows the locks of a running cluster. */
 export function locksCommand(): Command {
@@ -75,7 +75,7 @@ async function locksOf(
       path: '/locks',
       headers: { authorization: `Bearer ${token}` },
       security: securityOf(flags),
-      timeoutMs: answerMsMax,
+      timeoutMs: maxAnswerMs,
     })
     if (status === 404) return new NoLocksReportError('it is no StrataKV store')
     if (status !== 200) return new NoLocksReportError(`its status port answers ${status}`)

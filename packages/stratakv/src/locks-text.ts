@@ -16,7 +16,7 @@ interface Row {
 const headings: Row = { key: 'KEY', holder: 'LOCKED BY', waiters: ['WAITING'] }
 
 /** Longer keys are cut, so that a line fits on a screen. */
-const keyCharsMax = 60
+const maxKeyChars = 60
 
 /**
  * The locks of a cluster as a table for people: who has a lock, who waits for it and for how long. Ends in a newline.
@@ -82,7 +82,7 @@ function tableOf(rows: readonly Row[]): string[] {
 }
 
 function cut(key: string): string {
-  return key.length > keyCharsMax ? `${key.slice(0, keyCharsMax - 1)}…` : key
+  return key.length > maxKeyChars ? `${key.slice(0, maxKeyChars - 1)}…` : key
 }
 
 function seconds(ms: number): string {

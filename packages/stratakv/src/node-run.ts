@@ -16,7 +16,7 @@ export interface NodeRun {
   readonly checked: CheckedConfig
   /** The file that the configuration comes from. Changes while the node runs are written there. */
   readonly configFile?: string | undefined
-  /** Tells in the greeting where the data is, such as a folder or `in memory`. */
+  /** Tells in the greeting where the data is, such as a directory or `in memory`. */
   readonly data: string
   /** Absent: no faults can be injected. */
   readonly faults?: FaultRun | undefined
@@ -100,9 +100,9 @@ export function openLog(config: Config): Logger {
       ? { fd: stderrFd }
       : {
           path,
-          sizeBytesMax: MiB(config['log.file.max-size']),
-          daysMax: config['log.file.max-days'],
-          backupCountMax: config['log.file.max-backups'],
+          maxSizeBytes: MiB(config['log.file.max-size']),
+          maxDays: config['log.file.max-days'],
+          maxBackupCount: config['log.file.max-backups'],
         }
   return pinoLogger({ clock: systemClock() }, { level: config['log.level'], format: config['log.format'], output })
 }

@@ -18,8 +18,8 @@ interface PlaygroundFlags extends FaultFlags {
   readonly logLevel?: string
 }
 
-const portMax = 65_535
-const storeCountMax = 100
+const maxPort = 65_535
+const maxStoreCount = 100
 
 /**
  * Shorter intervals than in production, so that somebody who tries a cluster sees its reactions within seconds. The file can change them.
@@ -30,7 +30,7 @@ const livelyDefaults: KeyValues = {
   'raftstore.pd-store-heartbeat-tick-interval': '1s',
 }
 
-/** `stratakv playground` runs a cluster to try out or to test against. Its data is removed at the end, unless `--dir` names a folder. */
+/** `stratakv playground` runs a cluster to try out or to test against. Its data is removed at the end, unless `--dir` names a directory. */
 export function playgroundCommand(): Command {
   const command = new Command('playground')
     .description(
@@ -59,7 +59,7 @@ export function playgroundCommand(): Command {
 
 function runPlayground(flags: PlaygroundFlags): Promise<void> {
   return tellingErrors(async () => {
-    const storeCount = wholeNumber('--stores', flags.stores, 1, storeCountMax)
+    const storeCount = wholeNumber('--stores', flags.stores, 1, maxStoreCount)
     if (flags.memory && flags.dir !== undefined) {
       throw new FlagValueError('--dir', flags.dir, 'nothing beside --memory, which keeps nothing')
     }
@@ -78,16 +78,16 @@ function runPlayground(flags: PlaygroundFlags): Promise<void> {
     const run = isCluster ? clusterRun(flags, storeCount, faults) : runOne
     if (flags.memory) return run({ 'storage.engine': 'memory' }, 'in memory')
     if (flags.dir !== undefined) return run({ 'storage.data-dir': flags.dir }, flags.dir)
-    const folder = await mkdtemp(join(tmpdir(), 'stratakv-playground-'))
+    const directory = await mkdtemp(join(tmpdir(), 'stratakv-playground-'))
     try {
-      await run({ 'storage.data-dir': folder }, `${folder}, removed at the end`)
+      await run({ 'storage.data-dir': directory }, `${directory}, removed at the end`)
     } finally {
-      await rm(folder, { recursive: true, force: true })
+      await rm(directory, { recursive: true, force: true })
     }
   })
 }
 
-/** Returns a function that runs a cluster. The folders of its stores are below the configured `storage.data-dir`. */
+/** Returns a function that runs a cluster. The directories of its stores are below the configured `storage.data-dir`. */
 function clusterRun(flags: PlaygroundFlags, storeCount: number, faults: FaultRun | undefined) {
   return (engine: KeyValues, data: string): Promise<void> => {
     const checked = nodeConfig({
@@ -95,14 +95,14 @@ function clusterRun(flags: PlaygroundFlags, storeCount: number, faults: FaultRun
       file: flags.config,
       flags: { 'log.level': flags.logLevel, ...addresses(flags.basePort, storeCount), ...engine },
     })
-    const folder = checked.config['storage.data-dir']
+    const directory = checked.config['storage.data-dir']
     const stores = Array.from({ length: storeCount }, (_, at) => ({
       address: addressOf(flags.basePort, at, 1, 20160),
       statusAddress: addressOf(flags.basePort, at, 2, 20180),
-      dataDir: `${folder}/store-${at + 1}`,
+      dataDir: `${directory}/store-${at + 1}`,
     }))
     const processes = flags.processes === true
-    return runCluster({ checked, stores, pdDirectory: `${folder}/pd`, data, processes, faults })
+    return runCluster({ checked, stores, pdDirectory: `${directory}/pd`, data, processes, faults })
   }
 }
 
@@ -116,7 +116,7 @@ function addressOf(basePort: string | undefined, at: number, offset: 1 | 2, defa
 
 function addresses(basePort: string | undefined, storeCount: number): KeyValues {
   if (basePort === undefined) return {}
-  const base = wholeNumber('--base-port', basePort, 0, portMax - 2 * storeCount)
+  const base = wholeNumber('--base-port', basePort, 0, maxPort - 2 * storeCount)
   return {
     'embedded-pd.addr': `127.0.0.1:${base}`,
     'server.addr': addressOf(basePort, 0, 1, 20160),

@@ -16,7 +16,7 @@ interface RestoreFlags extends SecurityFlags, KeyspaceFlags {
 }
 
 const rateLimits = { min: KiB(1), max: GiB(1024) } as const
-const concurrencyMax = 64
+const maxConcurrency = 64
 
 /** `stratakv restore FOLDER`. */
 export function restoreCommand(): Command {
@@ -60,10 +60,10 @@ function runRestore(directory: string, flags: RestoreFlags): Promise<void> {
         compare: flags.compare,
         ...(flags.rateLimit === undefined
           ? {}
-          : { bytesPerSecondMax: sizeOf('--rate-limit', flags.rateLimit, rateLimits) }),
+          : { maxBytesPerSecond: sizeOf('--rate-limit', flags.rateLimit, rateLimits) }),
         ...(flags.concurrency === undefined
           ? {}
-          : { concurrency: countOf('--concurrency', flags.concurrency, concurrencyMax) }),
+          : { concurrency: countOf('--concurrency', flags.concurrency, maxConcurrency) }),
         signal,
       },
     )

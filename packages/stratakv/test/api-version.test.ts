@@ -8,21 +8,21 @@ import { bundleCommand } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess } from './support/node-process.ts'
 
 let command: string
-let folder: string
+let directory: string
 
 beforeAll(async () => {
   command = await bundleCommand()
 })
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'stratakv-api-version-'))
+  directory = await mkdtemp(join(tmpdir(), 'stratakv-api-version-'))
 })
-afterEach(() => rm(folder, { recursive: true }))
+afterEach(() => rm(directory, { recursive: true }))
 
-/** The flags of a node on the test's folder. */
+/** The flags of a node on the test's directory. */
 async function flagsWith(storage: string): Promise<string[]> {
-  const config = join(folder, 'node.toml')
+  const config = join(directory, 'node.toml')
   await writeFile(config, `[storage]\n${storage}\n`)
-  return [...anyPorts, '--data-dir', join(folder, 'data'), '--config', config]
+  return [...anyPorts, '--data-dir', join(directory, 'data'), '--config', config]
 }
 
 async function withNode<T>(storage: string, body: (store: RpcClient, pd: RpcClient) => Promise<T>): Promise<T> {

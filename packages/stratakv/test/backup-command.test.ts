@@ -12,7 +12,7 @@ import { anyPorts, NodeProcess } from './support/node-process.ts'
 
 let command: string
 let source: NodeProcess
-let folder: string
+let directory: string
 beforeAll(async () => {
   command = await bundleCommand()
   source = await startNode()
@@ -27,9 +27,9 @@ afterAll(async () => {
   await source.stop('SIGTERM')
 })
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'stratakv-backup-command-'))
+  directory = await mkdtemp(join(tmpdir(), 'stratakv-backup-command-'))
 })
-afterEach(() => rm(folder, { recursive: true }))
+afterEach(() => rm(directory, { recursive: true }))
 
 const startNode = () => NodeProcess.start({ command, flags: [...anyPorts, '--memory'] })
 
@@ -45,7 +45,7 @@ function run(...args: string[]) {
 
 describe('stratakv backup and restore', { tags: 'long' }, () => {
   it('bring what one node holds to another', async () => {
-    const backup = join(folder, 'backup')
+    const backup = join(directory, 'backup')
     // This node has no status port, where the command would find out whether values can expire.
     expect(run('backup', backup, '--raw', '--pd', source.pd)).toMatchObject({
       status: 1,
@@ -84,7 +84,7 @@ describe('stratakv backup and restore', { tags: 'long' }, () => {
   })
 
   it('say what is wrong in one line, with code 1', async () => {
-    const backup = join(folder, 'backup')
+    const backup = join(directory, 'backup')
     expect(run('backup', 'verify', backup).stderr).toMatch(/^error: .*holds no backup\n$/)
     expect(run('backup', backup, '--raw', '--no-ttl', '--pd', source.pd).status).toBe(0)
     const path = join(backup, 'data-000001.skb')
@@ -103,7 +103,7 @@ describe('stratakv backup and restore', { tags: 'long' }, () => {
       ['--gc-ttl', 'soon'],
       ['--pd', ','],
     ] as const) {
-      const refused = run('backup', join(folder, 'other'), '--pd', source.pd, flag, value)
+      const refused = run('backup', join(directory, 'other'), '--pd', source.pd, flag, value)
       expect(refused, flag).toMatchObject({
         status: 1,
         stderr: expect.stringMatching(new RegExp(`^error: ${flag} takes `)),

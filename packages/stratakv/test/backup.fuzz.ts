@@ -4,13 +4,13 @@ import type { FuzzTarget } from '@stratakv/testkit'
 import { createTwinChecksum } from '@stratakv/wasm'
 import {
   type BlockFrame,
-  blockBytesMax,
   checkFileHeader,
   decodeBlockHeader,
   decodePairs,
   encodeEnd,
   encodeFileHeader,
   encodePairs,
+  maxBlockBytes,
 } from '../src/backup/data-file-format.ts'
 import { BackupDamagedError, BackupTooNewError } from '../src/backup/errors.ts'
 import { decodeManifest, type Manifest } from '../src/backup/manifest.ts'
@@ -49,7 +49,7 @@ const manifestText = JSON.stringify({
 export const backupManifestTarget: FuzzTarget<Manifest> = {
   name: 'stratakv/backup-manifest',
   refusals: [BackupDamagedError, BackupTooNewError, SyntaxError],
-  inputBytesMax: 4096,
+  maxInputBytes: 4096,
   seeds: () => [
     bytes(manifestText),
     bytes(manifestText.replace('"txn"', '"raw"')),
@@ -79,7 +79,7 @@ export const backupBlockHeaderTarget: FuzzTarget<BlockFrame> = {
   refusals: [BackupDamagedError],
   seeds: () => [encodeEnd(checksum, 3)[0]!],
   decode: (input) => decodeBlockHeader('data-000001.skb', 0, input),
-  check: ({ storedBytes, plainBytes }) => assert(Math.max(storedBytes, plainBytes) <= blockBytesMax, 'within bounds'),
+  check: ({ storedBytes, plainBytes }) => assert(Math.max(storedBytes, plainBytes) <= maxBlockBytes, 'within bounds'),
 }
 
 export const backupFileHeaderTarget: FuzzTarget<void> = {

@@ -13,9 +13,9 @@ const text = new TextDecoder()
 
 it('changes go on after a client has crashed between prewrite and commit', { tags: 'long' }, async () => {
   const command = await bundleCommand()
-  const folder = await mkdtemp(join(tmpdir(), 'stratakv-changes-'))
-  onTestFinished(() => rm(folder, { recursive: true }))
-  await using node = await NodeProcess.start({ command, flags: [...anyPorts, '--data-dir', join(folder, 'data')] })
+  const directory = await mkdtemp(join(tmpdir(), 'stratakv-changes-'))
+  onTestFinished(() => rm(directory, { recursive: true }))
+  await using node = await NodeProcess.start({ command, flags: [...anyPorts, '--data-dir', join(directory, 'data')] })
   await using client = await connect({ pd: [node.pd] })
   const { timestamp: from } = await client.snapshot()
   const changes = client.changes({ from })[Symbol.asyncIterator]()

@@ -1,16 +1,16 @@
 import { systemClock, systemRandom } from '@stratakv/core'
 import { StorageNode } from '@stratakv/server'
 import { expect, it } from 'vitest'
-import { certificateFolder, createAuthority } from '../../grpc/test/certificates.ts'
+import { certificateDirectory, createAuthority } from '../../grpc/test/certificates.ts'
 import { connectCluster, securityOf } from '../src/cluster-connection.ts'
 
 it('a cluster behind mutual TLS is reached with the files that the flags name', async () => {
-  const folder = await certificateFolder()
+  const directory = await certificateDirectory()
   const authority = await createAuthority('backup test')
-  const caPath = await folder.write('ca.pem', authority.cert)
+  const caPath = await directory.write('ca.pem', authority.cert)
   const files = async (name: string) => {
     const { cert, key } = await authority.issue({ name })
-    return { certPath: await folder.write(`${name}.pem`, cert), keyPath: await folder.write(`${name}.key`, key) }
+    return { certPath: await directory.write(`${name}.pem`, cert), keyPath: await directory.write(`${name}.key`, key) }
   }
   const own = await files('node')
   await using node = await StorageNode.open({
@@ -31,5 +31,5 @@ it('a cluster behind mutual TLS is reached with the files that the flags name', 
   expect(connection.cluster.clusterId).toBe(node.clusterId)
   await connection.cluster.write('raw', [{ key: Uint8Array.of(1), value: Uint8Array.of(2) }])
   expect(securityOf({})).toBeUndefined()
-  await folder.remove()
+  await directory.remove()
 })

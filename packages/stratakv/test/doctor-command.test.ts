@@ -9,13 +9,13 @@ import { bundleCommand } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess } from './support/node-process.ts'
 
 let command: string
-let folder: string
+let directory: string
 let dataDir: string
 
 beforeAll(async () => {
   command = await bundleCommand()
-  folder = await mkdtemp(join(tmpdir(), 'stratakv-doctor-command-'))
-  dataDir = join(folder, 'data')
+  directory = await mkdtemp(join(tmpdir(), 'stratakv-doctor-command-'))
+  dataDir = join(directory, 'data')
   await using node = await NodeProcess.start({
     command,
     flags: [...anyPorts, '--data-dir', dataDir],
@@ -23,7 +23,7 @@ beforeAll(async () => {
   await node.stop('SIGTERM')
 })
 afterAll(async () => {
-  await rm(folder, { recursive: true })
+  await rm(directory, { recursive: true })
 })
 
 const doctor = (...flags: string[]) =>
@@ -58,7 +58,7 @@ describe('stratakv doctor', { tags: 'long' }, () => {
   })
 
   it('ends with 2 when it cannot look', async () => {
-    const missing = spawnSync(process.execPath, [command, 'doctor', '-s', join(folder, 'none')], {
+    const missing = spawnSync(process.execPath, [command, 'doctor', '-s', join(directory, 'none')], {
       encoding: 'utf8',
     })
     expect([missing.status, missing.stdout]).toEqual([2, ''])

@@ -23,13 +23,13 @@ const skipped = whyNot === undefined ? '' : ` (skipped: ${whyNot})`
 async function traced(
   talk: (node: { store: RpcClient; pd: RpcClient; context: kvrpcpb.Context; clusterId: bigint }) => Promise<void>,
 ): Promise<{ store: SentData[]; pd: SentData[] }> {
-  const folder = await mkdtemp(join(tmpdir(), 'stratakv-trace-'))
+  const directory = await mkdtemp(join(tmpdir(), 'stratakv-trace-'))
   try {
     const command = await bundleCommand()
-    const output = join(folder, 'trace')
+    const output = join(directory, 'trace')
     await using node = await NodeProcess.start({
       command,
-      flags: [...anyPorts, '--data-dir', join(folder, 'data')],
+      flags: [...anyPorts, '--data-dir', join(directory, 'data')],
       tracer: ['strace', ...wireTraceOptions, '-o', output],
     })
     {
@@ -43,7 +43,7 @@ async function traced(
     const of = (address: string) => sent.filter(({ port }) => port === Number(address.split(':')[1]))
     return { store: of(node.store), pd: of(node.pd) }
   } finally {
-    await rm(folder, { recursive: true })
+    await rm(directory, { recursive: true })
   }
 }
 

@@ -25,12 +25,12 @@ interface Panel {
   readonly targets?: readonly { readonly expr: string }[]
 }
 
-const folder = join(import.meta.dirname, '..', 'monitoring')
-const { groups } = parse(await readFile(join(folder, 'prometheus-rules.yml'), 'utf8')) as {
+const directory = join(import.meta.dirname, '..', 'monitoring')
+const { groups } = parse(await readFile(join(directory, 'prometheus-rules.yml'), 'utf8')) as {
   groups: { rules: Rule[] }[]
 }
 const rules = groups.flatMap((group) => group.rules)
-const { panels } = JSON.parse(await readFile(join(folder, 'grafana-dashboard.json'), 'utf8')) as { panels: Panel[] }
+const { panels } = JSON.parse(await readFile(join(directory, 'grafana-dashboard.json'), 'utf8')) as { panels: Panel[] }
 
 /** Queries of the dashboard as Grafana sends them. */
 const panelQueries = panels.flatMap(({ targets = [] }) =>

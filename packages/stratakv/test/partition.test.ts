@@ -27,10 +27,10 @@ const clock = systemClock()
 
 describe('a leader that a partition leaves alone', () => {
   it.skipIf(whyNot)(`serves nothing stale, and rejoins clean${skipped}`, { tags: 'long' }, async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'stratakv-partition-'))
+    const directory = await mkdtemp(join(tmpdir(), 'stratakv-partition-'))
     const command = await bundleCommand()
     using network = new CutNetwork(storeCount, 77)
-    const configPath = join(folder, 'stores.toml')
+    const configPath = join(directory, 'stores.toml')
     await writeFile(configPath, config)
     const pdAddress = `${network.address}:2379`
     const processes: NodeProcess[] = []
@@ -51,7 +51,7 @@ describe('a leader that a partition leaves alone', () => {
       await served(pdAddress, network)
     } finally {
       for (const one of processes.reverse()) await one[Symbol.asyncDispose]()
-      await rm(folder, { recursive: true })
+      await rm(directory, { recursive: true })
     }
   })
 })

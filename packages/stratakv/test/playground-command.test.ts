@@ -13,14 +13,14 @@ import { bundleCommand } from './support/command-bundle.ts'
 import { NodeProcess } from './support/node-process.ts'
 
 let command: string
-let folder: string
+let directory: string
 beforeAll(async () => {
   command = await bundleCommand()
 })
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'stratakv-playground-test-'))
+  directory = await mkdtemp(join(tmpdir(), 'stratakv-playground-test-'))
 })
-afterEach(() => rm(folder, { recursive: true }))
+afterEach(() => rm(directory, { recursive: true }))
 
 const options = (flags: readonly string[]) => ({
   command,
@@ -55,7 +55,7 @@ describe('a playground', () => {
   })
 
   it('keeps it for good in the folder that it is given', { tags: 'long' }, async () => {
-    const data = join(folder, 'data')
+    const data = join(directory, 'data')
     {
       await using node = await start('--dir', data)
       await putAndGet(node, 'kept')
@@ -68,7 +68,7 @@ describe('a playground', () => {
   })
 
   it('takes a configuration file, over which flags win', { tags: 'long' }, async () => {
-    const file = join(folder, 'node.toml')
+    const file = join(directory, 'node.toml')
     await writeFile(file, '[log]\nlevel = "info"\n[server]\naddr = "127.0.0.1:1"\n')
     await using node = await start('--memory', '--config', file)
     await putAndGet(node, 'v')
@@ -80,7 +80,7 @@ describe('a playground', () => {
     expect(await refusal('--stores', 'many')).toContain('--stores takes a whole number from 1')
     expect(await refusal('--base-port', '70000')).toContain('--base-port takes a whole number from 0 to 65533')
     expect(await refusal('--stores', '3', '--base-port', '65530')).toContain('from 0 to 65529')
-    expect(await refusal('--memory', '--dir', folder)).toContain('--dir takes nothing beside --memory')
+    expect(await refusal('--memory', '--dir', directory)).toContain('--dir takes nothing beside --memory')
     expect(await refusal('--memory', '--faults', '--fault-seed', '-1')).toContain('--fault-seed takes a whole number')
   })
 })
@@ -105,7 +105,7 @@ describe('a playground of three stores', () => {
   it('says where they are once every region has its replicas, and keeps them in a folder each', {
     tags: 'long',
   }, async () => {
-    const data = join(folder, 'data')
+    const data = join(directory, 'data')
     {
       await using node = await start('--stores', '3', '--dir', data)
       expect(node.greeting).toMatch(/3 stores(.*\n {2}store \d+ ){3}/s)
@@ -164,7 +164,7 @@ describe('a playground that fails on purpose', () => {
 
   it('refuses a wrong rule before it serves, and to be reached by other machines', { tags: 'long' }, async () => {
     expect(await refusal('--memory', '--fault', 'RawPut: NotLeader 200%')).toContain('fault rule: probability takes')
-    const file = join(folder, 'node.toml')
+    const file = join(directory, 'node.toml')
     await writeFile(file, '[server]\nstatus-addr = "0.0.0.0:0"\n[embedded-pd]\naddr = "127.0.0.1:0"\n')
     const exposed = ['--memory', '--config', file, '--faults']
     const run = { command, subcommand: 'playground' as const }

@@ -12,8 +12,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { bundleCommand } from './support/command-bundle.ts'
 
 let command: string
-let folder: string
-/** Folder of an undamaged log: entries 1 to 30 of three regions, in several files. */
+let directory: string
+/** Directory of an undamaged log: entries 1 to 30 of three regions, in several files. */
 let whole: string
 
 const openLog = (directory: string, options = {}) =>
@@ -24,8 +24,8 @@ const openLog = (directory: string, options = {}) =>
 
 beforeAll(async () => {
   command = await bundleCommand()
-  folder = await mkdtemp(join(tmpdir(), 'stratakv-raft-engine-'))
-  whole = join(folder, 'whole')
+  directory = await mkdtemp(join(tmpdir(), 'stratakv-raft-engine-'))
+  whole = join(directory, 'whole')
   const engine = await openLog(whole)
   for (let index = 1; index <= 30; index++) {
     await engine.write(
@@ -45,7 +45,7 @@ beforeAll(async () => {
   await engine.close()
 })
 afterAll(async () => {
-  await rm(folder, { recursive: true })
+  await rm(directory, { recursive: true })
 })
 
 function run(...flags: string[]) {
@@ -56,7 +56,7 @@ function run(...flags: string[]) {
 }
 
 async function copyOf(name: string): Promise<string> {
-  const path = join(folder, name)
+  const path = join(directory, name)
   await cp(whole, path, { recursive: true })
   return path
 }
@@ -125,8 +125,8 @@ describe('stratakv raft-engine dump', () => {
 
   it('ends with 2 for what is no log, and for regions that are none', () => {
     for (const [flags, text] of [
-      [['dump', folder], /^error: no log files at /],
-      [['dump', join(folder, 'none')], /^error: no such file or directory/],
+      [['dump', directory], /^error: no log files at /],
+      [['dump', join(directory, 'none')], /^error: no such file or directory/],
       [['dump', whole, '--regions', '1,x'], /^error: --regions takes region ids/],
     ] as const) {
       const { status, stdout, stderr } = run(...flags)
@@ -159,7 +159,7 @@ describe('stratakv raft-engine check', () => {
   })
 
   it('ends with 2 when it cannot look', () => {
-    const { status, stdout, stderr } = run('check', join(folder, 'none'), '--json')
+    const { status, stdout, stderr } = run('check', join(directory, 'none'), '--json')
     expect(status).toBe(2)
     expect(JSON.parse(stdout)).toMatchObject({ error: { code: 'FS_NOT_FOUND' } })
     expect(stderr).toMatch(/^error: /)
@@ -237,7 +237,7 @@ describe('stratakv raft-engine repair', () => {
 
 describe('stratakv raft-engine convert', () => {
   it('makes a log of version 1, which reads the same, and back', async () => {
-    const [v1, v2] = [join(folder, 'v1'), join(folder, 'v2')]
+    const [v1, v2] = [join(directory, 'v1'), join(directory, 'v2')]
     const first = run('convert', whole, v1, '--format-version', '1')
     expect([first.status, first.stderr]).toEqual([0, ''])
     expect(first.stdout).toMatch(/: version 1, \d+ files, 0\.0 MiB, 31 batches; compared with /)
@@ -257,7 +257,7 @@ describe('stratakv raft-engine convert', () => {
     const log = await copyOf('convert-damaged')
     const [first] = await appendFiles(log)
     await flip(first!, 100)
-    const target = join(folder, 'never')
+    const target = join(directory, 'never')
     for (const [flags, status, text] of [
       [[whole, log, '--format-version', '1'], 2, /already exists/],
       [[log, target, '--format-version', '1'], 2, /is corrupted at /],
@@ -268,7 +268,7 @@ describe('stratakv raft-engine convert', () => {
       expect(failed.status).toBe(status)
       expect(failed.stderr).toMatch(text)
     }
-    expect(await readdir(folder)).not.toContain('never')
+    expect(await readdir(directory)).not.toContain('never')
   })
 })
 
@@ -276,7 +276,7 @@ describe('stratakv raft-engine stress', () => {
   const quick = ['--batches', '50', '--entry-size', '64B', '--target-file-size', '64KiB', '--purge-threshold', '1MiB']
 
   it('writes to a new folder, and prints figures', async () => {
-    const log = join(folder, 'stress')
+    const log = join(directory, 'stress')
     const { status, stdout, stderr } = run(
       'stress',
       log,
@@ -296,7 +296,7 @@ describe('stratakv raft-engine stress', () => {
   })
 
   it('prints the figures so far when it is interrupted, and leaves a log that is whole', async () => {
-    const log = join(folder, 'stress-interrupted')
+    const log = join(directory, 'stress-interrupted')
     const child = spawn(process.execPath, [command, 'raft-engine', 'stress', log, '--time', '10m', '--json'])
     let stdout = ''
     child.stdout.on('data', (chunk) => {
@@ -342,7 +342,7 @@ describe('stratakv raft-engine stress', () => {
     ['--force-compact-factor', '1', /compactFactor: 1 is not between/],
     ['--purge-threshold', '1MiB', /raft-engine.purge-threshold is 1048576/],
   ])('refuses %s %s', (flag, value, text) => {
-    const { status, stderr } = run('stress', join(folder, 'refused'), flag, value)
+    const { status, stderr } = run('stress', join(directory, 'refused'), flag, value)
     expect(status).toBe(1)
     expect(stderr).toMatch(text)
   })

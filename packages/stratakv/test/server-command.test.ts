@@ -12,17 +12,17 @@ import { bundleCommand } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess, NotReadyError } from './support/node-process.ts'
 
 let command: string
-let folder: string
+let directory: string
 let dataDir: string
 
 beforeAll(async () => {
   command = await bundleCommand()
 })
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'stratakv-command-'))
-  dataDir = join(folder, 'data')
+  directory = await mkdtemp(join(tmpdir(), 'stratakv-command-'))
+  dataDir = join(directory, 'data')
 })
-afterEach(() => rm(folder, { recursive: true }))
+afterEach(() => rm(directory, { recursive: true }))
 
 const start = (...flags: string[]) =>
   NodeProcess.start({ command, flags: [...anyPorts, '--data-dir', dataDir, ...flags] })
@@ -112,7 +112,7 @@ describe('a taken port', () => {
 
 describe('a configuration', { tags: 'long' }, () => {
   const withFile = async (toml: string) => {
-    const path = join(folder, 'node.toml')
+    const path = join(directory, 'node.toml')
     await writeFile(path, toml)
     return ['--config', path, ...anyPorts, '--data-dir', dataDir] as const
   }
@@ -134,7 +134,7 @@ describe('a configuration', { tags: 'long' }, () => {
   })
 
   it('that is not there is refused by name', async () => {
-    const path = join(folder, 'missing.toml')
+    const path = join(directory, 'missing.toml')
     expect(await refusal('--config', path)).toContain(`configuration file ${path}: ENOENT`)
   })
 

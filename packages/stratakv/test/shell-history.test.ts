@@ -5,8 +5,8 @@ import { expect, it } from 'vitest'
 import { historyFile, readHistory, saveHistory } from '../src/shell/shell-history.ts'
 
 it('keeps the newest lines in a file that only its owner can read', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'stratakv-history-'))
-  const file = historyFile({ XDG_STATE_HOME: folder })
+  const directory = await mkdtemp(join(tmpdir(), 'stratakv-history-'))
+  const file = historyFile({ XDG_STATE_HOME: directory })
   expect(readHistory(file)).toEqual([])
   saveHistory(file, ['get b', 'get a'])
   expect(readHistory(file)).toEqual(['get b', 'get a'])
@@ -17,5 +17,5 @@ it('keeps the newest lines in a file that only its owner can read', async () => 
   )
   expect(readHistory(file)).toHaveLength(1000)
   expect(readHistory(file)[0]).toBe('get 0')
-  await rm(folder, { recursive: true })
+  await rm(directory, { recursive: true })
 })

@@ -25,7 +25,7 @@ interface Job {
   leftBytes: number
 }
 
-const level1BytesMax = MiB(10)
+const maxLevel1Bytes = MiB(10)
 const fanOut = 10
 const tableBytes = MiB(8)
 const level0Trigger = 4
@@ -121,9 +121,9 @@ export class CompactingTree implements FlowSignals {
     let pending = arriving === 0 ? 0 : arriving + this.#levels[0]!
     for (let at = 0; at < this.#levels.length - 1; at++) {
       const size = this.#levels[at]! + arriving
-      arriving = Math.max(0, size - sizeMax(at))
+      arriving = Math.max(0, size - maxSize(at))
       // Each byte that leaves meets (next level / this level) bytes below it, and this level shrinks meanwhile: hence the logarithm.
-      if (arriving > 0) pending += arriving + this.#levels[at + 1]! * Math.log(size / sizeMax(at))
+      if (arriving > 0) pending += arriving + this.#levels[at + 1]! * Math.log(size / maxSize(at))
     }
     return pending
   }
@@ -138,7 +138,7 @@ export class CompactingTree implements FlowSignals {
     const files = this.#level0Files
     let best = { level: 0, score: files / level0Trigger }
     for (let at = 0; at < this.#levels.length - 1; at++) {
-      const score = this.#levels[at]! / sizeMax(at)
+      const score = this.#levels[at]! / maxSize(at)
       if (score > best.score) best = { level: at + 1, score }
     }
     if (best.score < 1) return undefined
@@ -158,6 +158,6 @@ export class CompactingTree implements FlowSignals {
   }
 }
 
-function sizeMax(at: number): number {
-  return level1BytesMax * fanOut ** at
+function maxSize(at: number): number {
+  return maxLevel1Bytes * fanOut ** at
 }

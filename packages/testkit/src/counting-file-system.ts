@@ -3,7 +3,7 @@ import { type FileCall, type FileOperation, fileOperations, InterceptedFileSyste
 
 export interface CountingFileSystemOptions {
   /** How many of the newest entries the log keeps at least. Older ones are dropped when it has twice as many. Default 100,000. */
-  readonly logCountMax?: number
+  readonly maxLogCount?: number
 }
 
 /** An entry of the log: a call that began or ended, or a note of the test. */
@@ -34,24 +34,24 @@ export interface CountingFileSystem extends FileSystem {
   reset(): void
 }
 
-const countingFileSystemOptionsCheck = is.options<CountingFileSystemOptions>({ logCountMax: is.nonNegative })
+const countingFileSystemOptionsCheck = is.options<CountingFileSystemOptions>({ maxLogCount: is.nonNegative })
 
 export function countingFileSystem(inner: FileSystem, options: CountingFileSystemOptions = {}): CountingFileSystem {
   checkArgument('inner', inner, is.fileSystem)
   checkArgument('options', options, countingFileSystemOptionsCheck)
-  return new Counting(inner, options.logCountMax ?? 100_000)
+  return new Counting(inner, options.maxLogCount ?? 100_000)
 }
 
 class Counting extends InterceptedFileSystem implements CountingFileSystem {
-  readonly #logCountMax: number
+  readonly #maxLogCount: number
   #counts = noCounts()
   #readBytes = 0
   #writtenBytes = 0
   #log: FileEvent[] = []
 
-  constructor(inner: FileSystem, logCountMax: number) {
+  constructor(inner: FileSystem, maxLogCount: number) {
     super(inner, (call, run) => this.#count(call, run))
-    this.#logCountMax = logCountMax
+    this.#maxLogCount = maxLogCount
   }
 
   get counts(): Readonly<Record<FileOperation, number>> {
@@ -102,7 +102,7 @@ class Counting extends InterceptedFileSystem implements CountingFileSystem {
   #add(event: FileEvent): void {
     this.#log.push(event)
     // Many entries are dropped at once, because dropping one for each call would be slow.
-    if (this.#log.length >= 2 * this.#logCountMax) this.#log = this.#log.slice(-this.#logCountMax)
+    if (this.#log.length >= 2 * this.#maxLogCount) this.#log = this.#log.slice(-this.#maxLogCount)
   }
 }
 

@@ -76,20 +76,20 @@ export class DependencyGraph {
     return undefined
   }
 
-  /** A cycle with at most `countMax` anti-dependencies, of which none directly follows another. */
-  #cycleWithAntiDependencies(countMax: number): number[] | undefined {
+  /** A cycle with at most `maxCount` anti-dependencies, of which none directly follows another. */
+  #cycleWithAntiDependencies(maxCount: number): number[] | undefined {
     for (const start of this.#edges.keys()) {
-      const cycle = this.#pathBack(start, () => true, countMax)
+      const cycle = this.#pathBack(start, () => true, maxCount)
       if (cycle !== undefined) return cycle
     }
     return undefined
   }
 
   /**
-   * Searches a path from `start` back to itself, breadth first, with at most `antiCountMax` anti-dependencies. A transaction may be visited
+   * Searches a path from `start` back to itself, breadth first, with at most `maxAntiCount` anti-dependencies. A transaction may be visited
    * several times: the rest of the path depends on whether it was reached by an anti-dependency, and on how many there were before.
    */
-  #pathBack(start: number, follows: (kind: Dependency) => boolean, antiCountMax: number): number[] | undefined {
+  #pathBack(start: number, follows: (kind: Dependency) => boolean, maxAntiCount: number): number[] | undefined {
     interface Place {
       readonly id: number
       readonly isOverAnti: boolean
@@ -103,7 +103,7 @@ export class DependencyGraph {
       for (const { to, kind } of this.#edges.get(place.id) ?? []) {
         if (!follows(kind)) continue
         const isAnti = kind === 'rw'
-        if (isAnti && (place.isOverAnti || place.antiCount >= antiCountMax)) continue
+        if (isAnti && (place.isOverAnti || place.antiCount >= maxAntiCount)) continue
         const startsWithAnti = place.before === undefined ? isAnti : place.startsWithAnti
         // The last edge of a cycle is followed by its first, so they must not both be anti-dependencies.
         if (to === start && isAnti && startsWithAnti) continue
@@ -115,7 +115,7 @@ export class DependencyGraph {
           before: place,
         }
         if (to === start) return idsOf(next)
-        const name = `${to}/${isAnti}/${startsWithAnti}/${antiCountMax === Number.POSITIVE_INFINITY ? 0 : next.antiCount}`
+        const name = `${to}/${isAnti}/${startsWithAnti}/${maxAntiCount === Number.POSITIVE_INFINITY ? 0 : next.antiCount}`
         if (visited.has(name)) continue
         visited.add(name)
         queue.push(next)

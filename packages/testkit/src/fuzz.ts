@@ -26,7 +26,7 @@ export interface FuzzTarget<T = unknown> {
   /** Checks what was decoded from an accepted input, e.g. that encoding gives the input back. If it throws, that is a finding. */
   check?(decoded: T, input: Uint8Array): void
   /** Length of the longest input that is tried. Default 2 KiB. */
-  readonly inputBytesMax?: number
+  readonly maxInputBytes?: number
 }
 
 /** A finding: the decoder or the check failed on this input with an error that is not allowed, which is the `cause`. */
@@ -57,11 +57,11 @@ export interface FuzzOptions {
 }
 
 /** Inputs with a new outcome are kept and damaged further. This is how many are kept; after that, each new one replaces a random one. */
-const corpusCountMax = 4096
+const maxCorpusCount = 4096
 const inputBytesDefault = 2048
 /** Most outcomes that are remembered. There can be as many as inputs, when a decoded value has names that come from the input. */
-const outcomeCountMax = 65_536
-const outcomeCharsMax = 400
+const maxOutcomeCount = 65_536
+const maxOutcomeChars = 400
 /** Of the accepted inputs only those with a new outcome and every 16th are checked, because a check takes ten times as long as decoding. */
 const checkEvery = 16
 
@@ -84,12 +84,12 @@ export function fuzz<T>(target: FuzzTarget<T>, options: FuzzOptions): FuzzReport
   const corpus = [...target.seeds(random.fork('seeds'))]
   assert(corpus.length > 0, `${target.name} has no seeds`)
   const seedCount = corpus.length
-  const bytesMax = target.inputBytesMax ?? inputBytesDefault
+  const maxBytes = target.maxInputBytes ?? inputBytesDefault
   const outcomes = new Set<string>()
   let acceptedCount = 0
   for (let run = 0; run < options.runCount; run++) {
     const input =
-      run < seedCount ? corpus[run]!.slice() : mutate(random, pick(random, corpus), pick(random, corpus), bytesMax)
+      run < seedCount ? corpus[run]!.slice() : mutate(random, pick(random, corpus), pick(random, corpus), maxBytes)
     options.onInput?.(input)
     const { outcome, check } = decodeOnce(target, input)
     const isNew = !outcomes.has(outcome)
@@ -97,10 +97,10 @@ export function fuzz<T>(target: FuzzTarget<T>, options: FuzzOptions): FuzzReport
       acceptedCount++
       if (isNew || acceptedCount % checkEvery === 0) check()
     }
-    if (!isNew || outcomes.size === outcomeCountMax) continue
+    if (!isNew || outcomes.size === maxOutcomeCount) continue
     outcomes.add(outcome)
-    if (corpus.length < corpusCountMax) corpus.push(input.slice())
-    else corpus[below(random, corpusCountMax)] = input.slice()
+    if (corpus.length < maxCorpusCount) corpus.push(input.slice())
+    else corpus[below(random, maxCorpusCount)] = input.slice()
   }
   return { runCount: options.runCount, acceptedCount, outcomeCount: outcomes.size }
 }
@@ -136,7 +136,7 @@ function decodeOnce<T>(
       throw new FuzzFindingError(target.name, input, error)
     }
   }
-  return { outcome: `ok ${shapeOf(decoded, 2)}`.slice(0, outcomeCharsMax), check }
+  return { outcome: `ok ${shapeOf(decoded, 2)}`.slice(0, maxOutcomeChars), check }
 }
 
 /** The text of a refusal without its numbers and quotations, so that the same fault at two places counts as one outcome. */

@@ -37,7 +37,7 @@ export interface LocalKvOptions {
   /** The regions of this store. Each has one peer, which is on this store. */
   readonly regions: readonly Region[]
   /** Largest size of one write: its keys and values, and 16 bytes for each change. Default: no limit. */
-  readonly entryBytesMax?: number
+  readonly maxEntryBytes?: number
   readonly locks?: MemoryLocks
 }
 
@@ -48,7 +48,7 @@ export const localKvOptionsCheck = is.object<LocalKvOptions>({
   engine: is.kvEngine,
   storeId: is.nonNegative,
   regions: is.arrayOf(regionCheck),
-  entryBytesMax: is.optional(is.nonNegative),
+  maxEntryBytes: is.optional(is.nonNegative),
   locks: is.optional(is.implementing('MemoryLocks', 'get', 'scan')),
 })
 
@@ -64,16 +64,16 @@ export class LocalKv implements Kv {
   readonly term: Term = 5
   readonly #engine: KvEngine
   readonly #storeId: StoreId
-  readonly #entryBytesMax: number
+  readonly #maxEntryBytes: number
   readonly #locks: MemoryLocks
 
   constructor(options: LocalKvOptions) {
     checkArgument('options', options, localKvOptionsCheck)
-    const { engine, storeId, regions, entryBytesMax, locks } = options
+    const { engine, storeId, regions, maxEntryBytes, locks } = options
     this.regions = regions
     this.#engine = engine
     this.#storeId = storeId
-    this.#entryBytesMax = entryBytesMax ?? Number.POSITIVE_INFINITY
+    this.#maxEntryBytes = maxEntryBytes ?? Number.POSITIVE_INFINITY
     this.#locks = locks ?? noMemoryLocks()
   }
 
@@ -85,7 +85,7 @@ export class LocalKv implements Kv {
   async write(context: KvContext, changes: readonly Modify[], onStage?: (stage: WriteStage) => void): Promise<void> {
     const region = this.#admit(context)
     const entryBytes = sizeOf(changes)
-    if (entryBytes > this.#entryBytesMax) throw new RaftEntryTooLargeError(region.id, entryBytes, this.#entryBytesMax)
+    if (entryBytes > this.#maxEntryBytes) throw new RaftEntryTooLargeError(region.id, entryBytes, this.#maxEntryBytes)
     onStage?.('proposed')
     try {
       await this.#apply(changes)

@@ -15,19 +15,19 @@ const strikingRuns: readonly Uint8Array[] = [
 ]
 
 /**
- * Returns a damaged copy of `input`, which belongs to the caller and has at most `bytesMax` bytes. It has one to eight changes: a flipped
+ * Returns a damaged copy of `input`, which belongs to the caller and has at most `maxBytes` bytes. It has one to eight changes: a flipped
  * bit, another byte, an extreme number, a piece that is removed, repeated or taken from `other`, or an early end.
  */
-export function mutate(random: Random, input: Uint8Array, other: Uint8Array, bytesMax: number): Uint8Array {
+export function mutate(random: Random, input: Uint8Array, other: Uint8Array, maxBytes: number): Uint8Array {
   checkArgument('random', random, is.random)
   checkBytes('input', input)
   checkBytes('other', other)
-  checkArgument('bytesMax', bytesMax, is.anyNumber)
-  let bytes: Uint8Array = input.slice(0, bytesMax)
+  checkArgument('maxBytes', maxBytes, is.anyNumber)
+  let bytes: Uint8Array = input.slice(0, maxBytes)
   // Mostly one or two changes, because a decoder stops at the first one that it refuses.
   const changeCount = 1 + (below(random, 4) === 0 ? below(random, 8) : below(random, 2))
   for (let change = 0; change < changeCount; change++) bytes = changeOnce(random, bytes, other)
-  return bytes.length > bytesMax ? bytes.subarray(0, bytesMax) : bytes
+  return bytes.length > maxBytes ? bytes.subarray(0, maxBytes) : bytes
 }
 
 function changeOnce(random: Random, bytes: Uint8Array, other: Uint8Array): Uint8Array {

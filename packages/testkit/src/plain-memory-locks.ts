@@ -10,24 +10,24 @@ import {
 
 export interface PlainMemoryLocksOptions {
   /** Locks beyond this number are refused. Default: no limit. */
-  readonly lockCountMax?: number
+  readonly maxLockCount?: number
 }
 
-const plainMemoryLocksOptionsCheck = is.options<PlainMemoryLocksOptions>({ lockCountMax: is.nonNegative })
+const plainMemoryLocksOptionsCheck = is.options<PlainMemoryLocksOptions>({ maxLockCount: is.nonNegative })
 
 /** The simplest {@link MemoryLocks}, for tests of code that uses them. The region never changes. */
 export function plainMemoryLocks(options: PlainMemoryLocksOptions = {}): MemoryLocks {
   checkArgument('options', options, plainMemoryLocksOptionsCheck)
-  const lockCountMax = options.lockCountMax ?? Number.POSITIVE_INFINITY
+  const maxLockCount = options.maxLockCount ?? Number.POSITIVE_INFINITY
   let held: readonly LockedInMemory[] = []
   const without = (keys: readonly Uint8Array[]) => held.filter((each) => !keys.some((key) => equalBytes(key, each.key)))
   return {
     supports: { holds: true },
     get: (key) => held.find((each) => equalBytes(each.key, key))?.lock,
-    scan: (start, end, limitCount) => held.filter(({ key }) => keyInRange(key, start, end)).slice(0, limitCount),
+    scan: (start, end, limit) => held.filter(({ key }) => keyInRange(key, start, end)).slice(0, limit),
     acquire(locks) {
       const next = [...without(locks.map(({ key }) => key)), ...structuredClone(locks)]
-      if (next.length > lockCountMax) return 'refused'
+      if (next.length > maxLockCount) return 'refused'
       held = next.sort((left, right) => compareBytes(left.key, right.key))
       return 'acquired'
     },

@@ -4,7 +4,7 @@ import { assert, checkArgument, is, type SeededRandom, StrataError, seededRandom
 export class SeedFailedError extends StrataError {
   readonly code = 'TESTKIT_SEED_FAILED'
   readonly seed: number
-  /** Command that runs only this seed, from the folder in which the tests were started. */
+  /** Command that runs only this seed, from the directory in which the tests were started. */
   readonly replayCommand: string
   constructor(seed: number, replayCommand: string, cause: unknown) {
     super(`seed ${seed} failed: ${cause instanceof Error ? cause.message : String(cause)}\nreplay: ${replayCommand}`, {
@@ -50,7 +50,7 @@ function seedRange(count: number): [first: number, last: number] {
   return [first, last]
 }
 
-/** The file that called this one, relative to the current folder. Undefined if the stack does not tell. */
+/** The file that called this one, relative to the current directory. Undefined if the stack does not tell. */
 function callerFile(stack: string | undefined): string | undefined {
   const paths = (stack ?? '')
     .split('\n')
@@ -58,6 +58,6 @@ function callerFile(stack: string | undefined): string | undefined {
   const own = paths.find((path) => path !== undefined)
   const caller = paths.find((path) => path !== undefined && path !== own)
   if (caller === undefined || typeof process === 'undefined') return undefined
-  const folder = `${process.cwd()}/`
-  return caller.startsWith(folder) ? caller.slice(folder.length) : caller
+  const directory = `${process.cwd()}/`
+  return caller.startsWith(directory) ? caller.slice(directory.length) : caller
 }

@@ -41,7 +41,7 @@ it('counts calls that succeeded, and bytes that moved', async () => {
 })
 
 it('drops the oldest entries of a log that is full', async () => {
-  const fs = countingFileSystem(memoryDisk(), { logCountMax: 10 })
+  const fs = countingFileSystem(memoryDisk(), { maxLogCount: 10 })
   for (let index = 0; index < 1_000; index++) fs.note(String(index))
   expect(fs.log.length).toBeLessThan(20)
   expect(fs.log.length).toBeGreaterThanOrEqual(10)

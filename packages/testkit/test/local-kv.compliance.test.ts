@@ -4,7 +4,7 @@ import { createMemoryEngine } from '@stratakv/memory'
 import { LocalKv } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 
-const entryBytesMax = 64 * 1024
+const maxEntryBytes = 64 * 1024
 
 const regions: Record<string, Region> = {
   'the whole key space': {
@@ -49,7 +49,7 @@ for (const [name, region] of Object.entries(regions)) {
       {
         async create() {
           const engine = createMemoryEngine()
-          const open = () => new LocalKv({ engine, storeId: 1, regions: [region], entryBytesMax })
+          const open = () => new LocalKv({ engine, storeId: 1, regions: [region], maxEntryBytes })
           let mend = () => {}
           const faults = {
             failAt(step: string) {
@@ -60,7 +60,7 @@ for (const [name, region] of Object.entries(regions)) {
               return open()
             },
           }
-          return { kv: open(), region, entryMaxBytes: entryBytesMax, faults, dispose: () => engine.close() }
+          return { kv: open(), region, entryMaxBytes: maxEntryBytes, faults, dispose: () => engine.close() }
         },
         failingSteps: Object.keys(failures),
       },

@@ -16,7 +16,7 @@ const region: Region = {
 
 function open() {
   const engine = createMemoryEngine()
-  const regions = new LocalRegions({ engine, storeId: 1, regions: [region], entryBytesMax: entryMaxBytes })
+  const regions = new LocalRegions({ engine, storeId: 1, regions: [region], maxEntryBytes: entryMaxBytes })
   return { engine, regions }
 }
 

@@ -4,7 +4,7 @@ import type { PlantedBug } from './planted-bugs.ts'
 export interface HuntOptions {
   readonly firstSeed: number
   /** A bug that survives this many seeds is not caught. */
-  readonly seedCountMax: number
+  readonly maxSeedCount: number
 }
 
 /** Plants each bug in turn, runs seeds until one fails, and prints a Markdown table. @returns the names of the bugs that were not caught */
@@ -27,10 +27,10 @@ export async function huntBugs(
   return missed
 }
 
-async function hunt(bug: PlantedBug, { firstSeed, seedCountMax }: HuntOptions, control: SeedRunner): Promise<string> {
+async function hunt(bug: PlantedBug, { firstSeed, maxSeedCount }: HuntOptions, control: SeedRunner): Promise<string> {
   const runner = new SeedRunner({ bug })
   try {
-    for (let seed = firstSeed; seed < firstSeed + seedCountMax; seed++) {
+    for (let seed = firstSeed; seed < firstSeed + maxSeedCount; seed++) {
       const [violation] = (await runner.run(seed, bug.hunt ?? {})).violations
       if (violation === undefined) continue
       if (violation.includes('ReferenceError')) throw new Error(`the planted code is out of date: ${violation}`)
@@ -38,7 +38,7 @@ async function hunt(bug: PlantedBug, { firstSeed, seedCountMax }: HuntOptions, c
       if (unrelated !== undefined) throw new Error(`seed ${seed} also fails without the bug: ${unrelated}`)
       return `${seed - firstSeed + 1} | ${violation.split('\n')[0]!.slice(0, 160)}`
     }
-    throw new Error(`${seedCountMax} seeds are clean`)
+    throw new Error(`${maxSeedCount} seeds are clean`)
   } finally {
     await runner.close()
   }

@@ -5,7 +5,7 @@ import { textOf } from '../workload/workload.ts'
 export interface FollowedKeys {
   readonly prefix: string
   readonly kind: ChangeKind
-  readonly bufferBytesMax?: number | undefined
+  readonly maxBufferBytes?: number | undefined
 }
 
 /** Replays a stream of changes into a map. When the stream has missed nothing, the map is the store as it was at the checkpoint. */

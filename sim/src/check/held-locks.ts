@@ -6,7 +6,7 @@ import type { SimulatedCluster } from '../world/simulated-cluster.ts'
 /** Keys of no workload. The second is behind the split key. */
 const keys = ['t/held/a', 't/held/z'] as const
 const splitKey = 't/held/m'
-const stepMsMax = 20_000
+const maxStepMs = 20_000
 const turnCount = 2
 
 /**
@@ -18,15 +18,15 @@ export async function lostLocks(cluster: SimulatedCluster, holder: TikvClient, r
   const { clock } = cluster
   for (let turn = 0; turn < turnCount; turn++) {
     for (const { name, run } of changes) {
-      const txn = await clock.settle(holder.begin({ mode: 'pessimistic' }), stepMsMax)
-      await clock.settle(txn.lock(keys), stepMsMax)
+      const txn = await clock.settle(holder.begin({ mode: 'pessimistic' }), maxStepMs)
+      await clock.settle(txn.lock(keys), maxStepMs)
       await waitUntil(cluster, () => true)
       await run(cluster)
-      const stolen = await clock.settle(steal(rival), stepMsMax)
+      const stolen = await clock.settle(steal(rival), maxStepMs)
       if (stolen !== undefined) return `another transaction got the lock of ${stolen}, which was held when ${name}`
       for (const key of keys) txn.put(key, `${txn.startTs}`)
       try {
-        await clock.settle(txn.commit(), stepMsMax)
+        await clock.settle(txn.commit(), maxStepMs)
       } catch (error) {
         return `a transaction failed that had locked all its keys when ${name}: ${error}`
       }
@@ -38,16 +38,16 @@ export async function lostLocks(cluster: SimulatedCluster, holder: TikvClient, r
 /** A transaction ends while its region is led elsewhere. When the first leader is back, it must not have the lock in memory again. */
 async function revivedLock(cluster: SimulatedCluster, holder: TikvClient): Promise<string | undefined> {
   const { clock, machines } = cluster
-  const txn = await clock.settle(holder.begin({ mode: 'pessimistic' }), stepMsMax)
-  await clock.settle(txn.lock([keys[0]]), stepMsMax)
+  const txn = await clock.settle(holder.begin({ mode: 'pessimistic' }), maxStepMs)
+  await clock.settle(txn.lock([keys[0]]), maxStepMs)
   await waitUntil(cluster, () => true)
   const home = regionsOf(cluster)[0].leader
   await transfer(cluster)
-  await clock.settle(txn.rollback(), stepMsMax)
+  await clock.settle(txn.rollback(), maxStepMs)
   await waitUntil(cluster, () => true)
   const { region, leader: away } = regionsOf(cluster)[0]
   if (home === undefined || away === undefined || away.id === home.id) return undefined
-  await transferLeadership(cluster, region, { from: away, to: home }, stepMsMax)
+  await transferLeadership(cluster, region, { from: away, to: home }, maxStepMs)
   await clock.advance(200)
   const keeper = () =>
     machines.find(({ running }) =>
@@ -88,7 +88,7 @@ const changes: readonly PlannedChange[] = [
 async function transfer(cluster: SimulatedCluster): Promise<void> {
   const { region, leader: from } = regionsOf(cluster)[0]
   const to = region.peers.find(({ id, role }) => role === 'voter' && id !== from?.id)
-  if (from !== undefined && to !== undefined) await transferLeadership(cluster, region, { from, to }, stepMsMax)
+  if (from !== undefined && to !== undefined) await transferLeadership(cluster, region, { from, to }, maxStepMs)
 }
 
 async function split(cluster: SimulatedCluster): Promise<void> {
@@ -119,5 +119,5 @@ function regionsOf({ pd, apiVersion }: SimulatedCluster) {
 /** Also waits until PD knows a region for both keys. It has a gap between the reports of the two halves of a split. */
 async function waitUntil(cluster: SimulatedCluster, isSo: () => boolean): Promise<void> {
   const isDone = () => regionsOf(cluster).every((region) => region !== undefined) && isSo()
-  for (let waitedMs = 0; waitedMs < stepMsMax && !isDone(); waitedMs += 10) await cluster.clock.advance(10)
+  for (let waitedMs = 0; waitedMs < maxStepMs && !isDone(); waitedMs += 10) await cluster.clock.advance(10)
 }

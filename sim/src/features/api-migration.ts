@@ -7,7 +7,7 @@ import type { Feature } from './feature.ts'
 import { workloadFeatures } from './workloads.ts'
 
 const splitKeys = ['b', 'g/2', 'n', 'u']
-const finishMsMax = 120_000
+const maxFinishMs = 120_000
 
 /** The migration to API V2 under writes, transactions and faults. It must end once the faults are healed. */
 export const apiMigrationFeature: Feature = {
@@ -21,7 +21,7 @@ export const apiMigrationFeature: Feature = {
     return {
       cluster: {
         limits: {
-          'api-v2/src/move/move-steps.ts#quietSecondsMin': 1,
+          'api-v2/src/move/move-steps.ts#minQuietSeconds': 1,
           'server/src/api-move/move-follower.ts#idleMs': 200,
           'server/src/api-move/move-follower.ts#reportMs': 200,
         },
@@ -37,7 +37,7 @@ export const apiMigrationFeature: Feature = {
       },
       async finish({ cluster: { clock, machines, pdMachines }, count }) {
         count(`migration at "${workload.stage}" after the last fault`)
-        const deadline = clock.now() + finishMsMax
+        const deadline = clock.now() + maxFinishMs
         while (workload.stage !== 'finished' && workload.stage !== 'refused') {
           if (clock.now() >= deadline) throw new Error(`the migration is stuck at "${workload.stage}"`)
           for (const machine of [...machines, ...pdMachines]) if (machine.failures.length > 0) void machine.start()

@@ -30,14 +30,14 @@ export const configurationFeatures: readonly Feature[] = [
     name: 'deferred-polls',
     kind: 'setup',
     chance: 0.5,
-    create: (random) => ({ cluster: { pollDelayMsMax: pick(random, [0, 3, 10]) } }),
+    create: (random) => ({ cluster: { maxPollDelayMs: pick(random, [0, 3, 10]) } }),
   },
   configuration('size-splits', 0.1, () => ({
     'raftstore.region-split-check-diff': 1024,
     'coprocessor.region-max-keys': 150,
     'coprocessor.region-split-keys': 100,
   })),
-  { name: 'clock-drift', kind: 'setup', chance: 0.5, create: () => ({ cluster: { driftMax: 0.02 } }) },
+  { name: 'clock-drift', kind: 'setup', chance: 0.5, create: () => ({ cluster: { maxDrift: 0.02 } }) },
   {
     name: 'tiny-limits',
     kind: 'setup',

@@ -4,7 +4,7 @@ import { pick } from '../pick.ts'
 import type { Host } from '../world/network.ts'
 import type { Feature } from './feature.ts'
 
-const lateMsMax = 3500
+const maxLateMs = 3500
 
 /** Disturbances of single RPCs. They last through all rounds, on top of the faults. */
 export const delayFeatures: readonly Feature[] = [
@@ -63,13 +63,13 @@ export const delayFeatures: readonly Feature[] = [
           // Not plain raw writes: as in TiKV, nothing keeps a late copy from overwriting a newer value.
           if (!/^\/(tikvpb.Tikv\/(Kv|RawCompareAndSwap)|pdpb)/.test(path) || below(random, oneIn) > 0) return undefined
           count('late request')
-          return Array.from({ length: 1 + below(random, 2) }, () => below(random, pick(random, [5, 300, lateMsMax])))
+          return Array.from({ length: 1 + below(random, 2) }, () => below(random, pick(random, [5, 300, maxLateMs])))
         }
       },
       async finish({ cluster }) {
         cluster.network.rpcFaults.lateCopies = undefined
         // No copy may arrive during the final checks.
-        await cluster.clock.advance(lateMsMax)
+        await cluster.clock.advance(maxLateMs)
       },
     }),
   },

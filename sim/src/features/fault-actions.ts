@@ -29,11 +29,11 @@ export function isolateWithClients(context: FeatureContext, { host }: Machine): 
 }
 
 /** The machine resumes with an expired lease, after the others have elected another leader. */
-export async function pauseIsolated(context: FeatureContext, machine: Machine, pausedMsMin: number): Promise<void> {
+export async function pauseIsolated(context: FeatureContext, machine: Machine, minPausedMs: number): Promise<void> {
   const { cluster, random } = context
   isolateWithClients(context, machine)
   machine.clock.pause()
-  await cluster.clock.advance(pausedMsMin + below(random, 2500))
+  await cluster.clock.advance(minPausedMs + below(random, 2500))
   machine.clock.resume()
   await cluster.clock.advance(1000)
 }
@@ -46,6 +46,6 @@ export function cutPower({ cluster, random }: FeatureContext, machine: Machine):
 
 /** Scales with the cluster's clock error, which a feature lowers when it shortens a wait that has to cover that error. */
 export function jumpWallClock({ cluster, random }: FeatureContext, machine: Machine): void {
-  const msMax = 2 * cluster.wallOffsetMsMax
-  machine.clock.stepWall(below(random, 2 * msMax) - msMax)
+  const maxMs = 2 * cluster.maxWallOffsetMs
+  machine.clock.stepWall(below(random, 2 * maxMs) - maxMs)
 }

@@ -76,10 +76,10 @@ export const gcFeature: Feature = {
       cluster: {
         config: { 'gc.enable': true, 'gc.life-time': 1000, 'gc.run-interval': 1000 },
         // A store without PD relies on a clock error below the two waits together: 110 s in production, 3.5 s here.
-        wallOffsetMsMax: 100,
+        maxWallOffsetMs: 100,
         limits: {
           'server/src/gc/gc-coordinator.ts#clientCacheMs': 2000,
-          'storage/src/gc/gc-worker.ts#safePointAgeMsMax': 1500,
+          'storage/src/gc/gc-worker.ts#maxSafePointAgeMs': 1500,
           'storage/src/gc/gc-worker.ts#pollIntervalMs': 1600,
         },
       },

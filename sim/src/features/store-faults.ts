@@ -14,7 +14,7 @@ import {
 import { type Fault, type Feature, type FeatureContext, fault } from './feature.ts'
 
 /** Longer than a PD client retries before it gives up. */
-const pdOutageMsMin = 12_000
+const minPdOutageMs = 12_000
 
 function family(
   name: string,
@@ -119,7 +119,7 @@ export const storeFaultFeatures: readonly Feature[] = [
       }),
       fault('store started without PD', async () => {
         cutPower(context, victim)
-        await cluster.restartPd(pdOutageMsMin + below(random, 4000))
+        await cluster.restartPd(minPdOutageMs + below(random, 4000))
       }),
       fault('PD restarted', () => cluster.restartPd()),
     ]

@@ -1,7 +1,7 @@
 import type { BaseTransaction, TikvClient, TransactionMode } from '@stratakv/client'
 import { below } from '@stratakv/core'
 import { mayBeDone } from './failure.ts'
-import { lockWaitMsMax, textOf, type Workload, type WorkloadClient } from './workload.ts'
+import { maxLockWaitMs, textOf, type Workload, type WorkloadClient } from './workload.ts'
 
 const accountCount = 8
 const startBalance = 100
@@ -43,7 +43,7 @@ export class BankWorkload implements Workload {
         if (this.#mode === 'optimistic') {
           await client.txn(async (txn) => move(txn, accounts, await txn.batchGet(accounts), amount))
         } else {
-          const options = { mode: this.#mode, lockWaitMs: this.#mode === 'pessimistic' ? lockWaitMsMax : undefined }
+          const options = { mode: this.#mode, lockWaitMs: this.#mode === 'pessimistic' ? maxLockWaitMs : undefined }
           await client.txn(async (txn) => move(txn, accounts, await txn.lock(accounts), amount), options)
         }
       }

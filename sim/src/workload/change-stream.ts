@@ -27,20 +27,20 @@ export class ChangeStreamWorkload implements Workload {
   readonly #written = new Set<string>()
   readonly #bufferSizes: readonly (number | undefined)[]
   /** With sparse writes some regions stay idle, so that no later change makes up for a mistake. */
-  readonly #pauseMsMax: number
+  readonly #maxPauseMs: number
   #replays: ChangeReplay[] = []
   #valueCount = 0
   #finalTs: bigint | undefined
 
   constructor(random: SeededRandom) {
     this.#bufferSizes = [1000 + below(random, 3000), 3000 + below(random, 6000), pick(random, [20_000, undefined])]
-    this.#pauseMsMax = pick(random, [1, 400, 1000])
+    this.#maxPauseMs = pick(random, [1, 400, 1000])
   }
 
   async prepare(client: TikvClient): Promise<void> {
     const from = await client.timestamp()
     this.#replays = this.#bufferSizes.map(
-      (bufferBytesMax) => new ChangeReplay({ prefix: feedPrefix, kind: 'txn', bufferBytesMax }, from),
+      (maxBufferBytes) => new ChangeReplay({ prefix: feedPrefix, kind: 'txn', maxBufferBytes }, from),
     )
   }
 
@@ -56,7 +56,7 @@ export class ChangeStreamWorkload implements Workload {
       if (mayBeDone(error)) this.counts.unknown++
       else this.counts.failed++
     }
-    if (replay === undefined) await sleep(clock, below(random, this.#pauseMsMax))
+    if (replay === undefined) await sleep(clock, below(random, this.#maxPauseMs))
     else if (below(random, batchesPerRestart) === 0) await replay.leave()
   }
 

@@ -1,7 +1,7 @@
 import type { TikvClient } from '@stratakv/client'
 import { below } from '@stratakv/core'
 import { mayBeDone } from './failure.ts'
-import { lockWaitMsMax, textOf, type Workload, type WorkloadClient } from './workload.ts'
+import { maxLockWaitMs, textOf, type Workload, type WorkloadClient } from './workload.ts'
 
 const pairCount = 2
 
@@ -37,7 +37,7 @@ export class DutyWorkload implements Workload {
             if (!isOn(mine)) txn.put(keyOf(own), 'on')
             else if (isOn(theirs)) txn.put(keyOf(own), 'off')
           },
-          { mode: 'pessimistic', lockWaitMs: lockWaitMsMax },
+          { mode: 'pessimistic', lockWaitMs: maxLockWaitMs },
         )
       }
       this.counts.done++

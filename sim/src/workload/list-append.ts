@@ -6,7 +6,7 @@ import { textOf, type Workload, type WorkloadClient } from './workload.ts'
 
 const keyCount = 10
 /** Lists grow for as long as a run goes on; each read brings the whole. */
-const listLengthMax = 400
+const maxListLength = 400
 
 /** Transactions that read lists and append their own id to some: the lists tell in which order they came (Kingsbury and Alvaro, "Elle"). */
 export class ListAppendWorkload implements Workload {
@@ -37,7 +37,7 @@ export class ListAppendWorkload implements Workload {
       for (const key of keys) {
         const list = listOf(await txn.get(key))
         reads.set(key, list)
-        if (!written.includes(key) || list.length >= listLengthMax) continue
+        if (!written.includes(key) || list.length >= maxListLength) continue
         txn.put(key, [...list, id].join(','))
         appends.set(key, 1)
       }

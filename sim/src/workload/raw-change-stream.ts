@@ -7,7 +7,7 @@ import { textOf, type Workload, type WorkloadClient } from './workload.ts'
 const prefix = 'r/feed/'
 const keysPerWriter = 8
 /** Stores fetch the timestamps of raw writes ahead. So a write can have a lower one than a client got before it, but not by more than this. */
-const fetchedAheadMsMax = 60_000
+const maxFetchedAheadMs = 60_000
 /** After one batch in this many the reader goes, and another one goes on from its checkpoint. */
 const batchesPerReader = 40
 
@@ -40,17 +40,17 @@ export class RawChangeStreamWorkload implements Workload {
   readonly #keys = new Map<string, string>()
   /** Keys that may have been deleted. */
   readonly #deleted = new Set<string>()
-  readonly #bufferBytesMax: number | undefined
+  readonly #maxBufferBytes: number | undefined
 
-  constructor(bufferBytesMax: number | undefined) {
-    this.#bufferBytesMax = bufferBytesMax
+  constructor(maxBufferBytes: number | undefined) {
+    this.#maxBufferBytes = maxBufferBytes
   }
 
   async prepare(client: TikvClient): Promise<void> {
     const now = await client.timestamp()
     this.#replay = new ChangeReplay(
-      { prefix, kind: 'raw', bufferBytesMax: this.#bufferBytesMax },
-      composeTimestamp(physicalMs(now) - fetchedAheadMsMax, 0),
+      { prefix, kind: 'raw', maxBufferBytes: this.#maxBufferBytes },
+      composeTimestamp(physicalMs(now) - maxFetchedAheadMs, 0),
     )
   }
 

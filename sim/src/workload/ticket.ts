@@ -1,7 +1,7 @@
 import type { TikvClient } from '@stratakv/client'
 import { below, type Timestamp } from '@stratakv/core'
 import { mayBeDone } from './failure.ts'
-import { lockWaitMsMax, textOf, type Workload, type WorkloadClient } from './workload.ts'
+import { maxLockWaitMs, textOf, type Workload, type WorkloadClient } from './workload.ts'
 
 const seriesCount = 2
 
@@ -39,7 +39,7 @@ export class TicketWorkload implements Workload {
           txn.put(counterOf(series), `${number}`)
           txn.put(last.ticket, `${txn.startTs}`)
         },
-        { mode: 'pessimistic', lockWaitMs: lockWaitMsMax },
+        { mode: 'pessimistic', lockWaitMs: maxLockWaitMs },
       )
       this.#attempts.set(last.startTs, { ticket: last.ticket, isAcknowledged: true })
       this.counts.done++

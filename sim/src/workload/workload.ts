@@ -2,7 +2,7 @@ import type { TikvClient } from '@stratakv/client'
 import { below, type Clock, type SeededRandom, sleep } from '@stratakv/core'
 
 /** Longest wait of pessimistic transactions for each other. Short, so that clients do not spend a round behind a lock that nobody removes. */
-export const lockWaitMsMax = 5000
+export const maxLockWaitMs = 5000
 
 /** One client of a workload. */
 export interface WorkloadClient {

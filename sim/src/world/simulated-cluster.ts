@@ -32,9 +32,9 @@ export interface SimulatedClusterOptions extends StoreTuning {
   readonly uncheckedConfig?: Partial<Config>
   readonly placement: Partial<PlacementConfig>
   /** Machines' clocks run this much faster or slower, at most: 0.01 is one percent. */
-  readonly driftMax: number
+  readonly maxDrift: number
   /** Largest offset of a machine's wall clock. Default 5 s. */
-  readonly wallOffsetMsMax?: number
+  readonly maxWallOffsetMs?: number
   readonly logger: Logger
   /** They hold for the whole thread, so only one cluster may run at a time. */
   readonly limits: LimitValues
@@ -128,8 +128,8 @@ export class SimulatedCluster {
     return this.pdMachines.find(({ current }) => current !== undefined)
   }
 
-  get wallOffsetMsMax(): number {
-    return this.#options.wallOffsetMsMax ?? 5000
+  get maxWallOffsetMs(): number {
+    return this.#options.maxWallOffsetMs ?? 5000
   }
 
   get hosts(): Host[] {
@@ -182,8 +182,8 @@ export class SimulatedCluster {
   #clockOf(random: SeededRandom): { rate: number; wallOffsetMs: number } {
     const spread = () => fraction(random) * 2 - 1
     return {
-      rate: 1 + spread() * this.#options.driftMax,
-      wallOffsetMs: Math.round(spread() * this.wallOffsetMsMax),
+      rate: 1 + spread() * this.#options.maxDrift,
+      wallOffsetMs: Math.round(spread() * this.maxWallOffsetMs),
     }
   }
 

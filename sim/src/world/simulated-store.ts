@@ -41,7 +41,7 @@ const closingSyncCount = 20
 export interface StoreTuning {
   readonly logEngine?: Partial<RaftEngineOptions>
   /** Raft's poll rounds run in a later task, after up to this delay. Absent: in a microtask. */
-  readonly pollDelayMsMax?: number
+  readonly maxPollDelayMs?: number
 }
 
 export interface StoreMachineDeps {
@@ -148,7 +148,7 @@ export class StoreMachine {
         ...this.#deps.tuning.logEngine,
       },
     )
-    const { pollDelayMsMax } = this.#deps.tuning
+    const { maxPollDelayMs } = this.#deps.tuning
     const node = await composeNode(
       {
         engine,
@@ -157,8 +157,8 @@ export class StoreMachine {
           capacityBytes: soundDisk.availableBytes,
           availableBytes: this.disk.mood.availableBytes,
         }),
-        ...(pollDelayMsMax !== undefined && {
-          schedule: (poll: () => void) => void clock.after(fraction(random) * pollDelayMsMax, poll),
+        ...(maxPollDelayMs !== undefined && {
+          schedule: (poll: () => void) => void clock.after(fraction(random) * maxPollDelayMs, poll),
         }),
         transport: ({ storeId }) => {
           this.storeId = storeId

@@ -14,7 +14,7 @@ import type { Host, Network } from './network.ts'
 import type { ProcessClock } from './process-clock.ts'
 
 /** Snapshots that a store sends at a time. */
-const snapshotCountMax = 8
+const maxSnapshotCount = 8
 
 /** Sees every message between stores that is put on its way. */
 export type MessageWatch = (from: StoreId, to: StoreId, message: Uint8Array) => void
@@ -109,7 +109,7 @@ class StoreLink implements Transport {
     content: SnapshotChunks,
   ): Promise<SnapshotOutcome> {
     if (!this.#isUp) return 'closed'
-    if (this.#sendingCount >= snapshotCountMax) return 'busy'
+    if (this.#sendingCount >= maxSnapshotCount) return 'busy'
     this.#sendingCount++
     try {
       await sleep(this.#deps.process, this.#deps.network.delayMs())

@@ -10,11 +10,11 @@ import {
 import {
   assertAcceleration,
   lz4CompressBound,
-  lz4DistanceMax,
   lz4LastLiterals,
   lz4LastMatchStart,
   lz4LengthMask,
-  lz4MatchBytesMin,
+  maxLz4Distance,
+  minLz4MatchBytes,
   refuseImplausible,
 } from '../lz4-block.ts'
 
@@ -26,19 +26,19 @@ export function createTwinCompressor(): Compressor {
   const table = new Int32Array(1 << tableBits)
   // Position of the next call's first byte. Positions go on rising from call to call, so that the table need
   // not be cleared: see assembly/lz4.ts.
-  let clock = lz4DistanceMax + 1
+  let clock = maxLz4Distance + 1
 
   const compressInto = (data: Uint8Array, target: Uint8Array, offset: number, acceleration: number): number => {
     const end = data.length
     let to = offset
     let anchor = 0
     if (end > lz4LastMatchStart) {
-      if (clock > 0x7fffffff - end - lz4DistanceMax) {
+      if (clock > 0x7fffffff - end - maxLz4Distance) {
         table.fill(0)
-        clock = lz4DistanceMax + 1
+        clock = maxLz4Distance + 1
       }
       const bias = clock
-      clock += end + lz4DistanceMax
+      clock += end + maxLz4Distance
       const searchEnd = end - lz4LastMatchStart
       const matchEnd = end - lz4LastLiterals
       table[hashOf(wordAt(data, 0))] = bias
@@ -49,16 +49,16 @@ export function createTwinCompressor(): Compressor {
         const slot = hashOf(word)
         const distance = at + bias - table[slot]!
         table[slot] = at + bias
-        if (distance > lz4DistanceMax || wordAt(data, at - distance) !== word) {
+        if (distance > maxLz4Distance || wordAt(data, at - distance) !== word) {
           at += probes++ >>> 6
           continue
         }
         while (at > anchor && at > distance && data[at - 1] === data[at - 1 - distance]) at--
-        let behind = at + lz4MatchBytesMin
+        let behind = at + minLz4MatchBytes
         while (behind < matchEnd && data[behind] === data[behind - distance]) behind++
 
         const literals = at - anchor
-        const matched = behind - at - lz4MatchBytesMin
+        const matched = behind - at - minLz4MatchBytes
         target[to++] = (Math.min(literals, lz4LengthMask) << 4) | Math.min(matched, lz4LengthMask)
         to = writeLiterals(data, anchor, literals, target, to)
         target[to++] = distance
@@ -161,8 +161,8 @@ function decompress(block: Uint8Array, rawLength: number): Uint8Array {
     const distance = block[at]! | (block[at + 1]! << 8)
     if (distance === 0 || distance > to) throw refusal('distance', at)
     at += 2
-    let matched = (token & lz4LengthMask) + lz4MatchBytesMin
-    if (matched === lz4LengthMask + lz4MatchBytesMin) matched += restOfLength()
+    let matched = (token & lz4LengthMask) + minLz4MatchBytes
+    if (matched === lz4LengthMask + minLz4MatchBytes) matched += restOfLength()
     if (matched > rawLength - to) throw refusal('overlong', sequence)
     if (distance >= matched && matched > 64) target.copyWithin(to, to - distance, to - distance + matched)
     // Copy byte by byte, because a match may overlap the bytes that it writes.

@@ -66,7 +66,7 @@ export function enter(state: MoveState, phase: MovePhase, note?: string): MoveSt
 }
 
 /** For this time no raw request of API V1 may have come before a commit. */
-export const quietSecondsMin = 10
+export const minQuietSeconds = 10
 
 /** What speaks against a commit and does not pass by waiting, for people: clients of API V1, and keys that cannot be moved. */
 export function lastingObstacles(view: MoveView): readonly string[] {
@@ -76,7 +76,7 @@ export function lastingObstacles(view: MoveView): readonly string[] {
   for (const [id, report] of reports) {
     if (!storeIds.includes(id)) continue
     for (const { address, silentSeconds } of report.v1Callers) {
-      if (silentSeconds < quietSecondsMin) {
+      if (silentSeconds < minQuietSeconds) {
         obstacles.push(`${address} sent a request of API V1 to store ${id}, ${silentSeconds} s ago`)
       }
     }
@@ -94,7 +94,7 @@ export function commitObstacles(view: MoveView): readonly string[] {
   if (late.length > 0) return late.map((id) => `store ${id} has not answered`)
   const obstacles = [...lastingObstacles(view)]
   for (const [id, { watchedSeconds }] of reports) {
-    if (storeIds.includes(id) && watchedSeconds < quietSecondsMin) {
+    if (storeIds.includes(id) && watchedSeconds < minQuietSeconds) {
       obstacles.push(`store ${id} has watched for requests of API V1 for ${watchedSeconds} s only`)
     }
   }

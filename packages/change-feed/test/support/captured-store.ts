@@ -33,7 +33,7 @@ export interface CapturedStoreOptions {
   readonly beforeTelling?: () => Promise<void>
   readonly memoryBytes?: number
   readonly scanConcurrency?: number
-  readonly scanCountMax?: number
+  readonly maxScanCount?: number
   readonly clock?: Clock
 }
 
@@ -80,7 +80,7 @@ export class CapturedStore {
       },
       {
         scanConcurrency: options.scanConcurrency ?? 6,
-        scanCountMax: options.scanCountMax ?? 100,
+        maxScanCount: options.maxScanCount ?? 100,
         scanBytesPerSecond: Number.POSITIVE_INFINITY,
       },
     )
@@ -121,7 +121,7 @@ export class TestStream {
   readonly queue: ChangeQueue
 
   constructor({ memory }: CapturedStore) {
-    this.queue = new ChangeQueue({ total: memory, ownBytesMax: memory.limitBytes / 2, onEvent: () => {} })
+    this.queue = new ChangeQueue({ total: memory, maxOwnBytes: memory.limitBytes / 2, onEvent: () => {} })
   }
 
   /** All events that are waiting. */

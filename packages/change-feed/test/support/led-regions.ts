@@ -12,7 +12,7 @@ export const wholeRegion: Region = {
 }
 
 export interface LedRegionsOptions {
-  readonly lockBytesMax?: number
+  readonly maxLockBytes?: number
   readonly writes?: WritesInFlight
   /** Default: at once. A write of `LocalRegions` is answered after the observers have heard of it. */
   readonly awaitApplied?: () => Promise<void>
@@ -52,7 +52,7 @@ export class LedRegions {
         writes: options.writes ?? { raise() {}, lowest: () => undefined },
         onError: (error) => this.errors.push(error),
       },
-      { lockBytesMax: options.lockBytesMax ?? 1_000_000 },
+      { maxLockBytes: options.maxLockBytes ?? 1_000_000 },
     )
     this.regions.observe({
       onBeginLeading: ({ id }, term) => this.#led.set(id, term),

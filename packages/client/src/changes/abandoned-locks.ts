@@ -7,9 +7,9 @@ import type { Span } from './span.ts'
  * Changes that are held back for this long are looked into, in milliseconds. Most transactions commit much sooner, and the locks of a crashed
  * client expire after 3 seconds at the earliest.
  */
-export const stalledMsMax = 5000
+export const maxStalledMs = 5000
 /** Spans that are looked into at a time. The others have their turn when these go on. */
-const spanCountMax = 16
+const maxSpanCount = 16
 
 /** Removes the locks in a range of users' keys whose transactions are over, if they began at or before `upTo`. */
 export type ResolveLocks = (upTo: Timestamp, range: ByteRange, signal: AbortSignal) => Promise<unknown>
@@ -46,7 +46,7 @@ export class AbandonedLocks {
   }
 
   #wait(): void {
-    this.#timer = this.#deps.clock.after(stalledMsMax, () => void this.#look())
+    this.#timer = this.#deps.clock.after(maxStalledMs, () => void this.#look())
   }
 
   async #look(): Promise<void> {
@@ -56,7 +56,7 @@ export class AbandonedLocks {
     const isStalled = reached !== undefined && reached === this.#reached
     this.#reached = reached
     try {
-      for (const span of isStalled ? spans.slice(0, spanCountMax) : []) {
+      for (const span of isStalled ? spans.slice(0, maxSpanCount) : []) {
         // A region is resolved up to its oldest lock, or to one timestamp before.
         await resolveLocks(reached! + 1n, span.source.userRange(span.keys), signal)
       }

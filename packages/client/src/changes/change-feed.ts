@@ -44,15 +44,15 @@ export interface ChangeFeedOptions {
   readonly clusterId: ClusterId
   readonly sources: readonly ChangeSource[]
   readonly from: Timestamp
-  readonly bufferBytesMax: number
+  readonly maxBufferBytes: number
   readonly checkpointIntervalMs: number
   readonly keepFor: HistoryFor | undefined
 }
 
 /** A batch is full with this many changes. The transaction that reaches the limit is still included. */
-const batchCountMax = 1024
+const maxBatchCount = 1024
 /** Regions that one request to the placement driver asks for. */
-const routeCountMax = 128
+const maxRouteCount = 128
 
 /** Follows all regions that hold the keys of one iteration. Keys whose subscription has ended are followed again from where they were. */
 export class ChangeFeed implements FollowerHost {
@@ -84,11 +84,11 @@ export class ChangeFeed implements FollowerHost {
   onClosed: () => void = () => {}
 
   constructor(deps: ChangeFeedDeps, options: ChangeFeedOptions) {
-    const { from, bufferBytesMax, sources } = options
+    const { from, maxBufferBytes, sources } = options
     this.#deps = deps
     this.rows = { memory: { bytes: 0 }, own: deps.own }
     this.#options = options
-    this.merged = new MergedChanges({ from, bytesMax: bufferBytesMax, batchCountMax })
+    this.merged = new MergedChanges({ from, maxBytes: maxBufferBytes, maxBatchCount })
     const spans = sources.map((source): Span => {
       return { source, keys: source.boundaries, resolved: from, scope: undefined }
     })
@@ -241,7 +241,7 @@ export class ChangeFeed implements FollowerHost {
     span.scope ??= this.#openScope()
     return askUntilAnswered(
       span.scope,
-      () => this.#deps.placementDriver.regionsInRange(start, end, routeCountMax),
+      () => this.#deps.placementDriver.regionsInRange(start, end, maxRouteCount),
       failed,
     )
   }
@@ -362,7 +362,7 @@ export class ChangeFeed implements FollowerHost {
 
   #limitMemory(): void {
     if (this.merged.shrink()) for (const follower of this.#followers.values()) follower.onShrunk()
-    if (this.rows.memory.bytes <= this.#options.bufferBytesMax) return
+    if (this.rows.memory.bytes <= this.#options.maxBufferBytes) return
     for (const follower of this.#followers.values()) follower.forgetPrewrites()
   }
 

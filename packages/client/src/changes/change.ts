@@ -60,7 +60,7 @@ export interface ChangeOptions {
    * Memory for changes that wait for other regions or for the caller, in bytes. At the limit the newest are dropped, and read again later. One
    * transaction may be larger. Default {@link defaultChangeBufferBytes}.
    */
-  readonly bufferBytesMax?: number | undefined
+  readonly maxBufferBytes?: number | undefined
   /**
    * When nothing changes, `batches()` gives an empty batch with a new checkpoint this often, in milliseconds. Default 1000. The first batch comes
    * as soon as all regions are followed.
@@ -83,7 +83,7 @@ export const validChangesOptions = is.options<ChangesOptions>({
     seconds: is.integer(1),
   }),
   signal: is.abortSignal,
-  bufferBytesMax: is.integer(0),
+  maxBufferBytes: is.integer(0),
   checkpointIntervalMs: is.number(0),
 })
 

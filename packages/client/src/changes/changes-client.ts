@@ -96,7 +96,7 @@ export class ChangesClient {
         clusterId,
         sources,
         from,
-        bufferBytesMax: options.bufferBytesMax ?? defaultChangeBufferBytes,
+        maxBufferBytes: options.maxBufferBytes ?? defaultChangeBufferBytes,
         checkpointIntervalMs: options.checkpointIntervalMs ?? defaultCheckpointIntervalMs,
         keepFor: options.keepFor,
       },

@@ -37,10 +37,10 @@ export class CommitOrder {
   }
 
   /**
-   * Removes the changes up to and including `timestamp` and returns them in order, each once. At `countMax` it stops, but never between two
+   * Removes the changes up to and including `timestamp` and returns them in order, each once. At `maxCount` it stops, but never between two
    * changes with the same timestamp.
    */
-  take(timestamp: Timestamp, countMax: number): Change[] {
+  take(timestamp: Timestamp, maxCount: number): Change[] {
     if (this.#first > timestamp) return []
     this.#sort()
     const changes = this.#changes
@@ -50,7 +50,7 @@ export class CommitOrder {
       const change = changes[at]!
       if (change.timestamp > timestamp) break
       const last = taken[taken.length - 1]
-      if (taken.length >= countMax && last!.timestamp !== change.timestamp) break
+      if (taken.length >= maxCount && last!.timestamp !== change.timestamp) break
       this.#bytes -= sizeOf(change)
       if (last === undefined || compareChanges(last, change) !== 0) taken.push(change)
     }
@@ -59,11 +59,11 @@ export class CommitOrder {
   }
 
   /**
-   * Drops the newest changes until the others take at most `bytesMax`. Changes with the same timestamp stay or go together, and those with the
+   * Drops the newest changes until the others take at most `maxBytes`. Changes with the same timestamp stay or go together, and those with the
    * lowest timestamp stay in any case, so that the caller always gets on. Returns the timestamp of the newest change that is left, or `undefined`
    * when none was dropped.
    */
-  dropNewest(bytesMax: number): Timestamp | undefined {
+  dropNewest(maxBytes: number): Timestamp | undefined {
     this.#sort()
     const changes = this.#changes
     let keptCount = 0
@@ -71,7 +71,7 @@ export class CommitOrder {
     for (let at = 0, bytes = 0; at < changes.length; ) {
       const { timestamp } = changes[at]!
       for (; at < changes.length && changes[at]!.timestamp === timestamp; at++) bytes += sizeOf(changes[at]!)
-      if (keptCount > 0 && bytes > bytesMax) break
+      if (keptCount > 0 && bytes > maxBytes) break
       keptCount = at
       keptBytes = bytes
     }

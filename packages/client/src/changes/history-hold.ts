@@ -7,7 +7,7 @@ import { ChangesGoneError } from './errors.ts'
 /** The hold is renewed this many times before it would expire. */
 const renewalCount = 3
 /** A consumer that keeps up holds garbage collection back by about this long, however long its hold lasts. */
-const renewalSecondsMax = 60
+const maxRenewalSeconds = 60
 /** The placement driver knows holds by name. Ours begin like this, so that nobody else's is replaced. */
 const namePrefix = 'changes/'
 
@@ -57,7 +57,7 @@ export class HistoryHold {
     const { name, seconds } = this.#consumer
     const failed = (cause: unknown) => new TimestampUnavailableError('safe point', cause)
     const from = this.#from
-    const renewalSeconds = Math.min(seconds / renewalCount, renewalSecondsMax)
+    const renewalSeconds = Math.min(seconds / renewalCount, maxRenewalSeconds)
     // The consumer may stop just before the next renewal, and PD rounds its clock down to whole seconds.
     const ttlSeconds = seconds + Math.ceil(renewalSeconds) + 1
     const hold = () => placementDriver.updateServiceSafePoint(`${namePrefix}${name}`, from, ttlSeconds)

@@ -2,24 +2,26 @@ import { maxTimestamp, type Timestamp } from '@stratakv/core'
 import type { Change, ChangeBatch } from './change.ts'
 import { CommitOrder } from './commit-order.ts'
 
-/** Something that changes come from. */
+/** The progress of one source of changes. */
 export interface Progress {
-  /** Every change up to here has arrived. Only {@link MergedChanges} changes it, once it knows the part. */
+  /**
+   * All changes up to this timestamp have arrived. Once the part is registered, only {@link MergedChanges} updates it.
+   */
   resolved: Timestamp
 }
 
 export interface MergedChangesOptions {
   readonly from: Timestamp
-  readonly bytesMax: number
-  readonly batchCountMax: number
+  readonly maxBytes: number
+  readonly maxBatchCount: number
 }
 
 /**
- * Puts the changes of all regions into commit order. A change is handed out when no region can bring an earlier one any more.
+ * Merges the changes of all regions into commit order. A change is emitted once no region can deliver an earlier one.
  *
- * A region that is behind holds back the changes of all others, and so does a caller who does not ask. Memory stays within `bytesMax` all the
- * same: the newest changes are dropped, and the `ceiling` tells from which timestamp on changes have to be read again. Until the caller has
- * everything up to the ceiling, changes above it are not kept.
+ * A lagging region or a slow consumer delays all changes. Memory still stays within `maxBytes`: the newest changes are
+ * dropped, and `ceiling` records the timestamp above which changes must be fetched again. Changes above the ceiling are
+ * discarded until the consumer has caught up to it.
  */
 export class MergedChanges {
   readonly #options: MergedChangesOptions
@@ -27,7 +29,10 @@ export class MergedChanges {
   readonly #order = new CommitOrder()
   #taken: Timestamp
   #ceiling: Timestamp = maxTimestamp
-  /** Absent: to be computed anew. There can be thousands of regions, and messages with one change each. */
+  /**
+   * Cached, and undefined when it must be recomputed. There can be thousands of regions, and messages with only one
+   * change each.
+   */
   #frontier: Timestamp | undefined
 
   constructor(options: MergedChangesOptions) {
@@ -35,12 +40,12 @@ export class MergedChanges {
     this.#taken = options.from
   }
 
-  /** Changes above this timestamp are not kept. `maxTimestamp`: all are. */
+  /** Changes above this timestamp are discarded. `maxTimestamp` if there is no ceiling. */
   get ceiling(): Timestamp {
     return this.#ceiling
   }
 
-  /** The caller has every change up to here. */
+  /** The consumer has received all changes up to this timestamp. */
   get taken(): Timestamp {
     return this.#taken
   }
@@ -49,13 +54,13 @@ export class MergedChanges {
     return this.#order.bytes
   }
 
-  /** The earliest change that waits for a region which is behind. `undefined`: none does. */
+  /** Timestamp of the earliest change that is blocked by a lagging region, if any. */
   get blocked(): Timestamp | undefined {
     const { firstTimestamp } = this.#order
     return firstTimestamp < maxTimestamp && firstTimestamp > this.frontier ? firstTimestamp : undefined
   }
 
-  /** Every change up to here has arrived, from all regions. */
+  /** The minimum resolved timestamp of all regions. */
   get frontier(): Timestamp {
     if (this.#frontier === undefined) {
       let lowest = maxTimestamp
@@ -65,38 +70,41 @@ export class MergedChanges {
     return this.#frontier
   }
 
-  /** True when so much waits for the caller that the stores should send no more. */
+  /** True if so much is buffered for the consumer that the streams should be paused. */
   get isFull(): boolean {
-    return this.#order.bytes > this.#options.bytesMax / 2 && this.#order.firstTimestamp <= this.frontier
+    return this.#order.bytes > this.#options.maxBytes / 2 && this.#order.firstTimestamp <= this.frontier
   }
 
-  /** Replaces parts by others that cover the same keys. */
+  /** Replaces parts with others that cover the same keys. */
   replace(old: readonly Progress[], parts: readonly Progress[]): void {
     for (const part of old) this.#parts.delete(part)
     for (const part of parts) this.#parts.add(part)
     this.#frontier = undefined
   }
 
-  /** Every change of this part up to `timestamp` has arrived. An earlier timestamp than before is ignored. */
+  /** Advances the part's resolved timestamp. An older timestamp is ignored. */
   advance(part: Progress, timestamp: Timestamp): void {
     if (timestamp <= part.resolved) return
     if (part.resolved === this.#frontier) this.#frontier = undefined
     part.resolved = timestamp
   }
 
-  /** False: the change is above the ceiling and was not kept. */
+  /** Returns false if the change is above the ceiling and was discarded. */
   add(change: Change): boolean {
     if (change.timestamp > this.#ceiling) return false
-    // A region that is read again repeats what the caller has.
+    // A resubscribed region may repeat changes that the consumer already has.
     if (change.timestamp > this.#taken) this.#order.add(change)
     return true
   }
 
-  /** True: the newest changes were dropped. All parts then count as read up to the new ceiling at most. */
+  /**
+   * Drops the newest changes if memory is over the limit, and returns whether it did. The resolved timestamps of all
+   * parts are then capped at the new ceiling.
+   */
   shrink(): boolean {
-    const { bytesMax } = this.#options
-    if (this.#order.bytes <= bytesMax) return false
-    const ceiling = this.#order.dropNewest(bytesMax / 2)
+    const { maxBytes } = this.#options
+    if (this.#order.bytes <= maxBytes) return false
+    const ceiling = this.#order.dropNewest(maxBytes / 2)
     if (ceiling === undefined) return false
     this.#ceiling = ceiling
     this.#frontier = undefined
@@ -104,17 +112,17 @@ export class MergedChanges {
     return true
   }
 
-  /** True: the caller has everything up to the ceiling, so there is none any more. */
+  /** Removes the ceiling if the consumer has caught up to it, and returns whether it did. */
   liftCeiling(): boolean {
     if (this.#taken < this.#ceiling) return false
     this.#ceiling = maxTimestamp
     return true
   }
 
-  /** The next changes in commit order. `undefined`: nothing is new, not even the checkpoint. */
+  /** Returns the next changes in commit order, or `undefined` if there are none and the checkpoint has not advanced. */
   take(): ChangeBatch | undefined {
     const { frontier } = this
-    const changes = this.#order.take(frontier, this.#options.batchCountMax)
+    const changes = this.#order.take(frontier, this.#options.maxBatchCount)
     const isAll = changes.length === 0 || this.#order.firstTimestamp > frontier
     const checkpoint = isAll ? frontier : changes[changes.length - 1]!.timestamp
     if (checkpoint <= this.#taken) return undefined

@@ -2,12 +2,12 @@ import type { Clock } from '@stratakv/core'
 
 export interface BackgroundTasksOptions {
   /** Most tasks at the same time. At the limit `start` refuses, and the caller does the work itself before it answers. */
-  readonly taskCountMax: number
+  readonly maxTaskCount: number
   /** How long `close` waits for running tasks before it aborts them, in milliseconds. */
   readonly closeWaitMs: number
 }
 
-export const defaultBackgroundTasksOptions: BackgroundTasksOptions = { taskCountMax: 256, closeWaitMs: 5000 }
+export const defaultBackgroundTasksOptions: BackgroundTasksOptions = { maxTaskCount: 256, closeWaitMs: 5000 }
 
 /**
  * Runs work that no caller waits for: the second phase for secondary keys, the rollback of failed transactions, and the removal of locks
@@ -27,7 +27,7 @@ export class BackgroundTasks {
 
   /** False: nothing was started, because there is no room or this is closed. Errors of the task are ignored. */
   start(task: (signal: AbortSignal) => Promise<void>): boolean {
-    if (this.#isClosed || this.#running.size >= this.#options.taskCountMax) return false
+    if (this.#isClosed || this.#running.size >= this.#options.maxTaskCount) return false
     const abort = new AbortController()
     const running = task(abort.signal).then(ignore, ignore)
     this.#running.set(running, abort)

@@ -216,10 +216,10 @@ export abstract class BaseTransaction implements AsyncDisposable {
 /** Not marked as a write, because the errors of a commit say themselves whether it took effect. */
 const commitKind = { name: 'txn_commit', isWrite: false }
 
-function limitsOf({ entryCountMax, entryBytesMax, transactionBytesMax }: TransactionOptions): Partial<MemBufferLimits> {
+function limitsOf({ maxEntryCount, maxEntryBytes, maxTransactionBytes }: TransactionOptions): Partial<MemBufferLimits> {
   return {
-    ...(entryCountMax === undefined ? {} : { entryCountMax }),
-    ...(entryBytesMax === undefined ? {} : { entryBytesMax }),
-    ...(transactionBytesMax === undefined ? {} : { transactionBytesMax }),
+    ...(maxEntryCount === undefined ? {} : { maxEntryCount }),
+    ...(maxEntryBytes === undefined ? {} : { maxEntryBytes }),
+    ...(maxTransactionBytes === undefined ? {} : { maxTransactionBytes }),
   }
 }

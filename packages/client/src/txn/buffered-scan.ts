@@ -19,12 +19,12 @@ export async function* bufferedScan(
     yield* stored(options)
     return
   }
-  const { limitCount, keyOnly = false, pageCount = defaultScanPageCount, signal, reverse } = options
+  const { limit, keyOnly = false, pageSize = defaultScanPageCount, signal, reverse } = options
   if (reverse) own.reverse()
   // Own deletions remove stored pairs, so the limit is applied after the merge.
-  let leftCount = limitCount ?? Number.POSITIVE_INFINITY
+  let leftCount = limit ?? Number.POSITIVE_INFINITY
   if (leftCount === 0) return
-  const below = stored({ keyOnly, signal, pageCount: Math.min(pageCount, leftCount + own.length) })
+  const below = stored({ keyOnly, signal, pageSize: Math.min(pageSize, leftCount + own.length) })
   for await (const pair of mergeOver(own, below, { reverse, keyOnly })) {
     yield pair
     if (--leftCount === 0) return

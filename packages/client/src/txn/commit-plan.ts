@@ -4,20 +4,20 @@ import type { Mutation } from './mem-buffer.ts'
  * A prewrite, commit or rollback request is full at this size of keys and values, in bytes. The key that reaches the limit is
  * still included (client-go's txnCommitBatchSize).
  */
-export const batchBytesMax = 16 * 1024
+export const maxBatchBytes = 16 * 1024
 /** Limits for async commit (client-go's defaults). The primary's lock lists all other keys, so they must be few and short. */
-export const asyncCommitKeyCountMax = 256
-export const asyncCommitKeyBytesMax = 4096
+export const maxAsyncCommitKeyCount = 256
+export const maxAsyncCommitKeyBytes = 4096
 
 /** Shortest time that a lock lives without a heartbeat. A small transaction commits well within it. */
-export const lockTtlMsMin = 3000
+export const minLockTtlMs = 3000
 /**
  * A heartbeat asks for a time to live of the transaction's age plus this. It is also the longest time to live that
  * the size alone gives (client-go's ManagedLockTTL).
  */
 export const managedLockTtlMs = 20_000
 /** Heartbeats stop when the transaction is this old: a client that hangs must not block others for ever. */
-export const transactionAgeMsMax = 3_600_000
+export const maxTransactionAgeMs = 3_600_000
 /** Time to live for a transaction of 1 MiB. It grows with the square root of the size. */
 const lockTtlMsPerRootMiB = 6000
 
@@ -51,8 +51,8 @@ export function planCommit(mutations: readonly Mutation[]): CommitPlan {
   const fitsAsyncCommit =
     // A check leaves no lock that could carry its part of the commit timestamp.
     locking.length === mutations.length &&
-    mutations.length <= asyncCommitKeyCountMax &&
-    keyBytes <= asyncCommitKeyBytesMax
+    mutations.length <= maxAsyncCommitKeyCount &&
+    keyBytes <= maxAsyncCommitKeyBytes
   return { mutations, primary, secondaries, fitsAsyncCommit, bytes }
 }
 
@@ -62,8 +62,8 @@ export function leavesLock({ kind }: Mutation): boolean {
 
 /** Time to live of a lock. It counts from the start timestamp, so the transaction's present age (`ageMs`) is added. */
 export function lockTtlMs(bytes: number, ageMs: number): number {
-  const bySize = bytes < batchBytesMax ? lockTtlMsMin : Math.floor(lockTtlMsPerRootMiB * Math.sqrt(bytes / 2 ** 20))
-  return Math.min(Math.max(bySize, lockTtlMsMin), managedLockTtlMs) + Math.ceil(ageMs)
+  const bySize = bytes < maxBatchBytes ? minLockTtlMs : Math.floor(lockTtlMsPerRootMiB * Math.sqrt(bytes / 2 ** 20))
+  return Math.min(Math.max(bySize, minLockTtlMs), managedLockTtlMs) + Math.ceil(ageMs)
 }
 
 /** Cuts the mutations of one region into requests, in order. `indexes` are their positions in `mutations`. */
@@ -75,7 +75,7 @@ export function cutBatches(mutations: readonly Mutation[], indexes: readonly num
     const { key, value } = mutations[index]!
     batch.push(index)
     bytes += key.length + value.length
-    if (bytes >= batchBytesMax) {
+    if (bytes >= maxBatchBytes) {
       batches.push(batch)
       batch = []
       bytes = 0

@@ -22,7 +22,7 @@ export interface CommitOptions {
   readonly onePhaseCommit?: boolean
 }
 
-const requestsAtOnceMax = 16
+const maxRequestsInFlight = 16
 
 /**
  * Two-phase commit of one transaction (Percolator). First all keys get locks. Then the commit of the primary decides. The other keys follow
@@ -173,7 +173,7 @@ export class Committer {
     const batches = groups.flatMap(({ region, indexes }) =>
       cutBatches(mutations, indexes).map((batch) => ({ region, batch: batch.map((index) => mutations[index]!) })),
     )
-    await inParallel(batches, requestsAtOnceMax, ({ region, batch }) => send(scope.fork(), region, batch))
+    await inParallel(batches, maxRequestsInFlight, ({ region, batch }) => send(scope.fork(), region, batch))
   }
 
   #commitRequest(commitTs: Timestamp, batch: readonly Mutation[]): kvrpcpb.CommitRequest {

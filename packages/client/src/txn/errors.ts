@@ -92,27 +92,27 @@ export class UndeterminedCommitError extends ClientError {
   }
 }
 
-/** A key and its value are larger than `entryBytesMax`. The write was not added; the transaction is unchanged. */
+/** A key and its value are larger than `maxEntryBytes`. The write was not added; the transaction is unchanged. */
 export class EntryTooLargeError extends ClientError {
   readonly code = 'CLIENT_ENTRY_TOO_LARGE'
   readonly key: Uint8Array
   readonly entryBytes: number
-  readonly entryBytesMax: number
-  constructor(key: Uint8Array, entryBytes: number, entryBytesMax: number) {
-    super(`key ${toHex(key)} and its value take ${entryBytes} bytes; entryBytesMax is ${entryBytesMax}`)
+  readonly maxEntryBytes: number
+  constructor(key: Uint8Array, entryBytes: number, maxEntryBytes: number) {
+    super(`key ${toHex(key)} and its value take ${entryBytes} bytes; maxEntryBytes is ${maxEntryBytes}`)
     this.key = key
     this.entryBytes = entryBytes
-    this.entryBytesMax = entryBytesMax
+    this.maxEntryBytes = maxEntryBytes
   }
 }
 
 /** The write would exceed a limit of the transaction. It was not added; the transaction is unchanged. */
 export class TransactionTooLargeError extends ClientError {
   readonly code = 'CLIENT_TRANSACTION_TOO_LARGE'
-  readonly limit: 'entryCountMax' | 'transactionBytesMax'
+  readonly limit: 'maxEntryCount' | 'maxTransactionBytes'
   readonly wanted: number
   readonly max: number
-  constructor(limit: 'entryCountMax' | 'transactionBytesMax', wanted: number, max: number) {
+  constructor(limit: 'maxEntryCount' | 'maxTransactionBytes', wanted: number, max: number) {
     super(`the transaction is too large: with this write it would reach ${wanted}, and ${limit} is ${max}`)
     this.limit = limit
     this.wanted = wanted

@@ -13,9 +13,9 @@ import type { MemBuffer, Mutation } from './mem-buffer.ts'
 import { inParallel } from './parallel.ts'
 import type { TxnEnv } from './txn-env.ts'
 
-const requestsAtOnceMax = 16
+const maxRequestsInFlight = 16
 /** Longest time that the end of a transaction waits until its locks are gone, in milliseconds. After that they are removed in the background. */
-const releaseWaitMsMax = 1000
+const maxReleaseWaitMs = 1000
 
 /**
  * The pessimistic locks of one transaction, from the first one until the commit or the rollback. The first locked key is the primary: its
@@ -89,7 +89,7 @@ export class HeldLocks {
     return { txn: { ...this.#txn, forUpdateTs: this.#forUpdateTs }, mutations: [first!, ...mutations] }
   }
 
-  /** Gives up all locks after the running calls have ended. Resolves when they are gone, or after {@link releaseWaitMsMax}. Never rejects. */
+  /** Gives up all locks after the running calls have ended. Resolves when they are gone, or after {@link maxReleaseWaitMs}. Never rejects. */
   async release(): Promise<void> {
     await this.#lastCall
     const keys = [...this.#held.values()]
@@ -98,7 +98,7 @@ export class HeldLocks {
     const released = this.#released
     if (released === undefined) return
     await new Promise<void>((resolve) => {
-      const timer = this.#env.clock.after(releaseWaitMsMax, resolve)
+      const timer = this.#env.clock.after(maxReleaseWaitMs, resolve)
       const done = () => {
         timer.cancel()
         resolve()
@@ -186,7 +186,7 @@ export class HeldLocks {
   async #removeLocks(scope: CallScope, keys: readonly Uint8Array[]): Promise<void> {
     const { regions } = this.#env
     const groups = await regions.groupByRegion(scope, keys.map(encodeBytes))
-    await inParallel(groups, requestsAtOnceMax, async ({ region, indexes }) => {
+    await inParallel(groups, maxRequestsInFlight, async ({ region, indexes }) => {
       const part = scope.fork()
       const own = indexes.map((index) => keys[index]!)
       const request = kvrpcpb.PessimisticRollbackRequest.create({

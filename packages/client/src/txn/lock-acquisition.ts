@@ -22,11 +22,11 @@ export interface LockAcquisitionOptions {
   readonly deadline: Instant
 }
 
-const requestsAtOnceMax = 16
+const maxRequestsInFlight = 16
 /** Longest wait that one request asks a store for. TiKV's own limit is 1 s by default. Between waits, the owner of the lock is looked up. */
-const storeWaitMsMax = 10_000
+const maxStoreWaitMs = 10_000
 /** A store that answers sooner than this cannot have waited. Then the client waits before it asks again. */
-const storeWaitMsMin = 20
+const minStoreWaitMs = 20
 
 interface Batch {
   readonly region: Region
@@ -76,7 +76,7 @@ export class LockAcquisition {
     // Other clients look for the primary's lock when they meet any other lock of this transaction. So it has to be there first.
     const first = batches.findIndex((batch) => this.#isFirstLock(batch.keys))
     if (first >= 0) await this.#lockBatch(scope, batches.splice(first, 1)[0]!)
-    await inParallel(batches, requestsAtOnceMax, (batch) => this.#lockBatch(scope.fork(), batch))
+    await inParallel(batches, maxRequestsInFlight, (batch) => this.#lockBatch(scope.fork(), batch))
   }
 
   /** True when the transaction has no locks before these: a request locks all its keys or none, and the primary comes first. */
@@ -139,7 +139,7 @@ export class LockAcquisition {
     if (blocking === undefined) return
     const failure = new KeyLockedError(blocking.key, blocking.lockVersion)
     if (clock.now() >= deadline) throw failure
-    if (clock.now() - sentAt < storeWaitMsMin) await scope.backoff('txn-lock-fast', failure)
+    if (clock.now() - sentAt < minStoreWaitMs) await scope.backoff('txn-lock-fast', failure)
   }
 
   #request(keys: readonly Mutation[]): kvrpcpb.PessimisticLockRequest {
@@ -164,7 +164,7 @@ export class LockAcquisition {
       lockTtl: managedLockTtlMs + Math.ceil(now - beganAt),
       isFirstLock: this.#isFirstLock(keys),
       // A negative number means no wait; 0 would be the store's own limit.
-      waitTimeout: leftMs <= 0 ? -1 : Math.min(leftMs, storeWaitMsMax),
+      waitTimeout: leftMs <= 0 ? -1 : Math.min(leftMs, maxStoreWaitMs),
       returnValues: !hasWritten,
       minCommitTs: forUpdateTs + 1n,
     })

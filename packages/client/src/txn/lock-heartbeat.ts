@@ -2,7 +2,7 @@ import type { Instant, Timer } from '@stratakv/core'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
 import { txnCommands } from './commands.ts'
-import { lockTtlMsMin, managedLockTtlMs, transactionAgeMsMax } from './commit-plan.ts'
+import { managedLockTtlMs, maxTransactionAgeMs, minLockTtlMs } from './commit-plan.ts'
 import type { CommittingTxn } from './committing-txn.ts'
 import type { TxnEnv } from './txn-env.ts'
 
@@ -22,7 +22,7 @@ export class LockHeartbeat {
   #timer: Timer | undefined
 
   /** `lockTtlMs`: time to live that the lock has without heartbeats. The first heartbeat comes well before its end. */
-  constructor(env: TxnEnv, txn: CommittingTxn, primary: Uint8Array, lockTtlMs = lockTtlMsMin) {
+  constructor(env: TxnEnv, txn: CommittingTxn, primary: Uint8Array, lockTtlMs = minLockTtlMs) {
     this.#env = env
     this.#txn = txn
     this.#primary = primary
@@ -40,7 +40,7 @@ export class LockHeartbeat {
 
   #beat(now: Instant): void {
     const ageMs = now - this.#txn.beganAt
-    if (ageMs > transactionAgeMsMax) return
+    if (ageMs > maxTransactionAgeMs) return
     // The next heartbeat is scheduled first, so that one that hangs is not the last.
     this.#arm(beatMs)
     void this.#send(Math.ceil(ageMs) + managedLockTtlMs).catch(() => {})

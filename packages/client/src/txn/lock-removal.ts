@@ -9,8 +9,8 @@ import { inParallel } from './parallel.ts'
 import type { Ending } from './txn-fate.ts'
 
 /** If a transaction has this many keys in a region, one request removes all its locks there (client-go's bigTxnThreshold). */
-export const wholeRegionKeyCountMin = 16n
-const requestsAtOnceMax = 16
+export const minWholeRegionKeyCount = 16n
+const maxRequestsInFlight = 16
 
 /** Removes locks of transactions that have ended: their keys are committed or rolled back. Doing it twice does no harm. */
 export class LockRemoval {
@@ -27,10 +27,10 @@ export class LockRemoval {
       if (found === undefined) byStart.set(lock.lockVersion, { ending, locks: [lock] })
       else found.locks.push(lock)
     }
-    await inParallel([...byStart], requestsAtOnceMax, ([startTs, { ending, locks }]) => {
+    await inParallel([...byStart], maxRequestsInFlight, ([startTs, { ending, locks }]) => {
       // `txnSize` is the number of the transaction's keys in one region. The locks of a large transaction are removed together,
       // because readers would otherwise meet them one by one.
-      const isLarge = locks.some(({ txnSize }) => txnSize >= wholeRegionKeyCountMin)
+      const isLarge = locks.some(({ txnSize }) => txnSize >= minWholeRegionKeyCount)
       const keys = locks.map(({ key }) => key)
       return isLarge
         ? this.#resolveRegions(scope.fork(), startTs, keys, ending)
@@ -41,7 +41,7 @@ export class LockRemoval {
   /** Removes the locks of these keys and no others. */
   async resolveKeys(scope: CallScope, startTs: Timestamp, keys: readonly Uint8Array[], ending: Ending): Promise<void> {
     const groups = await this.#regions.groupByRegion(scope, keys.map(encodeBytes))
-    await inParallel(groups, requestsAtOnceMax, async ({ region, indexes }) => {
+    await inParallel(groups, maxRequestsInFlight, async ({ region, indexes }) => {
       const part = scope.fork()
       const own = indexes.map((index) => keys[index]!)
       const request = kvrpcpb.ResolveLockRequest.create({
@@ -63,7 +63,7 @@ export class LockRemoval {
     ending: Ending,
   ): Promise<void> {
     const groups = await this.#regions.groupByRegion(scope, keys.map(encodeBytes))
-    await inParallel(groups, requestsAtOnceMax, async ({ region, indexes }) => {
+    await inParallel(groups, maxRequestsInFlight, async ({ region, indexes }) => {
       const part = scope.fork()
       const request = kvrpcpb.ResolveLockRequest.create({
         startVersion: startTs,

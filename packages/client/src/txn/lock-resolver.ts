@@ -28,14 +28,14 @@ export interface LockResolverOptions {
   /**
    * Number of ended transactions that are remembered. The oldest are forgotten first, and looked up again when one of their locks is met.
    */
-  readonly endingCountMax: number
+  readonly maxEndingCount: number
 }
 
 /** The limit is client-go's ResolvedCacheSize. */
-export const defaultLockResolverOptions: LockResolverOptions = { endingCountMax: 2048 }
+export const defaultLockResolverOptions: LockResolverOptions = { maxEndingCount: 2048 }
 
 /** Requests of one lookup that run at the same time. */
-const requestsAtOnceMax = 16
+const maxRequestsInFlight = 16
 
 /** What a reader may do about the locks it met. */
 export interface ReaderOutcome {
@@ -202,7 +202,7 @@ export class LockResolver {
     if (keys.length === 0) return
     const { regions } = this.#deps
     const groups = await regions.groupByRegion(scope, keys.map(encodeBytes))
-    await inParallel(groups, requestsAtOnceMax, async ({ region, indexes }) => {
+    await inParallel(groups, maxRequestsInFlight, async ({ region, indexes }) => {
       const asked = indexes.map((index) => keys[index]!)
       const part = scope.fork()
       const response = await regions.callRegion(
@@ -225,7 +225,7 @@ export class LockResolver {
 
   #keep<F extends TxnFate>(startTs: Timestamp, fate: F): F {
     if (fate.type !== 'committed' && fate.type !== 'rolled-back') return fate
-    if (this.#endings.size >= this.#options.endingCountMax && !this.#endings.has(startTs)) {
+    if (this.#endings.size >= this.#options.maxEndingCount && !this.#endings.has(startTs)) {
       const [oldest] = this.#endings.keys()
       this.#endings.delete(oldest!)
     }

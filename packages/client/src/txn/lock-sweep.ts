@@ -10,7 +10,7 @@ import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
 
 export interface LockSweepOptions extends TxnCallOptions {
   /** Locks fetched at once; default {@link defaultLockPageCount}. */
-  readonly pageCount?: number | undefined
+  readonly pageSize?: number | undefined
 }
 
 /** The page size of client-go's garbage collection. */
@@ -58,7 +58,7 @@ export class LockSweep {
 
   /** Handles one page. Resolves to the key at which the next page begins; `undefined` at the end. All keys here are encoded. */
   async #page(scope: CallScope, from: Uint8Array, end: Uint8Array): Promise<Uint8Array | undefined> {
-    const limit = this.#options.pageCount ?? defaultLockPageCount
+    const limit = this.#options.pageSize ?? defaultLockPageCount
     const { regions, locks } = this.#env
     const region = await regions.locateOnwards(scope, from, end)
     const behindRegion = region.endKey.length === 0 ? undefined : region.endKey

@@ -25,18 +25,18 @@ export type FoundValues = ReadonlyMap<Uint8Array, Uint8Array | undefined>
 
 export interface MemBufferLimits {
   /** Most keys that the transaction may write, lock or check. */
-  readonly entryCountMax: number
+  readonly maxEntryCount: number
   /** Largest size of one key with its value, in bytes. */
-  readonly entryBytesMax: number
+  readonly maxEntryBytes: number
   /** Largest size of all keys and values, in bytes. */
-  readonly transactionBytesMax: number
+  readonly maxTransactionBytes: number
 }
 
 /** client-go's limits. An entry has 6 MiB, since a store refuses Raft entries over 8 MiB. A transaction has 100 MiB and 300,000 entries. */
 export const defaultMemBufferLimits: MemBufferLimits = {
-  entryCountMax: 300_000,
-  entryBytesMax: 6 * 1024 * 1024,
-  transactionBytesMax: 100 * 1024 * 1024,
+  maxEntryCount: 300_000,
+  maxEntryBytes: 6 * 1024 * 1024,
+  maxTransactionBytes: 100 * 1024 * 1024,
 }
 
 const noValue = new Uint8Array(0)
@@ -177,10 +177,10 @@ export class MemBuffer {
   }
 
   #set(name: string, entry: Mutation): void {
-    const { entryBytesMax } = this.#limits
+    const { maxEntryBytes } = this.#limits
     const before = this.#entries.get(name)
     const entryBytes = bytesOf(entry)
-    if (entryBytes > entryBytesMax) throw new EntryTooLargeError(entry.key, entryBytes, entryBytesMax)
+    if (entryBytes > maxEntryBytes) throw new EntryTooLargeError(entry.key, entryBytes, maxEntryBytes)
     const bytes = this.#bytes + entryBytes - (before === undefined ? 0 : bytesOf(before))
     this.#checkLimits(this.#entries.size + (before === undefined ? 1 : 0), bytes)
     if (before === undefined) this.#sorted = undefined
@@ -190,11 +190,11 @@ export class MemBuffer {
   }
 
   #checkLimits(entryCount: number, bytes: number): void {
-    const { entryCountMax, transactionBytesMax } = this.#limits
-    if (bytes > transactionBytesMax) {
-      throw new TransactionTooLargeError('transactionBytesMax', bytes, transactionBytesMax)
+    const { maxEntryCount, maxTransactionBytes } = this.#limits
+    if (bytes > maxTransactionBytes) {
+      throw new TransactionTooLargeError('maxTransactionBytes', bytes, maxTransactionBytes)
     }
-    if (entryCount > entryCountMax) throw new TransactionTooLargeError('entryCountMax', entryCount, entryCountMax)
+    if (entryCount > maxEntryCount) throw new TransactionTooLargeError('maxEntryCount', entryCount, maxEntryCount)
   }
 }
 

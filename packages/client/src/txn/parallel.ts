@@ -1,11 +1,11 @@
 /**
- * Runs `work` for each item, at most `atOnceMax` at a time. After a failure nothing new is started. Settles when all running work has
+ * Runs `work` for each item, at most `maxInFlight` at a time. After a failure nothing new is started. Settles when all running work has
  * ended.
  * @throws the first failure
  */
 export async function inParallel<T>(
   items: readonly T[],
-  atOnceMax: number,
+  maxInFlight: number,
   work: (item: T) => Promise<void>,
 ): Promise<void> {
   if (items.length === 1) return work(items[0]!)
@@ -21,6 +21,6 @@ export async function inParallel<T>(
       }
     }
   }
-  await Promise.all(Array.from({ length: Math.min(atOnceMax, items.length) }, lane))
+  await Promise.all(Array.from({ length: Math.min(maxInFlight, items.length) }, lane))
   if (failures.length > 0) throw failures[0]
 }

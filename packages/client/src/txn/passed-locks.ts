@@ -1,7 +1,7 @@
 import type { Timestamp } from '@stratakv/core'
 
 /** Most transactions that a snapshot remembers. The oldest are forgotten, and looked up again when one of their locks is met. */
-const transactionCountMax = 1024
+const maxTransactionCount = 1024
 
 /**
  * Transactions whose locks a snapshot has met and need not wait for. Reads either step over their locks or read through them. This stays
@@ -31,7 +31,7 @@ export class PassedLocks {
 
 function addTo(known: Set<Timestamp>, startTs: Timestamp): boolean {
   if (known.has(startTs)) return false
-  if (known.size >= transactionCountMax) {
+  if (known.size >= maxTransactionCount) {
     const [oldest] = known
     known.delete(oldest!)
   }

@@ -33,7 +33,7 @@ export type Prewritten =
   | { readonly type: 'async-committed'; readonly commitTs: Timestamp }
   | { readonly type: 'one-phase-committed'; readonly commitTs: Timestamp }
 
-const requestsAtOnceMax = 16
+const maxRequestsInFlight = 16
 
 interface Batch {
   readonly region: Region
@@ -104,7 +104,7 @@ export class Prewriter {
     const batches = await this.#batches(scope, indexes)
     // A one-phase commit must be a single request.
     if (!isFirst || batches.length > 1) this.#onePhase = false
-    await inParallel(batches, requestsAtOnceMax, (batch) => this.#prewriteBatch(scope.fork(), batch))
+    await inParallel(batches, maxRequestsInFlight, (batch) => this.#prewriteBatch(scope.fork(), batch))
   }
 
   async #batches(scope: CallScope, indexes: readonly number[]): Promise<Batch[]> {

@@ -3,7 +3,7 @@ import { askUntilAnswered, type CallScope } from '../call-scope.ts'
 import { SnapshotTooOldError, TimestampUnavailableError } from './errors.ts'
 
 /** Longest time that a known safe point is used, in milliseconds, as in client-go. */
-export const safePointAgeMsMax = 10_000
+export const maxSafePointAgeMs = 10_000
 
 export interface SafePointCacheDeps {
   readonly placementDriver: PlacementDriver
@@ -49,7 +49,7 @@ export class SafePointCache {
     // act. Older garbage collectors move only the second.
     const told = await Promise.all([placementDriver.advanceTxnSafePoint(0n), placementDriver.gcSafePoint()])
     for (const safePoint of told) if (safePoint > this.#safePoint) this.#safePoint = safePoint
-    this.#freshUntil = askedAt + safePointAgeMsMax
+    this.#freshUntil = askedAt + maxSafePointAgeMs
   }
 
   #judge(readTs: Timestamp): void {

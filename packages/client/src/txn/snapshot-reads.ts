@@ -28,8 +28,8 @@ export interface SnapshotReadsOptions extends SnapshotOptions {
 }
 
 /** Most keys in one KvBatchGet (client-go's batchGetSize). */
-const batchGetKeyCountMax = 5120
-const requestsAtOnceMax = 16
+const maxBatchGetKeyCount = 5120
+const maxRequestsInFlight = 16
 
 /** Makes the requests of one snapshot, and remembers what became of the locks that they met. */
 export class SnapshotReads {
@@ -116,9 +116,9 @@ export class SnapshotReads {
     if (keys.length === 0) return
     const groups = await this.#env.regions.groupByRegion(scope, keys.map(encodeBytes))
     const requests = groups.flatMap(({ region, indexes }) =>
-      slices(indexes, batchGetKeyCountMax).map((part) => ({ region, keys: part.map((index) => keys[index]!) })),
+      slices(indexes, maxBatchGetKeyCount).map((part) => ({ region, keys: part.map((index) => keys[index]!) })),
     )
-    await inParallel(requests, requestsAtOnceMax, async ({ region, keys: own }) => {
+    await inParallel(requests, maxRequestsInFlight, async ({ region, keys: own }) => {
       const part = requests.length === 1 ? scope : scope.fork()
       const request = kvrpcpb.BatchGetRequest.create({ context: this.context(), keys: own, version: this.timestamp })
       let response: kvrpcpb.BatchGetResponse | 'moved'
@@ -150,10 +150,10 @@ export class SnapshotReads {
   }
 }
 
-function slices<T>(items: readonly T[], countMax: number): (readonly T[])[] {
-  assert(countMax > 0, 'slices hold something')
-  if (items.length <= countMax) return [items]
+function slices<T>(items: readonly T[], maxCount: number): (readonly T[])[] {
+  assert(maxCount > 0, 'slices hold something')
+  if (items.length <= maxCount) return [items]
   const found: T[][] = []
-  for (let at = 0; at < items.length; at += countMax) found.push(items.slice(at, at + countMax))
+  for (let at = 0; at < items.length; at += maxCount) found.push(items.slice(at, at + maxCount))
   return found
 }

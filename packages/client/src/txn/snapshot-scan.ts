@@ -4,7 +4,7 @@ import { encodeBytes } from '@stratakv/wasm'
 import { type ByteRange, keyAfter } from '../bytes.ts'
 import type { CallScope } from '../call-scope.ts'
 import { PageSize } from '../page-size.ts'
-import { type KeyValue, scanPageCountMax } from '../raw-options.ts'
+import { type KeyValue, maxScanPageSize } from '../raw-options.ts'
 import type { RegionRequests } from '../region-requests.ts'
 import { txnCommands } from './commands.ts'
 import { keyName } from './key-name.ts'
@@ -14,11 +14,11 @@ import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
 
 export interface TxnScanOptions extends TxnCallOptions {
   /** Most pairs in all. Absent: no limit. */
-  readonly limitCount?: number | undefined
+  readonly limit?: number | undefined
   /** Values come back empty, and are not sent. */
   readonly keyOnly?: boolean | undefined
-  /** Pairs fetched at once, 1 to {@link scanPageCountMax}; default {@link defaultScanPageCount}. */
-  readonly pageCount?: number | undefined
+  /** Pairs fetched at once, 1 to {@link maxScanPageSize}; default {@link defaultScanPageCount}. */
+  readonly pageSize?: number | undefined
 }
 
 /** client-go's default. */
@@ -26,9 +26,9 @@ export const defaultScanPageCount = 256
 
 export const validScanOptions = is.options<TxnScanOptions>({
   signal: is.abortSignal,
-  limitCount: is.integer(0),
+  limit: is.integer(0),
   keyOnly: is.boolean,
-  pageCount: is.integer(1, scanPageCountMax),
+  pageSize: is.integer(1, maxScanPageSize),
 })
 
 const scanKind = { name: 'txn_scan', isWrite: false }
@@ -75,8 +75,8 @@ export class SnapshotScan {
     this.#end = end
     this.#keyOnly = options.keyOnly ?? false
     this.#reverse = options.reverse
-    this.#leftCount = options.limitCount ?? Number.POSITIVE_INFINITY
-    this.#pageSize = new PageSize(options.pageCount ?? defaultScanPageCount)
+    this.#leftCount = options.limit ?? Number.POSITIVE_INFINITY
+    this.#pageSize = new PageSize(options.pageSize ?? defaultScanPageCount)
     this.#isDone = end.length > 0 && compareBytes(start, end) >= 0
   }
 

@@ -17,9 +17,9 @@ export const validRunOptions = is.options<RunOptions>({
   lockWaitMs: is.number(0),
   asyncCommit: is.boolean,
   onePhaseCommit: is.boolean,
-  entryCountMax: is.integer(0),
-  entryBytesMax: is.integer(0),
-  transactionBytesMax: is.integer(0),
+  maxEntryCount: is.integer(0),
+  maxEntryBytes: is.integer(0),
+  maxTransactionBytes: is.integer(0),
 })
 
 export const validSnapshotOptions = is.options<SnapshotAtOptions>({
@@ -33,11 +33,11 @@ export const validSnapshotOptions = is.options<SnapshotAtOptions>({
 export const validLockSweepOptions = is.options<LockSweepOptions>({
   signal: is.abortSignal,
   // ScanLockRequest.limit has 32 bits.
-  pageCount: is.integer(1, 2 ** 32 - 1),
+  pageSize: is.integer(1, 2 ** 32 - 1),
 })
 
 export const validTxnClientOptions = is.options<TxnClientOptions>({
   budgetMs: is.number(0),
-  background: is.object<BackgroundTasksOptions>({ taskCountMax: is.integer(0), closeWaitMs: is.number(0) }),
-  lockResolver: is.object<LockResolverOptions>({ endingCountMax: is.integer(0) }),
+  background: is.object<BackgroundTasksOptions>({ maxTaskCount: is.integer(0), closeWaitMs: is.number(0) }),
+  lockResolver: is.object<LockResolverOptions>({ maxEndingCount: is.integer(0) }),
 })

@@ -1,7 +1,7 @@
 import { emptyBytes, type Timestamp } from '@stratakv/core'
 import { simulatedClock } from '@stratakv/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { AbandonedLocks, type ResolveLocks, stalledMsMax } from '../../src/changes/abandoned-locks.ts'
+import { AbandonedLocks, maxStalledMs, type ResolveLocks } from '../../src/changes/abandoned-locks.ts'
 import { changeSources } from '../../src/changes/change-source.ts'
 import type { Span } from '../../src/changes/span.ts'
 import { BackoffExhaustedError, ServerError } from '../../src/index.ts'
@@ -42,7 +42,7 @@ describe('locks that hold back changes', () => {
 
   it('are looked for when a region stands still, in the keys of the user', async () => {
     const end = watch()
-    await clock.advance(2 * stalledMsMax)
+    await clock.advance(2 * maxStalledMs)
     expect(searches).toEqual([{ upTo: 11n, range: everything }])
     end()
   })
@@ -51,7 +51,7 @@ describe('locks that hold back changes', () => {
     const end = watch()
     for (let round = 0; round < 5; round++) {
       span.resolved++
-      await clock.advance(stalledMsMax)
+      await clock.advance(maxStalledMs)
     }
     expect(searches).toEqual([])
     end()
@@ -60,7 +60,7 @@ describe('locks that hold back changes', () => {
   it('are looked for again when nobody could be asked', async () => {
     failure = new BackoffExhaustedError(1, new Map(), [], new Error('no leader'))
     const end = watch()
-    await clock.advance(4 * stalledMsMax)
+    await clock.advance(4 * maxStalledMs)
     expect(searches).toHaveLength(3)
     expect(failed).toBeUndefined()
     end()
@@ -69,7 +69,7 @@ describe('locks that hold back changes', () => {
   it('end the iteration when they can never be removed', async () => {
     failure = new ServerError('kv_scan_lock', 'no')
     const end = watch()
-    await clock.advance(4 * stalledMsMax)
+    await clock.advance(4 * maxStalledMs)
     expect(failed).toBe(failure)
     end()
   })

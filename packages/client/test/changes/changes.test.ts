@@ -278,7 +278,7 @@ describe('the memory of changes', () => {
   it('stays within its limit while one region is behind, and nothing is lost', async () => {
     store.cluster.split(encodeBytes(bytes('m')))
     const held = store.timestamp()
-    const reading = reader(client.changes({ from: store.now, bufferBytesMax: 20_000 }).batches())
+    const reading = reader(client.changes({ from: store.now, maxBufferBytes: 20_000 }).batches())
     await settle()
     store.prewrite(held, new Map([['a', 'late']]))
     // 1000 bytes each, as the limit counts them: ten times the limit.
@@ -293,7 +293,7 @@ describe('the memory of changes', () => {
   })
 
   it('makes the stores wait while the caller does', async () => {
-    const batches = client.changes({ from: store.now, bufferBytesMax: 20_000 }).batches()[Symbol.asyncIterator]()
+    const batches = client.changes({ from: store.now, maxBufferBytes: 20_000 }).batches()[Symbol.asyncIterator]()
     const first = batches.next()
     await settle()
     await first
@@ -322,7 +322,7 @@ describe('the memory of changes', () => {
         store.write(new Map([['b', '1']]))
         for (let round = 0; round < 5; round++) await settle()
       },
-      { bufferBytesMax: 10_000 },
+      { maxBufferBytes: 10_000 },
     )
     expect(shown).toHaveLength(51)
     expect(shown[50]).toBe('b=1')
@@ -347,7 +347,7 @@ it('replayed into a map, changes equal the store at each checkpoint, whatever ha
     open()
     store.knowsDeregister = below(random, 4) !== 0
     const pick = (count: number) => below(random, count)
-    const bufferBytesMax = pick(3) === 0 ? 3000 : undefined
+    const maxBufferBytes = pick(3) === 0 ? 3000 : undefined
     const replayed = new Map<string, string>()
     let checkpoint: Timestamp = store.now
     let last: Timestamp = checkpoint
@@ -355,7 +355,7 @@ it('replayed into a map, changes equal the store at each checkpoint, whatever ha
     let reading = follow()
     function follow() {
       return (async () => {
-        for await (const batch of client.changes({ from: checkpoint, signal: stop.signal, bufferBytesMax }).batches()) {
+        for await (const batch of client.changes({ from: checkpoint, signal: stop.signal, maxBufferBytes }).batches()) {
           const once = new Set<string>()
           for (const { key, value, timestamp } of batch.changes) {
             expect(timestamp >= last, 'changes come in commit order').toBe(true)

@@ -8,7 +8,7 @@ import { ScriptedChanges } from '../support/scripted-changes.ts'
 const boundary = (key: string) => encodeBytes(Buffer.from(key))
 
 /** A running feed over three regions, split at `b` and `h`. */
-async function follow(bufferBytesMax?: number) {
+async function follow(maxBufferBytes?: number) {
   const clock = simulatedClock()
   const store = new ScriptedChanges(clock, 3)
   const { rpc, placementDriver } = store
@@ -17,7 +17,7 @@ async function follow(bufferBytesMax?: number) {
   for (const key of 'bh') store.cluster.split(boundary(key))
   const delivered: string[] = []
   async function read() {
-    for await (const { key } of client.changes({ from: store.now, bufferBytesMax })) {
+    for await (const { key } of client.changes({ from: store.now, maxBufferBytes })) {
       delivered.push(Buffer.from(key).toString())
     }
   }

@@ -200,11 +200,11 @@ export class ScriptedChanges {
     this.#subscriptions = this.#subscriptions.filter(({ request }) => request.regionId !== regionId)
   }
 
-  /** Sends up to `rowCountMax` rows of each running scan. */
-  stepScans(rowCountMax: number): void {
+  /** Sends up to `maxRowCount` rows of each running scan. */
+  stepScans(maxRowCount: number): void {
     for (const one of this.#subscriptions) {
       if (one.scan === undefined) continue
-      const rows = one.scan.splice(0, rowCountMax)
+      const rows = one.scan.splice(0, maxRowCount)
       if (one.scan.length === 0) {
         one.scan = undefined
         rows.push(Event_Row.create({ type: Event_LogType.INITIALIZED }))

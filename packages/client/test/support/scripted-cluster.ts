@@ -175,14 +175,14 @@ export class ScriptedCluster {
       this.#ask('regionByKey', () =>
         this.#view().find(({ region }) => keyInRange(key, region.startKey, region.endKey)),
       ),
-    regionsInRange: (start, end, limitCount) =>
+    regionsInRange: (start, end, limit) =>
       this.#ask('regionsInRange', () => {
         const found = this.#view().filter(
           ({ region }) =>
             (region.endKey.length === 0 || compareBytes(region.endKey, start) > 0) &&
             (end.length === 0 || compareBytes(region.startKey, end) < 0),
         )
-        return limitCount === 0 ? found : found.slice(0, limitCount)
+        return limit === 0 ? found : found.slice(0, limit)
       }),
     store: (id) =>
       this.#ask('store', () => {

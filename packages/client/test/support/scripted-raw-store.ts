@@ -21,7 +21,7 @@ interface Named {
   readonly pairs?: readonly kvrpcpb.KvPair[]
 }
 
-const keyBytesMax = 8192
+const maxKeyBytes = 8192
 
 /** The raw commands over a map, with TiKV's error texts. Keys and values are neither copied when they come in nor when they go out. */
 export class ScriptedRawStore {
@@ -123,8 +123,8 @@ export class ScriptedRawStore {
 }
 
 function refusalOf(keys: readonly Uint8Array[]): string | undefined {
-  const large = keys.find((key) => key.length > keyBytesMax)
-  return large && `max key size exceeded, size: ${large.length}, limit: ${keyBytesMax}`
+  const large = keys.find((key) => key.length > maxKeyBytes)
+  return large && `max key size exceeded, size: ${large.length}, limit: ${maxKeyBytes}`
 }
 
 function messages(found: StoredPair | undefined, keyOnly = false): kvrpcpb.KvPair[] {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { batchBytesMax, cutBatches, lockTtlMs, planCommit } from '../../src/txn/commit-plan.ts'
+import { cutBatches, lockTtlMs, maxBatchBytes, planCommit } from '../../src/txn/commit-plan.ts'
 import type { Mutation } from '../../src/txn/mem-buffer.ts'
 
 const none = new Uint8Array(0)
@@ -31,19 +31,19 @@ describe('a commit', () => {
 
   it('gives locks a time by size, beyond the age of the transaction', () => {
     expect(lockTtlMs(0, 0)).toBe(3000)
-    expect(lockTtlMs(batchBytesMax - 1, 0)).toBe(3000)
+    expect(lockTtlMs(maxBatchBytes - 1, 0)).toBe(3000)
     expect(lockTtlMs(2 ** 20, 0)).toBe(6000)
     expect(lockTtlMs(4 * 2 ** 20, 250.5)).toBe(12_251)
     expect(lockTtlMs(100 * 2 ** 20, 0)).toBe(20_000)
   })
 
   it('goes in requests that end with the entry that crosses the line', () => {
-    const half = new Uint8Array(batchBytesMax / 2)
+    const half = new Uint8Array(maxBatchBytes / 2)
     const mutations = [
       mutation('a', 'put', half),
       mutation('b', 'put', half),
       mutation('c'),
-      mutation('d', 'put', new Uint8Array(3 * batchBytesMax)),
+      mutation('d', 'put', new Uint8Array(3 * maxBatchBytes)),
       mutation('e'),
     ]
     expect(cutBatches(mutations, [0, 1, 2, 3, 4])).toEqual([[0, 1], [2, 3], [4]])

@@ -5,7 +5,7 @@ import { EntryTooLargeError, KeyExistsError, TransactionTooLargeError } from '..
 import { MemBuffer } from '../../src/txn/mem-buffer.ts'
 
 const bytes = (text: string) => new TextEncoder().encode(text)
-const limits = { entryCountMax: 100, entryBytesMax: 100, transactionBytesMax: 10_000 }
+const limits = { maxEntryCount: 100, maxEntryBytes: 100, maxTransactionBytes: 10_000 }
 const key = bytes('k')
 const none = new Uint8Array(0)
 
@@ -42,7 +42,7 @@ describe('a buffer of mutations', () => {
   })
 
   it('refuses what passes a limit, and is as before', () => {
-    const buffer = new MemBuffer({ entryCountMax: 2, entryBytesMax: 5, transactionBytesMax: 8 })
+    const buffer = new MemBuffer({ maxEntryCount: 2, maxEntryBytes: 5, maxTransactionBytes: 8 })
     expect(() => buffer.put(key, bytes('12345'))).toThrow(EntryTooLargeError)
     buffer.put(key, bytes('1234'))
     expect(() => buffer.put(bytes('l'), bytes('123'))).toThrow(TransactionTooLargeError)
@@ -53,7 +53,7 @@ describe('a buffer of mutations', () => {
   })
 
   it('has what was found when keys were locked, until they are written', () => {
-    const buffer = new MemBuffer({ ...limits, transactionBytesMax: 8 })
+    const buffer = new MemBuffer({ ...limits, maxTransactionBytes: 8 })
     buffer.put(bytes('own'), bytes('w'))
     buffer.found(
       new Map([

@@ -17,7 +17,7 @@ interface CurveChartProps {
 }
 
 const height = 160
-const rowCountMax = 20
+const maxRowCount = 20
 
 /** Curves with a legend and a table. A drag chooses a time for all curves; a click leads to the profile of that moment. */
 export function CurveChart({ title, set, format, storeAt, empty }: CurveChartProps) {
@@ -69,7 +69,7 @@ export function CurveChart({ title, set, format, storeAt, empty }: CurveChartPro
                   isNumber: true,
                 })),
               ]}
-              rows={tableRows(set, rowCountMax)}
+              rows={tableRows(set, maxRowCount)}
               keyOf={({ timeMs }) => timeMs}
               empty={empty}
             />

@@ -22,7 +22,7 @@ export interface Peak {
 }
 
 /** More curves in one picture cannot be told apart. */
-const kindsMax = 5
+const maxKinds = 5
 
 /** The kinds of command that were called most, such as `kv_get`. */
 export function busiestKinds(histories: readonly StoreHistory[]): string[] {
@@ -33,7 +33,7 @@ export function busiestKinds(histories: readonly StoreHistory[]): string[] {
     sums.set(kind, (sums.get(kind) ?? 0) + values.reduce<number>((sum, value) => sum + (value ?? 0), 0))
   }
   const busy = [...sums].filter(([, sum]) => sum > 0).sort(([, one], [, other]) => other - one)
-  return busy.slice(0, kindsMax).map(([kind]) => kind)
+  return busy.slice(0, maxKinds).map(([kind]) => kind)
 }
 
 /** One curve for each kind of command, of all stores together: the sum of their `rate`, or the highest of their `p99_ms`. */
@@ -143,8 +143,8 @@ export function storeAt(histories: readonly StoreHistory[], figure: string, time
 }
 
 /** Intervals put together until a table of them can be read. Each row has the highest value of its time. */
-export function tableRows({ times, curves }: CurveSet, rowCountMax: number) {
-  const length = Math.max(1, Math.ceil(times.length / rowCountMax))
+export function tableRows({ times, curves }: CurveSet, maxRowCount: number) {
+  const length = Math.max(1, Math.ceil(times.length / maxRowCount))
   return Array.from({ length: Math.ceil(times.length / length) }, (_, row) => ({
     timeMs: times[row * length]!,
     values: curves.map(({ values }) => {

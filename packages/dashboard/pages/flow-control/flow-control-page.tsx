@@ -16,7 +16,7 @@ import { StepCurve } from './step-curve.tsx'
 
 type AllFlows = Polled<readonly StoreAnswer<Flow>[]>
 
-const shownCountMax = 200
+const maxShownCount = 200
 
 export const flowControlPage: Page = { name: 'flow-control', title: 'Flow control', Content: FlowControl }
 
@@ -117,7 +117,7 @@ function Curves({ flow, storeId, at }: StoreFlow & { readonly at: number }) {
 function Steps({ flow: { steps }, storeId }: StoreFlow) {
   const shown = steps
     .map((step, index) => ({ ...step, index }))
-    .slice(-shownCountMax)
+    .slice(-maxShownCount)
     .reverse()
   return (
     <section class="panel" aria-label={`Steps of store ${storeId}`}>

@@ -15,7 +15,7 @@ interface HeatChartProps {
 }
 
 /** Movements of the mouse that are shorter than this are a click, in pixels. */
-const clickPixelsMax = 4
+const maxClickPixels = 4
 
 const arrows: Readonly<Record<string, readonly [right: number, down: number]>> = {
   ArrowLeft: [-1, 0],
@@ -32,8 +32,8 @@ export function HeatChart({ model, view }: HeatChartProps) {
   const text = useMemo(() => summary(model, view.type), [model, view.type])
   const [rows, columns] = useMemo(() => [rowPoints(model), timePoints(model)], [model])
   // Keys are decoded once, and not with each movement of the mouse.
-  const tickCountMax = Math.max(1, Math.floor(size.height / 24))
-  const ticks = useMemo(() => keyTicks(model.keys, view.separator, tickCountMax), [model, view.separator, tickCountMax])
+  const maxTickCount = Math.max(1, Math.floor(size.height / 24))
+  const ticks = useMemo(() => keyTicks(model.keys, view.separator, maxTickCount), [model, view.separator, maxTickCount])
   const chosen = view.cell && {
     column: partAt(model.times, view.cell.timeMs),
     row: partAt(model.keys, view.cell.key),
@@ -64,7 +64,7 @@ export function HeatChart({ model, view }: HeatChartProps) {
     if (pressed === undefined || selection === undefined) return
     const distance = Math.hypot(event.clientX - pressed.x, event.clientY - pressed.y)
     setPressed(undefined)
-    if (distance <= clickPixelsMax) choose(selection.cursor)
+    if (distance <= maxClickPixels) choose(selection.cursor)
     else zoom(selection)
   }
   const leave = () => {

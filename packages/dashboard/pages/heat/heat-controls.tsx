@@ -2,7 +2,7 @@ import { changeAddress } from '../shell/address.ts'
 import { Choice, Field, titlesOf } from '../ui/field.tsx'
 import { wholeMap } from './heat-chart.tsx'
 import { palettes } from './heat-picture.ts'
-import { brightnessMax, type HeatView, spans, trafficTypes } from './heat-view.ts'
+import { type HeatView, maxBrightness, spans, trafficTypes } from './heat-view.ts'
 
 /** What the heat map shows, and how. */
 export function HeatControls({ view }: { readonly view: HeatView }) {
@@ -21,7 +21,7 @@ export function HeatControls({ view }: { readonly view: HeatView }) {
         <input
           type="range"
           min={0}
-          max={brightnessMax}
+          max={maxBrightness}
           value={view.brightness}
           onInput={({ currentTarget }) => changeAddress({ bright: currentTarget.value }, true)}
         />

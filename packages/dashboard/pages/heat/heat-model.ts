@@ -18,7 +18,7 @@ export interface HeatModel {
   readonly keys: readonly string[]
   /** For each column the rate of each row, per minute. `undefined`: nothing is known. */
   readonly columns: readonly (readonly number[] | undefined)[]
-  readonly rateMax: number
+  readonly maxRate: number
   /** What each row took in the whole time. */
   readonly rowSums: Float64Array
   /** What all rows of each column took per minute. */
@@ -37,7 +37,7 @@ export function heatModel({ timeAxis, keyAxis, data, gaps = [] }: HeatAnswer): H
   const columns = cells.map((column, index) => (unknown.has(index) ? undefined : column))
   const rowSums = new Float64Array(keyAxis.length - 1)
   const columnSums = new Float64Array(columns.length)
-  let rateMax = 0
+  let maxRate = 0
   columns.forEach((column, index) => {
     if (column === undefined) return
     const minutes = (times[index + 1]! - times[index]!) / 60_000
@@ -46,11 +46,11 @@ export function heatModel({ timeAxis, keyAxis, data, gaps = [] }: HeatAnswer): H
       const rate = column[row]!
       sum += rate
       rowSums[row]! += rate * minutes
-      if (rate > rateMax) rateMax = rate
+      if (rate > maxRate) maxRate = rate
     }
     columnSums[index] = sum
   })
-  return { times, keys: keyAxis.map(({ key }) => key), columns, rateMax, rowSums, columnSums }
+  return { times, keys: keyAxis.map(({ key }) => key), columns, maxRate, rowSums, columnSums }
 }
 
 /** The column or row that holds `value`. Outside the map that is the first or the last one. @param borders ascending */
@@ -77,12 +77,12 @@ export interface HotRange {
 }
 
 /** The rows with the most traffic, the first one with most. */
-export function hottestRanges({ rowSums, columns }: HeatModel, countMax: number): HotRange[] {
+export function hottestRanges({ rowSums, columns }: HeatModel, maxCount: number): HotRange[] {
   const total = rowSums.reduce((sum, each) => sum + each, 0)
   return [...rowSums.keys()]
     .filter((row) => rowSums[row]! > 0)
     .sort((left, right) => rowSums[right]! - rowSums[left]!)
-    .slice(0, countMax)
+    .slice(0, maxCount)
     .map((row) => {
       let peakColumn = 0
       columns.forEach((column, index) => {

@@ -29,16 +29,16 @@ export const palettes = {
 export type PaletteName = keyof typeof palettes
 
 /** Colour 0 is transparent: nothing is known. Colour 1 stands for no traffic. */
-const colourMax = 255
+const maxColour = 255
 /** The scale is logarithmic over this many doublings. Less traffic than one part in 4096 of the most is as dark as none. */
 const doublingCount = 12
 
 /** The colours of a palette, as a picture has them in memory on a little-endian machine. Browsers run on no other. */
 export function colours(name: PaletteName): Uint32Array {
   const { stops } = palettes[name]
-  return Uint32Array.from({ length: colourMax + 1 }, (_, colour) => {
+  return Uint32Array.from({ length: maxColour + 1 }, (_, colour) => {
     if (colour === 0) return 0
-    const place = ((colour - 1) / (colourMax - 1)) * (stops.length - 1)
+    const place = ((colour - 1) / (maxColour - 1)) * (stops.length - 1)
     const stop = Math.min(Math.floor(place), stops.length - 2)
     const [red, green, blue] = [0, 1, 2].map((part) => {
       const [from, to] = [stops[stop]![part]!, stops[stop + 1]![part]!]
@@ -54,8 +54,8 @@ const none = -1e9
 const unknown = Number.NEGATIVE_INFINITY
 
 /** The place of a rate on the logarithmic scale: how many doublings it is above the most traffic of the map, so 0 or less. */
-export function levelOf(rate: number, rateMax: number): number {
-  return rate <= 0 || rateMax <= 0 ? none : Math.log2(rate / rateMax)
+export function levelOf(rate: number, maxRate: number): number {
+  return rate <= 0 || maxRate <= 0 ? none : Math.log2(rate / maxRate)
 }
 
 /**
@@ -66,7 +66,7 @@ export function colourOf(level: number, brightness: number): number {
   if (level <= none) return level === unknown ? 0 : 1
   const place = 1 + (level + brightness) / doublingCount
   // Any traffic at all can be told from none.
-  return Math.max(2, Math.min(colourMax, Math.round(1 + place * (colourMax - 1))))
+  return Math.max(2, Math.min(maxColour, Math.round(1 + place * (maxColour - 1))))
 }
 
 /** Pixels. */
@@ -80,7 +80,7 @@ export interface PictureSize {
  * same height. Where several cells share a pixel, it has the one with the most traffic, so that no hot range gets lost.
  */
 export function pixelLevels(
-  model: Pick<HeatModel, 'times' | 'columns' | 'rowSums' | 'rateMax'>,
+  model: Pick<HeatModel, 'times' | 'columns' | 'rowSums' | 'maxRate'>,
   { width, height }: PictureSize,
 ): Float32Array {
   const lines = columnLevels(model, height)
@@ -114,7 +114,7 @@ export function painted(
 
 /** The level of each column in each line of pixels: that of the most traffic among the rows of this line. */
 function columnLevels(
-  { columns, rowSums, rateMax }: Pick<HeatModel, 'columns' | 'rowSums' | 'rateMax'>,
+  { columns, rowSums, maxRate }: Pick<HeatModel, 'columns' | 'rowSums' | 'maxRate'>,
   height: number,
 ): Float32Array {
   const rows = Int32Array.from({ length: height + 1 }, (_, y) => Math.floor((y * rowSums.length) / height))
@@ -125,7 +125,7 @@ function columnLevels(
       let row = rows[y]!
       let most = column[row]!
       while (++row < rows[y + 1]!) if (column[row]! > most) most = column[row]!
-      lines[y * columns.length + index] = levelOf(most, rateMax)
+      lines[y * columns.length + index] = levelOf(most, maxRate)
     }
   })
   return lines

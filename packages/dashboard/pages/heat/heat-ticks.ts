@@ -8,18 +8,18 @@ export interface Tick {
 }
 
 /** Labels at the left: the keys at even distances, or the groups of keys if there is a separator. */
-export function keyTicks(keys: readonly string[], separator: string, countMax: number): Tick[] {
+export function keyTicks(keys: readonly string[], separator: string, maxCount: number): Tick[] {
   const rowCount = keys.length - 1
   const texts = keys.map((key, index) => borderText(key, index === rowCount))
   if (separator !== '') {
     const ticks: Tick[] = []
     for (const { label, startRow } of keyGroups(texts.slice(0, -1), separator)) {
       const at = startRow / rowCount
-      if (ticks.length === 0 || at - ticks.at(-1)!.at >= 1 / countMax) ticks.push({ at, text: label })
+      if (ticks.length === 0 || at - ticks.at(-1)!.at >= 1 / maxCount) ticks.push({ at, text: label })
     }
     return ticks
   }
-  const count = Math.min(rowCount, countMax)
+  const count = Math.min(rowCount, maxCount)
   return Array.from({ length: count }, (_, tick) => {
     const row = Math.round((tick * rowCount) / count)
     return { at: row / rowCount, text: texts[row]! }
@@ -30,9 +30,9 @@ export function keyTicks(keys: readonly string[], separator: string, countMax: n
 const timeSteps = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1440, 2880, 10_080]
 
 /** Labels at the bottom: full hours, days or other round times. @param offsetMinutes of local time behind UTC, as Date has it */
-export function timeTicks(fromMs: number, toMs: number, countMax: number, offsetMinutes: number): Tick[] {
+export function timeTicks(fromMs: number, toMs: number, maxCount: number, offsetMinutes: number): Tick[] {
   const minutes = (toMs - fromMs) / 60_000
-  const step = (timeSteps.find((each) => minutes / each <= countMax) ?? timeSteps.at(-1)!) * 60_000
+  const step = (timeSteps.find((each) => minutes / each <= maxCount) ?? timeSteps.at(-1)!) * 60_000
   const offsetMs = offsetMinutes * 60_000
   const ticks: Tick[] = []
   for (let local = Math.ceil((fromMs - offsetMs) / step) * step; local + offsetMs <= toMs; local += step) {

@@ -21,7 +21,7 @@ export const trafficTypes = {
 
 export type SpanName = keyof typeof spans
 export type TrafficType = keyof typeof trafficTypes
-export const brightnessMax = 10
+export const maxBrightness = 10
 
 /** What the page shows. All of it is in the address. */
 export interface HeatView {
@@ -35,7 +35,7 @@ export interface HeatView {
   readonly endKey: string
   readonly type: TrafficType
   readonly palette: PaletteName
-  /** From 0 to `brightnessMax`. */
+  /** From 0 to `maxBrightness`. */
   readonly brightness: number
   /** Divides keys into parts, by which rows are grouped. Empty: they are not. */
   readonly separator: string
@@ -65,7 +65,7 @@ export function heatView(read: (name: string) => string | undefined): HeatView {
     endKey: hex('k1'),
     type: choice('type', trafficTypes, 'integration'),
     palette: choice('palette', palettes, 'fire'),
-    brightness: Math.min(whole('bright') ?? 0, brightnessMax),
+    brightness: Math.min(whole('bright') ?? 0, maxBrightness),
     separator: read('sep') ?? '',
     cell: timeMs === undefined ? undefined : { timeMs, key: hex('key') },
   }

@@ -72,7 +72,7 @@ export interface KeyGroup {
  */
 export function keyGroups(texts: readonly string[], separator: string): KeyGroup[] {
   const parts = texts.map((text) => text.split(separator))
-  const depthMax = Math.max(...parts.map(({ length }) => length))
+  const maxDepth = Math.max(...parts.map(({ length }) => length))
   for (let depth = 1; ; depth++) {
     const groups: KeyGroup[] = []
     parts.forEach((list, row) => {
@@ -82,6 +82,6 @@ export function keyGroups(texts: readonly string[], separator: string): KeyGroup
       else groups.push({ label, startRow: row, endRow: row + 1 })
     })
     // The first row begins at the first key, which says nothing about its group.
-    if (groups.length > 2 || depth >= depthMax) return groups
+    if (groups.length > 2 || depth >= maxDepth) return groups
   }
 }

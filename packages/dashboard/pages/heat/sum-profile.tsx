@@ -1,11 +1,11 @@
 import { type HeatModel, partAt } from './heat-model.ts'
 
 /** Points of a profile. More would be finer than the pixels. */
-const pointCountMax = 400
+const maxPointCount = 400
 
 /** Sums of all rows, from top to bottom. A point that stands for several rows shows the largest. */
 export function rowPoints({ rowSums }: Pick<HeatModel, 'rowSums'>): number[] {
-  const count = Math.min(rowSums.length, pointCountMax)
+  const count = Math.min(rowSums.length, maxPointCount)
   return Array.from({ length: count }, (_, point) => {
     const [from, to] = [point, point + 1].map((at) => Math.floor((at * rowSums.length) / count))
     return Math.max(...rowSums.subarray(from, to))
@@ -15,8 +15,8 @@ export function rowPoints({ rowSums }: Pick<HeatModel, 'rowSums'>): number[] {
 /** Sums of all columns at even distances of time. */
 export function timePoints({ times, columnSums }: Pick<HeatModel, 'times' | 'columnSums'>): number[] {
   const [start, end] = [times[0]!, times.at(-1)!]
-  return Array.from({ length: pointCountMax }, (_, point) => {
-    return columnSums[partAt(times, start + ((point + 0.5) / pointCountMax) * (end - start))]!
+  return Array.from({ length: maxPointCount }, (_, point) => {
+    return columnSums[partAt(times, start + ((point + 0.5) / maxPointCount) * (end - start))]!
   })
 }
 

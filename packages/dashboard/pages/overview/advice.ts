@@ -19,14 +19,14 @@ export interface Advice {
 }
 
 /** Clocks that are further apart make logs of several nodes hard to compare, and expiry times of keys wrong. */
-const clockGapMsMax = 500
+const maxClockGapMs = 500
 /** Below this part of free space, a store that is lost leaves the others too little room. */
-const freePartMin = 0.2
+const minFreePart = 0.2
 const freePartAlarming = 0.05
 /** A delay of the event loop that clients notice. */
-const loopDelayMsMax = 100
+const maxLoopDelayMs = 100
 /** Flow control that acts for a moment is doing its work. */
-const throttledMsMin = 2 * 60_000
+const minThrottledMs = 2 * 60_000
 
 /** What a store answers to `GET /profiles`, the newest first. */
 export interface ProfileList {
@@ -133,7 +133,7 @@ function figureAdvice(storeId: number, report: HistoryReport): Advice[] {
   const [capacity, available] = [newest('disk_capacity_bytes') ?? 0, newest('disk_available_bytes') ?? 0]
   const freePart = capacity === 0 ? 1 : available / capacity
   const link = storeLink(storeId)
-  if (freePart < freePartMin) {
+  if (freePart < minFreePart) {
     found.push({
       severity: freePart < freePartAlarming ? 'danger' : 'warning',
       says: `${Math.floor(freePart * 100)}% of the disk of store ${storeId} are free. New data are refused when its reserve is reached.`,
@@ -143,7 +143,7 @@ function figureAdvice(storeId: number, report: HistoryReport): Advice[] {
     })
   }
   const throttledMs = throttledFor(report)
-  if (throttledMs >= throttledMsMin) {
+  if (throttledMs >= minThrottledMs) {
     found.push({
       severity: 'warning',
       says: `Store ${storeId} has been slowing down writes for ${Math.floor(throttledMs / 60_000)} minutes, because its disk cannot keep up.`,
@@ -152,7 +152,7 @@ function figureAdvice(storeId: number, report: HistoryReport): Advice[] {
     })
   }
   const delayMs = newest('loop_delay_p99_ms') ?? 0
-  if (delayMs > loopDelayMsMax) {
+  if (delayMs > maxLoopDelayMs) {
     const to = report.unix_ms
     found.push({
       severity: 'warning',
@@ -208,7 +208,7 @@ function clockAdvice(histories: readonly StoreHistory[]): Advice[] {
     histories.slice(index + 1).map((other) => ({ one, other, gapMs: clockGapMs(one, other) })),
   )
   const worst = pairs.sort((left, right) => right.gapMs - left.gapMs)[0]
-  if (worst === undefined || worst.gapMs <= clockGapMsMax) return []
+  if (worst === undefined || worst.gapMs <= maxClockGapMs) return []
   const gap =
     worst.gapMs < 10_000 ? `${(worst.gapMs / 1000).toFixed(1)} seconds` : `${Math.round(worst.gapMs / 1000)} seconds`
   return [

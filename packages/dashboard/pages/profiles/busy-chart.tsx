@@ -15,12 +15,12 @@ interface BusyChartProps {
   readonly chosen: ProfileChoice
 }
 
-const tickCountMax = 6
+const maxTickCount = 6
 
 /** How busy each store was, with a row of bars for each. A click or a drag chooses the profiles of a time. The table below does the same. */
 export function BusyChart({ stores, range, chosen }: BusyChartProps) {
   const rows = stores.map((store) => ({ ...store, times: busyTimes(store.entries, range) }))
-  const ticks = timeTicks(range.fromMs, range.toMs, tickCountMax, new Date().getTimezoneOffset())
+  const ticks = timeTicks(range.fromMs, range.toMs, maxTickCount, new Date().getTimezoneOffset())
   return (
     <>
       <div class="busy">

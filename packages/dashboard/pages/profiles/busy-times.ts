@@ -12,7 +12,7 @@ export interface BusyTime extends TimeRange {
 }
 
 /** Bars that a row of the chart has at most. */
-const barsMax = 240
+const maxBars = 240
 const minuteMs = 60_000
 
 /** Timers that are later than this are felt by clients. */
@@ -26,7 +26,7 @@ export function busyTimes(entries: readonly StoredProfile[], { fromMs, toMs }: T
   const lengths = entries.map(({ durationMs }) => durationMs).filter((durationMs) => durationMs < 60 * minuteMs)
   // The first profile of a process is shorter than the others.
   const intervalMs = Math.max(...lengths, 0) || minuteMs
-  const widthMs = Math.max(1, Math.ceil((toMs - fromMs) / barsMax / intervalMs)) * intervalMs
+  const widthMs = Math.max(1, Math.ceil((toMs - fromMs) / maxBars / intervalMs)) * intervalMs
   const bars = new Map<number, StoredProfile[]>()
   for (const entry of entries) {
     // A sum of an hour is only needed where its profiles are no longer there.

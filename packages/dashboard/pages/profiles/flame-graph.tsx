@@ -157,7 +157,7 @@ function Boxes({ boxes, kind, search }: BoxesProps) {
           aria-label={boxText(kind, box.node, root)}
           style={placeStyle(box)}
         >
-          {box.width < textWidthMin ? '' : boxTitle(kind, box.node)}
+          {box.width < minTextWidth ? '' : boxTitle(kind, box.node)}
         </div>
       ))}
     </>
@@ -170,4 +170,4 @@ function lookOf({ kind, total, totalBefore, isNoise }: FlameNode): string {
 }
 
 /** Narrow boxes have no text: it would only be cut off. */
-const textWidthMin = 0.02
+const minTextWidth = 0.02

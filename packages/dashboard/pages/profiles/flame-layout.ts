@@ -18,7 +18,7 @@ export interface FlameBox {
 }
 
 /** Narrower boxes could not be seen. */
-const widthMin = 0.001
+const minWidth = 0.001
 
 /** Id of the box of the whole profile. */
 export const wholeId = '0'
@@ -40,7 +40,7 @@ export function flameLayout(root: FlameNode, zoom = wholeId): FlameBox[] {
     let at = left
     for (const [key, callee] of sortedCallees(node)) {
       const calleeWidth = node.total === 0 ? 0 : (callee.total / node.total) * width
-      if (calleeWidth < widthMin) break
+      if (calleeWidth < minWidth) break
       boxes.push({ id: idOf(id, key), node: callee, depth: depth + 1, left: at, width: calleeWidth, caller: place })
       at += calleeWidth
     }

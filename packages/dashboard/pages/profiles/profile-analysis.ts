@@ -61,16 +61,16 @@ export async function analyseProfiles({ kind, stores, before }: ProfileQuestion)
 }
 
 /** Calls with a smaller part of the profile are left out. Even at ten times the size, nobody could see them. */
-const partMin = 0.0001
+const minPart = 0.0001
 
 /** A tree without its smallest calls. Profiles of hours have very many, and handing them over to the page would hold it up. */
 function withoutDust<Node extends StackNode>(root: Node): Node {
-  const totalMin = root.total * partMin
+  const minTotal = root.total * minPart
   const visit = (node: StackNode): StackNode => ({
     ...node,
     callees: new Map(
       Array.from(node.callees)
-        .filter(([, callee]) => callee.total >= totalMin)
+        .filter(([, callee]) => callee.total >= minTotal)
         .map(([key, callee]) => [key, visit(callee)]),
     ),
   })

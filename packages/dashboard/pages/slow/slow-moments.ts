@@ -71,7 +71,7 @@ const partNames: Readonly<Record<keyof Waits, string>> = {
 }
 
 /** Less than this share of a duration explains nothing. */
-const shareMin = 0.05
+const minShare = 0.05
 
 /**
  * Names the parts of a duration, the longest first. What is left, the command spent waiting for the processor or using it. Only a command that
@@ -83,7 +83,7 @@ function reasonOf(command: string, durationMs: number, waits: Waits | null): str
   const parts = Object.entries(partNames).map(([part, name]) => ({ name, ms: waits[part as keyof Waits] }))
   const waitedMs = parts.reduce((sum, { ms }) => sum + ms, 0)
   return [...parts, { name: isLocking ? 'locks of other transactions' : 'the processor', ms: durationMs - waitedMs }]
-    .filter(({ ms }) => ms >= durationMs * shareMin)
+    .filter(({ ms }) => ms >= durationMs * minShare)
     .sort((one, other) => other.ms - one.ms)
     .map(({ name, ms }) => `${durationText(ms)} for ${name}`)
     .join(', ')

@@ -8,7 +8,7 @@ import { Table } from '../ui/table.tsx'
 import { durationText, momentText } from '../ui/time-words.ts'
 import { type Slow, slowMoments } from './slow-moments.ts'
 
-const shownCountMax = 200
+const maxShownCount = 200
 
 export const slowPage: Page = { name: 'slow', title: 'Slow moments', Content: SlowPage }
 
@@ -54,7 +54,7 @@ function SlowPage() {
                 { title: 'Where the time went', cell: ({ reason }) => reason },
                 { title: 'Region', cell: ({ regionId }) => regionId, isNumber: true },
               ]}
-              rows={all.slice(0, shownCountMax).map((moment, index) => ({ ...moment, index }))}
+              rows={all.slice(0, maxShownCount).map((moment, index) => ({ ...moment, index }))}
               keyOf={({ storeId, unixMs, index }) => `${storeId} ${unixMs} ${index}`}
               empty="Everything was fast since the stores were started."
             />

@@ -29,7 +29,7 @@ interface RegionList {
 }
 
 /** A browser takes long to show more rows, and nobody reads them. */
-const regionsMax = 200
+const maxRegions = 200
 
 /** All that is known of one store. */
 export function StorePanels({
@@ -132,11 +132,11 @@ function Regions({ storeId }: { readonly storeId: number }) {
               },
               { title: 'Size', cell: ({ approximate_size }) => `${approximate_size ?? 0} MiB`, isNumber: true },
             ]}
-            rows={(list ?? []).slice(0, regionsMax)}
+            rows={(list ?? []).slice(0, maxRegions)}
             keyOf={({ id }) => id}
             empty="It has none."
           />
-          {count > regionsMax && <p class="quiet">and {count - regionsMax} more</p>}
+          {count > maxRegions && <p class="quiet">and {count - maxRegions} more</p>}
         </>
       )}
     </Panel>

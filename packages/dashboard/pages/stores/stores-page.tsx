@@ -19,7 +19,7 @@ interface ReplicationConfig {
 }
 
 /** More moves than this say no more than their number. */
-const movesMax = 50
+const maxMoves = 50
 
 function Stores() {
   const cluster = useCluster()
@@ -122,11 +122,11 @@ function Moves() {
               { title: 'Change', cell: ({ change }) => change },
               { title: 'Asked for by', cell: ({ reason }) => reason },
             ]}
-            rows={texts.slice(0, movesMax).flatMap((text) => regionMove(text) ?? [])}
+            rows={texts.slice(0, maxMoves).flatMap((text) => regionMove(text) ?? [])}
             keyOf={({ regionId }) => regionId}
             empty="None: leaders and replicas are where they should be, or something holds the moves back. The next table says what."
           />
-          {texts.length > movesMax && <p class="quiet">and {texts.length - movesMax} more</p>}
+          {texts.length > maxMoves && <p class="quiet">and {texts.length - maxMoves} more</p>}
         </>
       )}
     </Panel>

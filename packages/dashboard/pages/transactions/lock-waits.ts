@@ -5,7 +5,7 @@ export interface Blocker {
   readonly startTs: string
   /** Transactions that wait for this one, or for one that does. */
   readonly behindCount: number
-  readonly waitedMsMax: number
+  readonly maxWaitedMs: number
   /** The keys that others want to lock, each once. */
   readonly keys: readonly string[]
 }
@@ -22,10 +22,10 @@ export function blockersOf(waits: readonly RunningWaitReport[]): readonly Blocke
     .map(([startTs, behind]) => ({
       startTs,
       behindCount: new Set(behind.map(({ start_ts }) => start_ts)).size,
-      waitedMsMax: Math.max(...behind.map(({ waited_ms }) => waited_ms)),
+      maxWaitedMs: Math.max(...behind.map(({ waited_ms }) => waited_ms)),
       keys: [...new Set(behind.filter((wait) => wait.waits_for_ts === startTs).map(({ key }) => key))],
     }))
-    .sort((one, other) => other.behindCount - one.behindCount || other.waitedMsMax - one.waitedMsMax)
+    .sort((one, other) => other.behindCount - one.behindCount || other.maxWaitedMs - one.maxWaitedMs)
 }
 
 /** Follows the waits to the transaction that waits for nobody. In a circle, which lasts for a moment only, that is the oldest of it. */

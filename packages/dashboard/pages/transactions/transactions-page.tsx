@@ -14,7 +14,7 @@ import { LockedKey } from './locked-key.tsx'
 type AllLocks = Polled<readonly StoreAnswer<LocksReport>[]>
 
 /** Nobody reads more lines, and drawing them would take long. */
-const shownCountMax = 200
+const maxShownCount = 200
 
 export const transactionsPage: Page = { name: 'transactions', title: 'Transactions', Content: Transactions }
 
@@ -41,7 +41,7 @@ function Blockers({ locks }: { readonly locks: AllLocks }) {
             columns={[
               { title: 'Transaction', cell: ({ startTs }) => <TransactionName startTs={startTs} /> },
               { title: 'Transactions behind it', cell: ({ behindCount }) => behindCount, isNumber: true },
-              { title: 'Longest wait', cell: ({ waitedMsMax }) => durationText(waitedMsMax), isNumber: true },
+              { title: 'Longest wait', cell: ({ maxWaitedMs }) => durationText(maxWaitedMs), isNumber: true },
               {
                 title: 'Keys that others want',
                 cell: ({ keys }) => (
@@ -56,7 +56,7 @@ function Blockers({ locks }: { readonly locks: AllLocks }) {
                 ),
               },
             ]}
-            rows={blockersOf(entriesOf(answers, ({ waits }) => waits)).slice(0, shownCountMax)}
+            rows={blockersOf(entriesOf(answers, ({ waits }) => waits)).slice(0, maxShownCount)}
             keyOf={({ startTs }) => startTs}
             empty="Nobody waits for a lock."
           />
@@ -81,7 +81,7 @@ function Waits({ locks }: { readonly locks: AllLocks }) {
           ]}
           rows={entriesOf(answers, ({ waits }) => waits)
             .sort((one, other) => other.waited_ms - one.waited_ms)
-            .slice(0, shownCountMax)}
+            .slice(0, maxShownCount)}
           keyOf={({ storeId, start_ts, key }) => `${storeId} ${start_ts} ${key}`}
           empty="Nobody waits for a lock."
         />
@@ -122,7 +122,7 @@ function HeldLocks({ locks }: { readonly locks: AllLocks }) {
                 { title: 'Region', cell: ({ region_id }) => region_id, isNumber: true },
                 { title: 'Store', cell: ({ storeId }) => storeId, isNumber: true },
               ]}
-              rows={all.slice(0, shownCountMax)}
+              rows={all.slice(0, maxShownCount)}
               keyOf={({ storeId, place, key }) => `${storeId} ${place} ${key}`}
               empty="No key is locked."
             />
@@ -136,9 +136,9 @@ function HeldLocks({ locks }: { readonly locks: AllLocks }) {
 /** How many locks there are, when the table cannot show them all. */
 function countText(stores: readonly LocksReport[]): string {
   const count = stores.reduce((sum, { lock_count }) => sum + lock_count, 0)
-  if (count <= shownCountMax) return ''
+  if (count <= maxShownCount) return ''
   const more = stores.every(({ is_whole }) => is_whole) ? '' : 'more than '
-  return `The oldest ${shownCountMax} of ${more}${count} locks.`
+  return `The oldest ${maxShownCount} of ${more}${count} locks.`
 }
 
 function Deadlocks({ locks }: { readonly locks: AllLocks }) {
@@ -172,7 +172,7 @@ function Deadlocks({ locks }: { readonly locks: AllLocks }) {
           ]}
           rows={entriesOf(answers, ({ deadlocks }) => deadlocks)
             .sort((one, other) => Date.parse(other.time) - Date.parse(one.time))
-            .slice(0, shownCountMax)}
+            .slice(0, maxShownCount)}
           keyOf={({ storeId, time, chain }) => `${storeId} ${time} ${chain[0]?.start_ts}`}
           empty="There was no deadlock since the stores were started."
         />

@@ -1,4 +1,4 @@
-// Starts writes in a worker thread, and ends the worker or the whole process while they run. Neither may crash. Arguments: backend, folder,
+// Starts writes in a worker thread, and ends the worker or the whole process while they run. Neither may crash. Arguments: backend, directory,
 // and what to end (`worker` or `process`).
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads'
 import { type NativeBackend, openNativeFileSystem } from '@stratakv/file-io-native'
@@ -16,16 +16,16 @@ async function write(backend: string, path: string): Promise<void> {
 }
 
 if (isMainThread) {
-  const [backend, folder, what] = process.argv.slice(2)
+  const [backend, directory, what] = process.argv.slice(2)
   if (what === 'process') {
-    await write(backend!, `${folder}/a`)
+    await write(backend!, `${directory}/a`)
     process.exit(0)
   }
   for (let round = 0; round < 2; round++) {
     // The loaders must be registered again, because a worker does not inherit them.
     const loader = `import { register } from 'node:module'; register(${JSON.stringify(loaderUrl)})`
     const worker = new Worker(new URL(import.meta.url), {
-      workerData: { backend, path: `${folder}/${round}` },
+      workerData: { backend, path: `${directory}/${round}` },
       execArgv: ['--conditions=stratakv-source', '--import', `data:text/javascript,${encodeURIComponent(loader)}`],
     })
     await new Promise((resolve) => worker.once('message', resolve))

@@ -13,18 +13,18 @@ export interface AdaptiveThresholds {
   /** Clients are slowed down from this debt on. It is counted in files at level 0, and the work at deeper levels counts too. */
   readonly beginsAtFiles: number
   /** The policy lets level 0 grow to this number of files, and not much further. Below the number at which the engine stops its writers. */
-  readonly level0FilesMax: number
+  readonly maxLevel0Files: number
 }
 
 const unlimited = Number.POSITIVE_INFINITY
 /** Lowest limit, as in TiKV. */
-const bytesPerSecondMin = 16 * 1024
+const minBytesPerSecond = 16 * 1024
 /**
  * From half a file below the most that there should be at level 0, the limit falls. After this many more files it is at its lowest share. The
  * engine is about to stop its writers then.
  */
 const brakeFiles = 2
-const brakeShareMin = 0.08
+const minBrakeShare = 0.08
 /** The debt counts as small when it is this much smaller than where clients are slowed down. */
 const smallDebtShare = 0.75
 /** While the debt stays small, compaction can do more than it was seen to do. So the limit grows by this share in a second. */
@@ -39,7 +39,7 @@ interface Tree {
 
 const adaptiveThresholdsCheck = is.object<AdaptiveThresholds>({
   beginsAtFiles: is.nonNegative,
-  level0FilesMax: is.nonNegative,
+  maxLevel0Files: is.nonNegative,
 })
 
 /**
@@ -106,16 +106,16 @@ export class AdaptivePolicy implements FlowPolicy {
   }
 
   #limitFor({ load }: Tree): number {
-    const { beginsAtFiles, level0FilesMax } = this.thresholds
+    const { beginsAtFiles, maxLevel0Files } = this.thresholds
     const { drainedBytesPerSecond, filledFiles, lastPeakFiles } = load
     if (drainedBytesPerSecond === undefined) {
       // Until the tree is measured, clients may use what room there is at level 0, and get slower as it fills.
-      const room = (level0FilesMax + 1 - filledFiles) / (level0FilesMax + 1 - beginsAtFiles)
-      return Math.max(bytesPerSecondMin, this.#freeBytesPerSecond * Math.min(1, Math.max(brakeShareMin, room)))
+      const room = (maxLevel0Files + 1 - filledFiles) / (maxLevel0Files + 1 - beginsAtFiles)
+      return Math.max(minBytesPerSecond, this.#freeBytesPerSecond * Math.min(1, Math.max(minBrakeShare, room)))
     }
-    const correction = 1 + (level0FilesMax - lastPeakFiles) / level0FilesMax
-    const brake = Math.min(1, Math.max(brakeShareMin, (level0FilesMax + 1.5 - filledFiles) / brakeFiles))
-    return Math.max(bytesPerSecondMin, drainedBytesPerSecond * correction * brake * this.#growth)
+    const correction = 1 + (maxLevel0Files - lastPeakFiles) / maxLevel0Files
+    const brake = Math.min(1, Math.max(minBrakeShare, (maxLevel0Files + 1.5 - filledFiles) / brakeFiles))
+    return Math.max(minBytesPerSecond, drainedBytesPerSecond * correction * brake * this.#growth)
   }
 
   #steps(before: number): FlowStep[] {

@@ -9,13 +9,13 @@ interface Mark {
 }
 
 /** Estimates cover whole compactions of level 0, at least these two and for this time. */
-const markCountMin = 3
-const windowMsMin = 30_000
-const windowMsMax = 300_000
+const minMarkCount = 3
+const minWindowMs = 30_000
+const maxWindowMs = 300_000
 /** A shorter time says nothing. */
-const busyMsMin = 5_000
+const minBusyMs = 5_000
 /** What compaction gets done is taken to be at least this share of what clients wrote. */
-const takenShareMin = 0.7
+const minTakenShare = 0.7
 /** A compaction counts as late when the speed until now is this much lower than before. */
 const overdueFactor = 2
 
@@ -106,7 +106,7 @@ export class TreeLoad {
    */
   get drainedBytesPerSecond(): number | undefined {
     const [first, last] = [this.#marks[0]!, this.#marks.at(-1)!]
-    if (last.busyMs - first.busyMs < busyMsMin) return undefined
+    if (last.busyMs - first.busyMs < minBusyMs) return undefined
     return Math.min(speedBetween(first, last), overdueFactor * speedBetween(first, this.#now))
   }
 
@@ -145,7 +145,7 @@ export class TreeLoad {
     this.#marks.push(last)
     const isLongEnoughWithoutFirst = () => {
       const windowMs = last.busyMs - this.#marks[1]!.busyMs
-      return windowMs >= windowMsMax || (windowMs >= windowMsMin && this.#marks.length > markCountMin)
+      return windowMs >= maxWindowMs || (windowMs >= minWindowMs && this.#marks.length > minMarkCount)
     }
     while (this.#marks.length > 2 && isLongEnoughWithoutFirst()) this.#marks.shift()
   }
@@ -155,7 +155,7 @@ function speedBetween(from: Mark, to: Mark): number {
   const chargedBytes = to.chargedBytes - from.chargedBytes
   const drainedBytes = to.drainedBytes - from.drainedBytes
   // The engine has taken all that was charged. If the debt has grown by as much, most of that is work that deeper levels can put off.
-  return (Math.max(chargedBytes * takenShareMin, drainedBytes) / (to.busyMs - from.busyMs)) * 1000
+  return (Math.max(chargedBytes * minTakenShare, drainedBytes) / (to.busyMs - from.busyMs)) * 1000
 }
 
 /** Moves a known value towards a new one. */

@@ -46,11 +46,11 @@ export interface FlowControllerDeps {
 }
 
 /** A write that waits longer than this gives up, so that its latches are free for others. */
-const waitMsMax = 1_000
+const maxWaitMs = 1_000
 /** While writes have had to wait for {@link standingAfterMs}, commands are refused from this wait on. */
 const standingWaitMs = 100
 const standingAfterMs = 1_000
-const recordedStepsMax = 1_000
+const maxRecordedSteps = 1_000
 const metricsIntervalMs = 1_000
 
 const flowControllerDepsCheck = is.having<FlowControllerDeps>({
@@ -90,7 +90,7 @@ export class FlowController implements WriteAdmission {
     checkArgument('deps', deps, flowControllerDepsCheck)
     if (policy !== undefined) checkArgument('policy', policy, flowPolicyCheck)
     this.#deps = deps
-    this.#gate = new WriteGate(deps, { waitMsMax })
+    this.#gate = new WriteGate(deps, { maxWaitMs })
     this.#metrics = flowMetrics(deps.telemetry ?? noTelemetry())
     this.#policy = policy
     this.#freeAt = deps.clock.now()
@@ -138,7 +138,7 @@ export class FlowController implements WriteAdmission {
     const now = this.#deps.clock.now()
     if (waitMs === 0) this.#freeAt = now
     const isStanding = now - this.#freeAt > standingAfterMs
-    const isTooLong = waitMs > (isStanding ? standingWaitMs : waitMsMax)
+    const isTooLong = waitMs > (isStanding ? standingWaitMs : maxWaitMs)
     if (!isTooLong && !this.#isDrawn()) return 'go'
     this.#wasLimitReached = true
     return refusalFor(Math.max(standingWaitMs, waitMs))
@@ -228,7 +228,7 @@ export class FlowController implements WriteAdmission {
   }
 
   #record(step: RecordedFlowStep): void {
-    if (this.#steps.length === recordedStepsMax) this.#steps.shift()
+    if (this.#steps.length === maxRecordedSteps) this.#steps.shift()
     this.#steps.push(step)
     this.#metrics.count(step)
     this.#deps.onStep?.(step)

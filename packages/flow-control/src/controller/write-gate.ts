@@ -2,7 +2,7 @@ import type { AdmissionRefusal, Clock, Instant, MaybePromise, Timer } from '@str
 
 export interface WriteGateOptions {
   /** A write is refused instead of waiting longer than this. It keeps its latches while it waits. */
-  readonly waitMsMax: number
+  readonly maxWaitMs: number
 }
 
 type Verdict = 'charged' | 'deadline' | AdmissionRefusal
@@ -14,11 +14,11 @@ interface Waiting {
 }
 
 /** Clients are not sent away for longer than this. By then, the speed is mostly another. */
-const retryAfterMsMax = 5_000
+const maxRetryAfterMs = 5_000
 
 /** Refuses a write that would have to wait for `waitMs`. */
 export function refusalFor(waitMs: number): AdmissionRefusal {
-  return { retryAfterMs: Math.min(retryAfterMsMax, Math.ceil(waitMs)) }
+  return { retryAfterMs: Math.min(maxRetryAfterMs, Math.ceil(waitMs)) }
 }
 
 /** Bytes that may pass at once after a pause, as time at the present speed. Timers are not more exact than this. */
@@ -30,7 +30,7 @@ const burstMs = 20
  */
 export class WriteGate {
   readonly #clock: Clock
-  readonly #waitMsMax: number
+  readonly #maxWaitMs: number
   #bytesPerSecond = Number.POSITIVE_INFINITY
   /** Bytes that may pass now. Below 0, they are owed. */
   #creditBytes = 0
@@ -42,7 +42,7 @@ export class WriteGate {
 
   constructor(deps: { readonly clock: Clock }, options: WriteGateOptions) {
     this.#clock = deps.clock
-    this.#waitMsMax = options.waitMsMax
+    this.#maxWaitMs = options.maxWaitMs
     this.#creditAt = deps.clock.now()
   }
 
@@ -75,10 +75,10 @@ export class WriteGate {
     }
     const now = this.#clock.now()
     if (now + waitMs > deadline) return 'deadline'
-    const waitMsMax = this.#waitMsMax
-    if (waitMs > waitMsMax) return refusalFor(waitMs)
+    const maxWaitMs = this.#maxWaitMs
+    if (waitMs > maxWaitMs) return refusalFor(waitMs)
     return new Promise((resolve) => {
-      const isDeadline = deadline - now <= waitMsMax
+      const isDeadline = deadline - now <= maxWaitMs
       const giveUp = () => waiting.end(isDeadline ? 'deadline' : refusalFor(this.waitMs))
       const end = (verdict: Verdict) => {
         this.#queue.delete(waiting)
@@ -86,7 +86,7 @@ export class WriteGate {
         waiting.timer.cancel()
         resolve(verdict)
       }
-      const timer = this.#clock.after(isDeadline ? deadline - now : waitMsMax, giveUp)
+      const timer = this.#clock.after(isDeadline ? deadline - now : maxWaitMs, giveUp)
       const waiting: Waiting = { bytes, timer, end }
       this.#queue.add(waiting)
       this.#queuedBytes += bytes

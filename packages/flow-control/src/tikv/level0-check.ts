@@ -2,7 +2,7 @@ import type { Instant, TreeDebt } from '@stratakv/core'
 import type { FlowStep } from '../flow-policy.ts'
 import { treeName } from './debt-events.ts'
 import { DebtWindows } from './debt-windows.ts'
-import { bytesPerSecondMax, type SpeedLimit } from './speed-limit.ts'
+import { maxBytesPerSecond, type SpeedLimit } from './speed-limit.ts'
 import type { WriteFlow } from './write-flow.ts'
 
 const slowdown = 0.8
@@ -48,7 +48,7 @@ export class Level0Check {
     }
     if (!limit.isOn) return []
     // TiKV lets this pass the highest limit. From then on a new limit would end before it begins, for ever.
-    this.#nextBytesPerSecond = Math.min(limit.bytesPerSecond / slowdown, bytesPerSecondMax)
+    this.#nextBytesPerSecond = Math.min(limit.bytesPerSecond / slowdown, maxBytesPerSecond)
     return limit.change(tree, Number.POSITIVE_INFINITY, `${count} files at level 0, not more than ${threshold}`)
   }
 }

@@ -7,7 +7,7 @@ import { DebtWindows } from './debt-windows.ts'
 
 /** How much of the old share is in the new one. The estimate of pending bytes goes up and down a lot. */
 const inertia = 0.6
-const firstShareMax = 0.01
+const maxFirstShare = 0.01
 /** A share is a whole number of ten-millionths, so that one that only shrinks comes to 0. */
 const shareUnits = 10_000_000
 
@@ -17,7 +17,7 @@ const softLimit = (thresholds: FlowThresholds) => scaled(thresholds.softPendingC
 
 /** Refuses a share of the commands: none while the pending bytes are below the soft limit, all of them at the hard limit. */
 export class PendingBytesCheck {
-  readonly #bytes = new DebtWindows({ capacity: 1024, trendSpanMsMin: 60_000 })
+  readonly #bytes = new DebtWindows({ capacity: 1024, minTrendSpanMs: 60_000 })
   /**
    * Trees that may owe more because a range of keys is or was deleted. No command is refused for that until their debt is below the soft limit
    * again. Meanwhile only memtables and files at level 0 slow clients down.
@@ -90,7 +90,7 @@ export class PendingBytesCheck {
     const soft = softLimit(thresholds)
     const hard = scaled(thresholds.hardPendingCompactionBytesLimit)
     const target = hard > soft ? (average - soft) / (hard - soft) : 1
-    if (this.#refusedShare === 0) return Math.min(target, firstShareMax)
+    if (this.#refusedShare === 0) return Math.min(target, maxFirstShare)
     return Math.min(inertia * this.#refusedShare + (1 - inertia) * target, 1)
   }
 

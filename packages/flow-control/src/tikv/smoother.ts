@@ -6,7 +6,7 @@ export interface SmootherOptions {
   /** The oldest record makes room for a new one beyond this. */
   readonly capacity: number
   /** No trend is seen in records that cover less time. Default 0. */
-  readonly trendSpanMsMin?: number
+  readonly minTrendSpanMs?: number
 }
 
 /** Older records are forgotten, except for the last two. */
@@ -18,11 +18,11 @@ const trendTolerance = 2
 export class Smoother {
   readonly #records: { readonly value: number; readonly at: Instant }[] = []
   readonly #capacity: number
-  readonly #trendSpanMsMin: number
+  readonly #minTrendSpanMs: number
 
-  constructor({ capacity, trendSpanMsMin = 0 }: SmootherOptions) {
+  constructor({ capacity, minTrendSpanMs = 0 }: SmootherOptions) {
     this.#capacity = capacity
-    this.#trendSpanMsMin = trendSpanMsMin
+    this.#minTrendSpanMs = minTrendSpanMs
   }
 
   observe(value: number, now: Instant): void {
@@ -53,9 +53,9 @@ export class Smoother {
     const [oldest, newest] = [this.#records[0], this.#records.at(-1)]
     if (oldest === undefined || newest === undefined || oldest === newest || now - newest.at > staleMs) return 'none'
     const spanMs = newest.at - oldest.at
-    if (spanMs < this.#trendSpanMsMin) return 'none'
+    if (spanMs < this.#minTrendSpanMs) return 'none'
     const middle =
-      this.#trendSpanMsMin > 0
+      this.#minTrendSpanMs > 0
         ? this.#records.findIndex(({ at }) => newest.at - at <= spanMs / 2)
         : Math.floor(this.#records.length / 2)
     const change = average(this.#records.slice(middle)) - average(this.#records.slice(0, middle))

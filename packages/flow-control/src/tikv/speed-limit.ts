@@ -1,9 +1,9 @@
 import { KiB, MiB } from '@stratakv/core'
 import type { FlowStep } from '../flow-policy.ts'
 
-const bytesPerSecondMin = KiB(16)
+const minBytesPerSecond = KiB(16)
 /** A limit above this is none. */
-export const bytesPerSecondMax = MiB(200)
+export const maxBytesPerSecond = MiB(200)
 
 /** The limit for the bytes of all clients. Files at level 0 and memtables both decide about it. */
 export class SpeedLimit {
@@ -32,8 +32,8 @@ export class SpeedLimit {
 
   /** Sets the first limit. Without a measured flow of writes (0) there is none. */
   begin(action: 'init' | 'memtable_init', tree: string, bytesPerSecond: number, cause: string): FlowStep[] {
-    if (bytesPerSecond === 0 || bytesPerSecond > bytesPerSecondMax) return []
-    this.#bytesPerSecond = Math.max(bytesPerSecond, bytesPerSecondMin)
+    if (bytesPerSecond === 0 || bytesPerSecond > maxBytesPerSecond) return []
+    this.#bytesPerSecond = Math.max(bytesPerSecond, minBytesPerSecond)
     this.#tree = tree
     this.#isFromMemtables = action === 'memtable_init'
     return [{ action, cause, cf: tree }]
@@ -49,13 +49,13 @@ export class SpeedLimit {
   /** Changes a limit that is on. `Infinity` ends it. */
   change(tree: string, bytesPerSecond: number, cause: string): FlowStep[] {
     const before = this.#bytesPerSecond
-    if (bytesPerSecond > bytesPerSecondMax) {
+    if (bytesPerSecond > maxBytesPerSecond) {
       this.#bytesPerSecond = Number.POSITIVE_INFINITY
       this.#tree = undefined
       this.#isFromMemtables = false
       return [{ action: 'release', cause, cf: tree }]
     }
-    this.#bytesPerSecond = Math.max(bytesPerSecond, bytesPerSecondMin)
+    this.#bytesPerSecond = Math.max(bytesPerSecond, minBytesPerSecond)
     if (this.#bytesPerSecond === before) return []
     return [{ action: this.#bytesPerSecond < before ? 'down' : 'up', cause, cf: tree }]
   }

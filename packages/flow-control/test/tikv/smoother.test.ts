@@ -11,7 +11,7 @@ function smootherOf(values: readonly number[]): Smoother {
 
 /** Records as pairs of value and time. Trends need a span of one minute. */
 function trendOf(now: number, ...records: readonly (readonly [value: number, at: number])[]) {
-  const smoother = new Smoother({ capacity: 6, trendSpanMsMin: minuteMs })
+  const smoother = new Smoother({ capacity: 6, minTrendSpanMs: minuteMs })
   for (const [value, at] of records) smoother.observe(value, at)
   return smoother.trend(now)
 }

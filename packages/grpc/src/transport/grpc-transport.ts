@@ -51,27 +51,27 @@ export interface GrpcTransportOptions {
   readonly clusterId: bigint
   readonly storeId: StoreId
   /** Messages that may wait for one store; further ones are dropped. Default 8192, as TiKV's `server.raft-client-queue-size`. */
-  readonly queueCountMax?: number
+  readonly maxQueueCount?: number
   /** Bytes of messages that may wait for one store. Default 64 MiB. */
-  readonly queueBytesMax?: number
+  readonly maxQueueBytes?: number
   /** Most messages in one batch. Default 128, as TiKV's `server.raft-msg-max-batch-size`. */
-  readonly batchCountMax?: number
+  readonly maxBatchCount?: number
   /** Approximate size limit of one batch. Default 4 MiB. */
-  readonly batchBytesMax?: number
+  readonly maxBatchBytes?: number
   /**
    * Snapshots that may be sent and received at the same time. Default 32 each, as TiKV's
    * `server.concurrent-send-snap-limit` and `server.concurrent-recv-snap-limit`.
    */
-  readonly sendingCountMax?: number
-  readonly receivingCountMax?: number
+  readonly maxSendingCount?: number
+  readonly maxReceivingCount?: number
   /** Limit for all outgoing snapshots together; 0: no limit. Default 100 MiB, as TiKV's `server.snap-max-write-bytes-per-sec`. */
   readonly snapshotBytesPerSecond?: number
   /**
    * After a failure, messages to that store are dropped for this long. The time doubles with each failure,
    * from 1 s (as in TiKV's `raft_client.rs`) to 5 s.
    */
-  readonly backoffMsMin?: number
-  readonly backoffMsMax?: number
+  readonly minBackoffMs?: number
+  readonly maxBackoffMs?: number
 }
 
 const validDeps = is.having<GrpcTransportDeps>({
@@ -88,15 +88,15 @@ const nonNegative = is.optional(is.number(0))
 const validOptions = is.object<GrpcTransportOptions>({
   clusterId: is.uint64,
   storeId: is.integer(1),
-  queueCountMax: limit,
-  queueBytesMax: limit,
-  batchCountMax: limit,
-  batchBytesMax: limit,
-  sendingCountMax: limit,
-  receivingCountMax: limit,
+  maxQueueCount: limit,
+  maxQueueBytes: limit,
+  maxBatchCount: limit,
+  maxBatchBytes: limit,
+  maxSendingCount: limit,
+  maxReceivingCount: limit,
   snapshotBytesPerSecond: nonNegative,
-  backoffMsMin: nonNegative,
-  backoffMsMax: nonNegative,
+  minBackoffMs: nonNegative,
+  maxBackoffMs: nonNegative,
 })
 
 /** A way that was open for so long has worked, and its end is news. */
@@ -114,7 +114,7 @@ export class GrpcTransport implements Transport {
   readonly #deps: GrpcTransportDeps
   readonly #clusterId: bigint
   readonly #linkOptions: StoreLinkOptions
-  readonly #limits: { readonly sendingCountMax: number; readonly receivingCountMax: number }
+  readonly #limits: { readonly maxSendingCount: number; readonly maxReceivingCount: number }
   readonly #rate: ByteRate
   readonly #links = new Map<StoreId, StoreLink>()
   readonly #troubleAt = new Map<StoreId, Instant>()
@@ -135,16 +135,16 @@ export class GrpcTransport implements Transport {
     this.#deps = deps
     this.#clusterId = options.clusterId
     this.#linkOptions = {
-      queueCountMax: options.queueCountMax ?? 8192,
-      queueBytesMax: options.queueBytesMax ?? MiB(64),
-      batchCountMax: options.batchCountMax ?? 128,
-      batchBytesMax: options.batchBytesMax ?? MiB(4),
-      backoffMsMin: options.backoffMsMin ?? 1000,
-      backoffMsMax: options.backoffMsMax ?? 5000,
+      maxQueueCount: options.maxQueueCount ?? 8192,
+      maxQueueBytes: options.maxQueueBytes ?? MiB(64),
+      maxBatchCount: options.maxBatchCount ?? 128,
+      maxBatchBytes: options.maxBatchBytes ?? MiB(4),
+      minBackoffMs: options.minBackoffMs ?? 1000,
+      maxBackoffMs: options.maxBackoffMs ?? 5000,
     }
     this.#limits = {
-      sendingCountMax: options.sendingCountMax ?? 32,
-      receivingCountMax: options.receivingCountMax ?? 32,
+      maxSendingCount: options.maxSendingCount ?? 32,
+      maxReceivingCount: options.maxReceivingCount ?? 32,
     }
     this.#rate = new ByteRate(deps.clock, options.snapshotBytesPerSecond ?? MiB(100))
     this.methods = [
@@ -180,7 +180,7 @@ export class GrpcTransport implements Transport {
     content: SnapshotChunks,
   ): Promise<SnapshotOutcome> {
     if (this.#isClosed || this.#receiver === undefined) return 'closed'
-    if (this.#sendingCount >= this.#limits.sendingCountMax) return 'busy'
+    if (this.#sendingCount >= this.#limits.maxSendingCount) return 'busy'
     this.#sendingCount++
     try {
       const introduction = this.#introductionTo(to)
@@ -292,7 +292,7 @@ export class GrpcTransport implements Transport {
 
   #takeSnapshot(stream: RpcStream<RawSnapshotChunk, Uint8Array>): void {
     const { from } = this.#admitStream(stream)
-    if (this.#receivingCount >= this.#limits.receivingCountMax) {
+    if (this.#receivingCount >= this.#limits.maxReceivingCount) {
       throw new RpcStatusError(rpcStatus.resourceExhausted, 'too many snapshots are being received')
     }
     this.#receivingCount++

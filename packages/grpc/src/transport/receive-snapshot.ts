@@ -2,7 +2,7 @@ import { RpcStatusError, type RpcStream, rpcStatus, SnapshotCutError, type Store
 import type { RawSnapshotChunk } from './raw-messages.ts'
 
 /** Chunks that may wait to be read. From this number on the sender is told to hold back. */
-const bufferedCountMax = 4
+const maxBufferedCount = 4
 
 export interface IncomingSnapshot {
   readonly header: Promise<Uint8Array>
@@ -45,7 +45,7 @@ export function incomingSnapshot(stream: RpcStream<RawSnapshotChunk, Uint8Array>
     }
     if (data !== undefined) buffer.push(data)
     if (message === undefined && data === undefined) finish('whole')
-    if (buffer.length >= bufferedCountMax) stream.pause()
+    if (buffer.length >= maxBufferedCount) stream.pause()
     wake()
   })
   stream.onHalfClose(() => finish('cut'))
@@ -55,7 +55,7 @@ export function incomingSnapshot(stream: RpcStream<RawSnapshotChunk, Uint8Array>
     for (;;) {
       const next = buffer.shift()
       if (next !== undefined) {
-        if (buffer.length < bufferedCountMax) stream.resume()
+        if (buffer.length < maxBufferedCount) stream.resume()
         yield next
       } else if (end === 'whole') return
       else if (end === 'cut') throw new SnapshotCutError(from)

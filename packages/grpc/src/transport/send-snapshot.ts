@@ -11,7 +11,7 @@ import { type Introduction, introductionHeaders } from './introduction.ts'
 import { endOfSnapshot, snapshotMethod } from './raw-messages.ts'
 
 /** A transfer without progress for this long is cancelled. Until then it holds a sending slot, and Raft sends nothing to the peer. */
-const stallMsMax = 600_000
+const maxStallMs = 600_000
 
 export interface SnapshotToSend {
   readonly address: string
@@ -49,7 +49,7 @@ export function sendSnapshot(
       chunks.return?.().catch(() => {})
       resolve(outcome)
     }
-    const armStall = () => clock.after(stallMsMax, () => finish('unreachable'))
+    const armStall = () => clock.after(maxStallMs, () => finish('unreachable'))
     let stall = armStall()
     const abort = (): void => finish('closed')
     signal.addEventListener('abort', abort)

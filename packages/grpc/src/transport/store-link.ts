@@ -29,16 +29,16 @@ export interface StoreLinkDeps {
 }
 
 export interface StoreLinkOptions {
-  readonly queueCountMax: number
-  readonly queueBytesMax: number
-  readonly batchCountMax: number
-  readonly batchBytesMax: number
-  readonly backoffMsMin: number
-  readonly backoffMsMax: number
+  readonly maxQueueCount: number
+  readonly maxQueueBytes: number
+  readonly maxBatchCount: number
+  readonly maxBatchBytes: number
+  readonly minBackoffMs: number
+  readonly maxBackoffMs: number
 }
 
 /** A store that is heard and cannot be reached, because its address is wrong, is tried no more often than this. */
-const silenceMsMin = 100
+const minSilenceMs = 100
 
 type BatchStream = RpcCallStream<readonly Uint8Array[], Uint8Array>
 
@@ -57,7 +57,7 @@ export class StoreLink {
   #isFull = false
   #isFlushDue = false
   #openedAt: Instant | undefined
-  /** Failures since a stream last stayed open for at least `backoffMsMax`. */
+  /** Failures since a stream last stayed open for at least `maxBackoffMs`. */
   #failureCount = 0
   #timer: Timer | undefined
   #silentSince: Instant = 0
@@ -72,8 +72,8 @@ export class StoreLink {
 
   /** Queues a message. False: it was dropped, and counted. */
   send(message: Uint8Array): boolean {
-    const { queueCountMax, queueBytesMax } = this.#options
-    const isFull = this.#queue.length >= queueCountMax || this.#queuedBytes + message.length > queueBytesMax
+    const { maxQueueCount, maxQueueBytes } = this.#options
+    const isFull = this.#queue.length >= maxQueueCount || this.#queuedBytes + message.length > maxQueueBytes
     // An empty queue takes a message of any length.
     if (this.#state === 'silent' || this.#state === 'closed' || (isFull && this.#queue.length > 0)) {
       this.#deps.onDropped(1)
@@ -102,7 +102,7 @@ export class StoreLink {
   heard(): void {
     if (this.#state !== 'silent' || this.#isHeard) return
     this.#isHeard = true
-    this.#beSilentUntil(this.#silentSince + silenceMsMin)
+    this.#beSilentUntil(this.#silentSince + minSilenceMs)
   }
 
   close(): void {
@@ -120,12 +120,12 @@ export class StoreLink {
   }
 
   #takeBatch(): Uint8Array[] {
-    const { batchCountMax, batchBytesMax } = this.#options
+    const { maxBatchCount, maxBatchBytes } = this.#options
     let count = 0
     let bytes = 0
-    while (count < this.#queue.length && count < batchCountMax) {
+    while (count < this.#queue.length && count < maxBatchCount) {
       const { length } = this.#queue[count]!
-      if (count > 0 && bytes + length > batchBytesMax) break
+      if (count > 0 && bytes + length > maxBatchBytes) break
       bytes += length
       count++
     }
@@ -166,13 +166,13 @@ export class StoreLink {
     this.#stream = undefined
     this.#state = 'silent'
     this.#dropAll()
-    const { backoffMsMin, backoffMsMax } = this.#options
+    const { minBackoffMs, maxBackoffMs } = this.#options
     // A store that accepts a stream and ends it at once counts as unreachable.
     const openMs = this.#openedAt === undefined ? 0 : this.#deps.clock.now() - this.#openedAt
-    if (openMs >= backoffMsMax) this.#failureCount = 0
+    if (openMs >= maxBackoffMs) this.#failureCount = 0
     this.#openedAt = undefined
     const isFirst = this.#failureCount === 0
-    const backoffMs = Math.min(backoffMsMax, backoffMsMin * 2 ** this.#failureCount++)
+    const backoffMs = Math.min(maxBackoffMs, minBackoffMs * 2 ** this.#failureCount++)
     // Between half and all of `backoffMs`, so that the stores that lost this one do not all come back at the same moment.
     const waitMs = backoffMs / 2 + (this.#deps.random.uint32() / 2 ** 32) * (backoffMs / 2)
     this.#silentSince = this.#deps.clock.now()

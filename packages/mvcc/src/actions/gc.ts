@@ -21,27 +21,27 @@ export interface GcOutcome {
  * - If the newest is a delete instead, it is removed too, but last: until then it hides the older versions.
  *
  * @param key encoded
- * @param writeBytesMax stop when the changes in `txn` reach this size. The delete mentioned above then stays
+ * @param maxWriteBytes stop when the changes in `txn` reach this size. The delete mentioned above then stays
  */
 export function* gcKey(
   reader: MvccReader,
   txn: MvccTxn,
   key: Uint8Array,
   safePoint: Timestamp,
-  writeBytesMax: number,
+  maxWriteBytes: number,
 ): Steps<GcOutcome> {
   checkArgument('reader', reader, mvccReaderCheck)
   checkArgument('txn', txn, mvccTxnCheck)
   checkBytes('key', key)
   checkArgument('safePoint', safePoint, is.bigint)
-  checkArgument('writeBytesMax', writeBytesMax, is.anyNumber)
+  checkArgument('maxWriteBytes', maxWriteBytes, is.anyNumber)
   let foundCount = 0
   let deletedCount = 0
   let decided = false
   let deleteMarker: Timestamp | undefined
   let version = yield* wait(reader.seekWrite(key, safePoint))
   while (version !== undefined) {
-    if (txn.writeBytes >= writeBytesMax) return { foundCount, deletedCount, isComplete: false }
+    if (txn.writeBytes >= maxWriteBytes) return { foundCount, deletedCount, isComplete: false }
     foundCount++
     const { commitTs, write } = version
     if (decided || write.kind === 'lock' || write.kind === 'rollback') {

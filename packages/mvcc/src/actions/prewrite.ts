@@ -13,7 +13,7 @@ import {
 } from '../errors.ts'
 import { decodeKey } from '../key.ts'
 import { lockInfo } from '../lock-info.ts'
-import { createLock, type Lock, type LockKind, shortValueBytesMax } from '../lock-record.ts'
+import { createLock, type Lock, type LockKind, maxShortValueBytes } from '../lock-record.ts'
 import { type MvccTxn, mvccTxnCheck } from '../mvcc-txn.ts'
 import { type MvccReader, mvccReaderCheck } from '../reader.ts'
 import { type Steps, wait } from '../steps.ts'
@@ -294,7 +294,7 @@ function putLock(
 ): Timestamp {
   const { startTs, primary, mode, commitKind, txnSize } = properties
   const kind = lockKindOf(mutation.kind)
-  const isShort = mutation.value.length <= shortValueBytesMax
+  const isShort = mutation.value.length <= maxShortValueBytes
   if (kind === 'put' && !isShort) txn.putValue(mutation.key, startTs, mutation.value)
   const plain = createLock({
     kind,

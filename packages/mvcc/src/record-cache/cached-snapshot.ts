@@ -21,7 +21,7 @@ import type { NewestRecord } from './record-ring.ts'
 import type { VersionOrder } from './version-order.ts'
 
 /** Longer scans are left to the engine: their keys would push out all others. */
-const orderedCountMax = 10_000
+const maxOrderedCount = 10_000
 
 /** What is known of each column family. */
 export interface CachedRecords {
@@ -97,7 +97,7 @@ export class CachedSnapshot implements EngineSnapshot {
     const { versionBytes, keysOnly = false, lowerBound = emptyBytes, upperBound = emptyBytes } = options
     if (keysOnly && options.newestVersionBytes === timestampBytes) {
       const order = this.cache.versionsIn(cf, lowerBound, upperBound) && this.cache.rawOrder
-      const isShort = options.expectedCount !== undefined && options.expectedCount <= orderedCountMax
+      const isShort = options.expectedCount !== undefined && options.expectedCount <= maxOrderedCount
       if (cf === 'default' && order !== undefined && isShort) return this.#inOrder(order, options)
     }
     const records =

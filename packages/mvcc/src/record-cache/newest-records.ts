@@ -12,7 +12,7 @@ export interface NewestRecordsOptions {
   /** Length of the timestamp at the end of each key. 0: each key has one record at most. */
   readonly timestampBytes: number
   /** Limit of the memory for entries and slots. The entries that were not used for longest make room for new ones. */
-  readonly bytesMax: number
+  readonly maxBytes: number
   /** True: also learns records from writes alone, once `learnWritesAbove` was called. Default: only what was read is known. */
   readonly learnsWrites?: boolean
 }
@@ -39,14 +39,14 @@ export class NewestRecords {
   /** The last write that may have changed any key. */
   #forgottenAt = 0
 
-  constructor({ timestampBytes, bytesMax, learnsWrites = false }: NewestRecordsOptions) {
-    const slotCount = 2 ** Math.max(8, Math.floor(Math.log2(bytesMax / bytesPerSlot)))
+  constructor({ timestampBytes, maxBytes, learnsWrites = false }: NewestRecordsOptions) {
+    const slotCount = 2 ** Math.max(8, Math.floor(Math.log2(maxBytes / bytesPerSlot)))
     if (learnsWrites) this.#greatestPuts = new Float64Array(slotCount)
     this.#timestampBytes = timestampBytes
     this.#slotMask = slotCount - 1
     this.#positions = new Float64Array(slotCount)
     this.#writeNumbers = new Float64Array(slotCount)
-    this.#ring = new RecordRing(timestampBytes, bytesMax - slotCount * slotBytes)
+    this.#ring = new RecordRing(timestampBytes, maxBytes - slotCount * slotBytes)
   }
 
   /**

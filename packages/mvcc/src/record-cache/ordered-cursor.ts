@@ -11,7 +11,7 @@ import { isVersionOf, keyOf, versionsEnd } from '../key.ts'
 import type { VersionOrder } from './version-order.ts'
 
 /** After so many keys in one go, the order learns them. This limits the memory of a cursor. */
-const learnedCountMax = 256
+const maxLearnedCount = 256
 
 export interface OrderedCursorDeps {
   readonly order: VersionOrder
@@ -172,7 +172,7 @@ export class OrderedCursor implements EngineIterator {
 
   #add(version: Uint8Array): void {
     this.#found.push(version)
-    if (this.#found.length < learnedCountMax) return
+    if (this.#found.length < maxLearnedCount) return
     this.#learn()
     this.#found = [version]
   }

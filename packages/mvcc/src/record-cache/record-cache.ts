@@ -29,7 +29,7 @@ export interface RecordCacheDeps {
 
 export interface RecordCacheOptions {
   /** Limit of the memory for records. It is taken as the cache is filled. */
-  readonly bytesMax: number
+  readonly maxBytes: number
   /** Keys in the column family `default` that have timestamps, other than the values of transactions: versions of raw keys. Absent: none. */
   readonly rawVersions?: KeyRange | undefined
 }
@@ -50,7 +50,7 @@ const rawOrderShare = 1 / 8
 const recordCacheDepsCheck = is.object<RecordCacheDeps>({ engine: is.kvEngine, telemetry: is.telemetry })
 const keyRangeCheck = is.having<KeyRange>({ start: is.bytes, end: is.bytes })
 const recordCacheOptionsCheck = is.object<RecordCacheOptions>({
-  bytesMax: is.nonNegative,
+  maxBytes: is.nonNegative,
   rawVersions: is.optional(keyRangeCheck),
 })
 
@@ -94,20 +94,20 @@ class CachedEngine implements RecordCache {
   readonly #order = new WriteOrder()
   #lastWrite: Promise<void> = Promise.resolve()
 
-  constructor({ engine, telemetry }: RecordCacheDeps, { bytesMax, rawVersions }: RecordCacheOptions) {
+  constructor({ engine, telemetry }: RecordCacheDeps, { maxBytes, rawVersions }: RecordCacheOptions) {
     this.#engine = engine
     this.#rawVersions = rawVersions
     this.supports = engine.supports
     if (engine.compactRange !== undefined) this.compactRange = engine.compactRange.bind(engine)
     if (engine.flowSignals !== undefined) this.flowSignals = engine.flowSignals
-    if (rawVersions !== undefined) this.rawOrder = new VersionOrder(bytesMax * rawOrderShare)
+    if (rawVersions !== undefined) this.rawOrder = new VersionOrder(maxBytes * rawOrderShare)
     const share = rawVersions === undefined ? shares : sharesWithRaw
     this.records = {
-      default: new NewestRecords({ timestampBytes: 0, bytesMax: bytesMax * share.default }),
-      lock: new NewestRecords({ timestampBytes: 0, bytesMax: bytesMax * share.lock }),
-      write: new NewestRecords({ timestampBytes, bytesMax: bytesMax * share.write }),
+      default: new NewestRecords({ timestampBytes: 0, maxBytes: maxBytes * share.default }),
+      lock: new NewestRecords({ timestampBytes: 0, maxBytes: maxBytes * share.lock }),
+      write: new NewestRecords({ timestampBytes, maxBytes: maxBytes * share.write }),
       ...(rawVersions && {
-        raw: new NewestRecords({ timestampBytes, bytesMax: bytesMax * share.raw, learnsWrites: true }),
+        raw: new NewestRecords({ timestampBytes, maxBytes: maxBytes * share.raw, learnsWrites: true }),
       }),
     }
     this.lookups = telemetry.counter({

@@ -12,7 +12,7 @@ const headerBytes = 4
 /** Length of the value of a key that has no record. */
 const noRecord = 0xffff
 /** Longer entries are not kept: a few of them would push out everything else. */
-const entryBytesMax = KiB(4)
+const maxEntryBytes = KiB(4)
 const firstBufferBytes = KiB(64)
 
 /**
@@ -43,7 +43,7 @@ export class RecordRing {
    */
   add(versionedKey: Uint8Array, value: Uint8Array | undefined): number {
     const entryBytes = headerBytes + versionedKey.length + (value?.length ?? 0)
-    if (entryBytes > entryBytesMax) return 0
+    if (entryBytes > maxEntryBytes) return 0
     const at = this.#reserve(entryBytes)
     const buffer = this.#buffer
     const valueLength = value?.length ?? noRecord

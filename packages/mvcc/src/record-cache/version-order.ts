@@ -20,7 +20,7 @@ interface KnownKey {
  * all versions. Synchronous, without I/O. The numbers of writes are those of `WriteOrder`.
  */
 export class VersionOrder {
-  readonly #bytesMax: number
+  readonly #maxBytes: number
   #bytes = 0
   /** In ascending order. */
   #known: KnownKey[] = []
@@ -36,9 +36,9 @@ export class VersionOrder {
   /** False until the first scan. Changes are not remembered before, so that writes cost nothing where nobody scans. */
   #isInUse = false
 
-  /** @param bytesMax limit of the memory. When it is reached, everything is forgotten, and scans begin to fill the list anew */
-  constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax
+  /** @param maxBytes limit of the memory. When it is reached, everything is forgotten, and scans begin to fill the list anew */
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes
   }
 
   /** The newest version of the first key in `[start, end)`; an empty `end` is unbounded. The bounds are keys without timestamps. */
@@ -79,7 +79,7 @@ export class VersionOrder {
     if (this.#forgottenAt > snapshotNumber) return
     const [first, last] = [keyOf(versions[0]!), keyOf(versions.at(-1)!)]
     if (this.#hasChanged(first, last, snapshotNumber)) return
-    if (this.#bytes > this.#bytesMax) this.#clear()
+    if (this.#bytes > this.#maxBytes) this.#clear()
     const start = this.#placeOf(first)
     const end = this.#placeOf(last)
     const knownLast = this.#isAt(end, last) ? this.#known[end] : undefined

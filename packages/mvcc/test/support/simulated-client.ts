@@ -206,14 +206,14 @@ export async function readAll(
   const read = random.uint32() % 2 === 0 ? readByKey : readByScan
   for (let attempt = 0; ; attempt++) {
     const { seen, locks } = await read(world, view, random)
-    if (locks.length === 0 || attempt === attemptCountMax) return seen
+    if (locks.length === 0 || attempt === maxAttemptCount) return seen
     for (const lock of locks) {
       if ((await resolve(world, lock, readTs)) === 'passed') passed.add(lock.startTs)
     }
   }
 }
 
-const attemptCountMax = 3
+const maxAttemptCount = 3
 
 interface Seen {
   readonly seen: Map<string, string | undefined>
@@ -237,7 +237,7 @@ async function readByKey(world: World, view: ReadView): Promise<Seen> {
 async function readByScan(world: World, view: ReadView, random: SeededRandom): Promise<Seen> {
   const order = random.uint32() % 2 === 0 ? 'ascending' : 'descending'
   const scanner = openScanner(world.store.engine, { ...view, order })
-  const entries = await scanner.scan({ limitCount: 1000 })
+  const entries = await scanner.scan({ limit: 1000 })
   scanner.close()
   const seen = new Map<string, string | undefined>(world.names.map((name) => [name, undefined]))
   const locks: LockInfo[] = []

@@ -10,7 +10,7 @@ import {
 import { createMemoryEngine } from '@stratakv/memory'
 
 /** Most microtasks that a step of the engine takes. */
-const ticksMax = 6
+const maxTicks = 6
 
 /** The error of writes that fail on purpose. */
 export class InjectedFailure extends Error {}
@@ -75,13 +75,13 @@ export class SlowEngine implements KvEngine {
   }
 
   #later<T>(read: () => MaybePromise<T>): MaybePromise<T> {
-    const ticks = below(this.#random, ticksMax)
+    const ticks = below(this.#random, maxTicks)
     return ticks === 0 ? read() : this.#ticks(ticks).then(read)
   }
 
   #inTurn(write: () => Promise<void>): Promise<void> {
     const turn = this.#queue.then(async () => {
-      const [before, after] = [below(this.#random, ticksMax), below(this.#random, ticksMax)]
+      const [before, after] = [below(this.#random, maxTicks), below(this.#random, maxTicks)]
       const fails = below(this.#random, 100) < this.#failurePercent
       await this.#ticks(before)
       if (!fails || below(this.#random, 2) === 0) await write()

@@ -7,7 +7,7 @@ import { hotRegions, hotRegionsOn } from './hot-spot-routes.ts'
 import { regionChecks } from './region-routes.ts'
 
 /** A store with a slow score of this much counts as slow, as in PD. */
-const slowScoreMin = 80
+const minSlowScore = 80
 
 const countOfState: Readonly<Record<StoreStateName, string>> = {
   Up: 'store_up_count',
@@ -44,7 +44,7 @@ export async function clusterFigures(pd: EmbeddedPlacementDriver, telemetry: Tel
 }
 
 /** Regions that are looked at in one go. This takes about a millisecond. */
-const regionCountMax = 1000
+const maxRegionCount = 1000
 
 async function regionsStatus(pd: EmbeddedPlacementDriver): Promise<Record<string, number>> {
   const checks = Object.entries(regionChecks(pd)).map(([name, isCounted]) => {
@@ -52,7 +52,7 @@ async function regionsStatus(pd: EmbeddedPlacementDriver): Promise<Record<string
   })
   let from = emptyBytes
   for (;;) {
-    const states = pd.regions.scan(from, emptyBytes, regionCountMax)
+    const states = pd.regions.scan(from, emptyBytes, maxRegionCount)
     for (const check of checks) check.count += states.filter(check.isCounted).length
     from = states.at(-1)?.region.endKey ?? emptyBytes
     if (from.length === 0) return Object.fromEntries(checks.map(({ type, count }) => [type, count]))
@@ -70,7 +70,7 @@ function clusterStatus(pd: EmbeddedPlacementDriver, records: readonly StoreRecor
   return {
     ...status,
     store_low_space_count: live.filter(isLow).length,
-    store_slow_count: live.filter(({ report }) => (report?.slowScore ?? 0) >= slowScoreMin).length,
+    store_slow_count: live.filter(({ report }) => (report?.slowScore ?? 0) >= minSlowScore).length,
     region_count: sum(({ meta }) => pd.regions.load(meta.id).regionCount),
     leader_count: sum(({ meta }) => pd.regions.load(meta.id).leaderCount),
     storage_size: sum(({ report }) => report?.usedBytes ?? 0),

@@ -41,8 +41,8 @@ export function etcdBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
       members: [Member.create({ id: pd.memberId, name: pd.name, clientURLs: [...pd.clientUrls] })],
     })),
     bindEtcd(etcdKvMethods.range, (request) => {
-      const { range, limitCount } = rangeOperation(request)
-      return rangeMessage(pd.etcd.range(range, limitCount), request, header(pd, pd.etcd.revision))
+      const { range, limit } = rangeOperation(request)
+      return rangeMessage(pd.etcd.range(range, limit), request, header(pd, pd.etcd.revision))
     }),
     bindEtcd(etcdKvMethods.put, async (request) => {
       const outcome = await pd.etcd.transact({ comparisons: [], success: [putOperation(request)], failure: [] })
@@ -100,8 +100,8 @@ function rangeOperation(request: RangeRequest): Extract<EtcdOperation, { kind: '
   // Without a sort order, etcd still sorts by the target, in ascending order.
   refuse(request.sortTarget !== RangeRequest_SortTarget.KEY, 'sorting by other than the key')
   // The largest keys come last, so the limit is applied after the order was reversed.
-  const limitCount = request.sortOrder === RangeRequest_SortOrder.DESCEND ? 0 : request.limit
-  return { kind: 'range', range: { key: request.key, rangeEnd: request.rangeEnd }, limitCount }
+  const limit = request.sortOrder === RangeRequest_SortOrder.DESCEND ? 0 : request.limit
+  return { kind: 'range', range: { key: request.key, rangeEnd: request.rangeEnd }, limit }
 }
 
 function putOperation(request: PutRequest): EtcdOperation {

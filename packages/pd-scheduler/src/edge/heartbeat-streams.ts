@@ -8,7 +8,7 @@ import {
 } from '@stratakv/proto/pdpb'
 import { InvalidRegionError, NotBootstrappedError, StaleRegionError } from '../errors.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
-import { type OrderStream, waitingOrdersMax } from '../schedule/order-streams.ts'
+import { maxWaitingOrders, type OrderStream } from '../schedule/order-streams.ts'
 import { regionReportFromMessage } from './messages.ts'
 import { checkClusterId, checkForwarding, HeaderError, responseHeader, toStatusError } from './pd-call.ts'
 
@@ -25,7 +25,7 @@ export function regionHeartbeatBinding(pd: EmbeddedPlacementDriver): MethodBindi
     let orders: OrderStream | undefined
     const reply = (message: RegionHeartbeatResponse): boolean => {
       // Some callers never read, such as PD's own heartbeat benchmark. Orders that are still needed are sent again.
-      if (ended || waiting.length >= waitingOrdersMax) return false
+      if (ended || waiting.length >= maxWaitingOrders) return false
       if (full) waiting.push(message)
       else full = !stream.write(message)
       return true

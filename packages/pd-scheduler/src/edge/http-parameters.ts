@@ -11,7 +11,7 @@ import { InvalidPlacementConfigError } from '../schedule/placement-config.ts'
 import { HttpError, isInvalidRequest, type RouteCall } from './http-routes.ts'
 
 const regionLimitDefault = 16
-const regionLimitMax = 10_240
+const maxRegionLimit = 10_240
 
 /** The path's `{id}`. @throws HttpError */
 export function idParameter(call: RouteCall): number {
@@ -34,7 +34,7 @@ export function nameParameter(call: RouteCall, name: string): string {
 /** How many regions are wanted, at most 10,240. @throws HttpError */
 export function limitOf(query: URLSearchParams, usual = regionLimitDefault): number {
   const limit = wholeOf(query, 'limit') ?? usual
-  return limit < 1 ? usual : Math.min(limit, regionLimitMax)
+  return limit < 1 ? usual : Math.min(limit, maxRegionLimit)
 }
 
 /** A whole number of the query; `undefined` when it is not there. @throws HttpError */

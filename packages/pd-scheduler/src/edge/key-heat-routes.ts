@@ -15,10 +15,10 @@ const heatKinds: Readonly<Record<string, readonly (keyof Traffic)[]>> = {
   read_keys: ['keysRead'],
 }
 
-const rowCountMax = 1536
+const maxRowCount = 1536
 const rangeSecondsDefault = 6 * 3600
 /** Work on a heat map lets others have their turn after this time. */
-const busyMsMax = 5
+const maxBusyMs = 5
 
 /**
  * The heat map of all keys, with the parameters and the answer of TiDB Dashboard's `/dashboard/api/keyvisual/heatmaps`
@@ -42,7 +42,7 @@ export function keyHeatRoutes(pd: EmbeddedPlacementDriver): Route[] {
           throw new HttpError(400, 'startkey has to be before endkey')
         }
         const pause = pausing(pd.clock)
-        const asked = { startKey, endKey, fromMs: from * 1000, toMs: to * 1000, kinds, rowCountMax }
+        const asked = { startKey, endKey, fromMs: from * 1000, toMs: to * 1000, kinds, maxRowCount }
         return new WrittenJson(await heatMapText(await pd.keyHeat.map(asked, pause), type, pause))
       },
     },
@@ -71,7 +71,7 @@ async function heatMapText(
 function pausing(clock: Clock): () => MaybePromise<void> {
   let since = clock.now()
   return () => {
-    if (clock.now() - since < busyMsMax) return undefined
+    if (clock.now() - since < maxBusyMs) return undefined
     return sleep(clock, 0).then(() => {
       since = clock.now()
     })

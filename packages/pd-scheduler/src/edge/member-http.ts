@@ -30,7 +30,7 @@ export interface MemberHttpDeps {
 }
 
 /** A member that does not answer for this long counts as not healthy, ms. */
-const healthMsMax = 1000
+const maxHealthMs = 1000
 
 /** These paths are about the members themselves. Every member answers them, even while nobody leads. */
 const memberPath = /^\/pd(\/api\/v1)?\/(members|leader|health|ping)(\/|$)/
@@ -170,7 +170,7 @@ async function healthJson(member: PlacementDriverMember, rpc: Rpc): Promise<Json
 
 async function answers(rpc: Rpc, member: GroupMember): Promise<boolean> {
   try {
-    const { self } = await rpc.unary(addressOfMember(member), memberMethods.look, {}, { timeoutMs: healthMsMax })
+    const { self } = await rpc.unary(addressOfMember(member), memberMethods.look, {}, { timeoutMs: maxHealthMs })
     return self.id === member.id
   } catch {
     return false

@@ -61,7 +61,7 @@ export function regionBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
 function scanRanges(
   pd: EmbeddedPlacementDriver,
   ranges: readonly KeyRange[],
-  limitCount: number,
+  limit: number,
   containAll: boolean,
 ): RegionState[] {
   const found: RegionState[] = []
@@ -73,14 +73,14 @@ function scanRanges(
       throw new HeaderError(ErrorType.UNKNOWN, 'invalid key range: ranges must be ascending and must not overlap')
     }
     previousEnd = endKey
-    const rest = limitCount === 0 ? 0 : limitCount - found.length
-    if (limitCount > 0 && rest === 0) break
+    const rest = limit === 0 ? 0 : limit - found.length
+    if (limit > 0 && rest === 0) break
     // Only the last region of the previous range can come a second time. It does not count against the limit.
     const last = found.at(-1)
     const scanned = pd.routes.scan(startKey, endKey, rest === 0 ? 0 : rest + 1)
     const fresh = scanned.filter((state) => state !== last)
-    const taken = limitCount === 0 ? fresh : fresh.slice(0, rest)
-    const cut = limitCount > 0 && found.length + taken.length === limitCount
+    const taken = limit === 0 ? fresh : fresh.slice(0, rest)
+    const cut = limit > 0 && found.length + taken.length === limit
     if (containAll && !covers(scanned, startKey, endKey, cut)) {
       throw new HeaderError(
         ErrorType.REGIONS_NOT_CONTAIN_ALL_KEY_RANGE,

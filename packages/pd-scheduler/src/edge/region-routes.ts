@@ -85,8 +85,8 @@ function orNull(state: RegionState | undefined): Json {
 }
 
 /** TiKV's defaults of `coprocessor.region-max-size` and `region-max-keys`: above one of them, a region is about to be split. */
-const regionSizeMiBMax = 144
-const regionKeyCountMax = 1_440_000
+const maxRegionSizeMiB = 144
+const maxRegionKeyCount = 1_440_000
 
 /** What `pd-ctl region check` looks for, by name. */
 export function regionChecks(pd: EmbeddedPlacementDriver): Readonly<Record<string, (state: RegionState) => boolean>> {
@@ -100,7 +100,7 @@ export function regionChecks(pd: EmbeddedPlacementDriver): Readonly<Record<strin
     'offline-peer': ({ region }) => region.peers.some(({ storeId }) => isLeaving(storeId)),
     'empty-region': ({ approximateSizeMiB }) => approximateSizeMiB <= 1,
     'oversized-region': ({ approximateSizeMiB, approximateKeyCount }) =>
-      approximateSizeMiB >= regionSizeMiBMax || approximateKeyCount >= regionKeyCountMax,
+      approximateSizeMiB >= maxRegionSizeMiB || approximateKeyCount >= maxRegionKeyCount,
     'undersized-region': ({ approximateSizeMiB, approximateKeyCount }) =>
       approximateSizeMiB <= pd.placement.maxMergeRegionSizeMiB &&
       approximateKeyCount <= pd.placement.maxMergeRegionKeys,
@@ -118,8 +118,8 @@ const orders: Readonly<Record<string, (state: RegionState) => number>> = {
 }
 
 /** The greatest first. Regions of the same weight keep the order of their keys. */
-function greatest(states: RegionState[], weigh: (state: RegionState) => number, limitCount: number): RegionState[] {
-  return states.sort((left, right) => weigh(right) - weigh(left)).slice(0, limitCount)
+function greatest(states: RegionState[], weigh: (state: RegionState) => number, limit: number): RegionState[] {
+  return states.sort((left, right) => weigh(right) - weigh(left)).slice(0, limit)
 }
 
 /** How many regions are in each range of values. All ranges are equally wide; empty ones are left out. */
@@ -127,9 +127,9 @@ function histogram(
   states: readonly RegionState[],
   weigh: (state: RegionState) => number,
   wanted: number | undefined,
-  widthMin: number,
+  minWidth: number,
 ): Json {
-  const width = Math.max(widthMin, wanted ?? widthMin)
+  const width = Math.max(minWidth, wanted ?? minWidth)
   const counts = new Map<number, number>()
   for (const state of states) {
     const start = Math.floor(weigh(state) / width) * width

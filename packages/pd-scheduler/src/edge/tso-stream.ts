@@ -18,7 +18,7 @@ import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { checkClusterId, checkForwarding, responseHeader, toStatusError } from './pd-call.ts'
 
 /** Most requests of one stream that may wait. The stream is then paused; no request is refused. */
-const waitingMax = 1024
+const maxWaiting = 1024
 
 /**
  * Gives timestamps over a stream: one reply for each request, in order. Most requests are answered within the call that delivers them.
@@ -91,7 +91,7 @@ class TsoStream {
     if (this.#ended) return
     this.#waiting.push({ request, since: this.#clock.now(), release: this.#stream.retainMessage?.() })
     this.#advance()
-    if (this.#waiting.length >= waitingMax && !this.#paused) {
+    if (this.#waiting.length >= maxWaiting && !this.#paused) {
       this.#paused = true
       this.#stream.pause()
     }
@@ -115,7 +115,7 @@ class TsoStream {
       this.#fail(error)
       return
     }
-    if (this.#paused && this.#waiting.length < waitingMax / 2) {
+    if (this.#paused && this.#waiting.length < maxWaiting / 2) {
       this.#paused = false
       this.#stream.resume()
     }

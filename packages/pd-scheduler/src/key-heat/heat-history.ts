@@ -24,7 +24,7 @@ const layers: readonly HeatLayer[] = [
 ]
 
 /** Most borders that are kept. At the limit, the oldest columns get the rows of younger ones. */
-export const heatBorderCountMax = 8192
+export const maxHeatBorderCount = 8192
 
 /**
  * The columns of the heat map that are complete, in order and without overlaps. Where nothing was reported, there is a gap. Old columns are
@@ -64,7 +64,7 @@ export class HeatHistory {
     // Widths and reaches are even, so nothing changes in between.
     if (floorTo(time.endMs, 2 * this.#columnMs) === time.endMs) this.#joinOld(time.endMs)
     this.#forgetBorders()
-    for (let part = 8; this.borders.all.length > heatBorderCountMax && part > 0; part--) this.#shareRows(part)
+    for (let part = 8; this.borders.all.length > maxHeatBorderCount && part > 0; part--) this.#shareRows(part)
   }
 
   /** Drops the columns that do not end before `unixMs`. For a clock that was set back. */

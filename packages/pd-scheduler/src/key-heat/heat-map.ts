@@ -13,7 +13,7 @@ export interface HeatMapQuery extends HeatRange {
   /** The figures that are added up. */
   readonly kinds: readonly (keyof Traffic)[]
   /** If there are more rows, neighbours with little traffic are joined. */
-  readonly rowCountMax: number
+  readonly maxRowCount: number
 }
 
 /** Time against key ranges. */
@@ -57,13 +57,13 @@ export async function heatMap(
 
   let rowOf = (line: number) => line
   let keys: readonly Uint8Array[] = grid.keys
-  if (keys.length > query.rowCountMax) {
+  if (keys.length > query.maxRowCount) {
     const sums = new Float64Array(keys.length)
     for (const column of columns) {
       add(column, sums, rowOf)
       await pause()
     }
-    const rows = joinedRows(sums, query.rowCountMax)
+    const rows = joinedRows(sums, query.maxRowCount)
     keys = keys.filter((_, line) => line === 0 || rows[line] !== rows[line - 1])
     rowOf = (line) => rows[line]!
   }
@@ -114,19 +114,19 @@ function gridOf(borders: readonly HeatBorder[], columns: readonly HeatColumn[], 
 }
 
 /**
- * Joins neighbouring lines until at most `countMax` rows are left, so that all rows have about the same traffic. Each line also counts as much as
+ * Joins neighbouring lines until at most `maxCount` rows are left, so that all rows have about the same traffic. Each line also counts as much as
  * the mean, so that quiet ranges do not disappear.
  * @returns the row of each line
  */
-export function joinedRows(sums: Float64Array, countMax: number): Int32Array {
+export function joinedRows(sums: Float64Array, maxCount: number): Int32Array {
   const total = sums.reduce((sum, each) => sum + each, 0)
   const base = total === 0 ? 1 : total / sums.length
   const rows = new Int32Array(sums.length)
-  const join = (rowMax: number): number => {
+  const join = (maxRow: number): number => {
     let row = 0
     let weight = 0
     sums.forEach((sum, line) => {
-      if (weight > 0 && weight + sum + base > rowMax) {
+      if (weight > 0 && weight + sum + base > maxRow) {
         row++
         weight = 0
       }
@@ -140,7 +140,7 @@ export function joinedRows(sums: Float64Array, countMax: number): Int32Array {
   let high = total + base * sums.length
   for (let step = 0; step < 20; step++) {
     const middle = (low + high) / 2
-    if (join(middle) > countMax) low = middle
+    if (join(middle) > maxCount) low = middle
     else high = middle
   }
   join(high)

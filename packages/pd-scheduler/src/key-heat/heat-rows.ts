@@ -24,9 +24,9 @@ interface HeatRow {
  * Longer keys are cut off. So a row may begin a little before its region, and memory has a limit. Encoded keys have groups of 9 bytes, and whole
  * groups can still be decoded.
  */
-const keyBytesMax = 14 * 9
+const maxKeyBytes = 14 * 9
 /** Rows that are divided after one column, when there is no room for more rows. */
-const dividedCountMax = 64
+const maxDividedCount = 64
 /** Rows are joined to make room for a region that has this many times their traffic. With less, rows would be divided and joined without end. */
 const roomRatio = 4
 
@@ -37,12 +37,12 @@ const roomRatio = 4
  * Traffic belongs to one of two columns: reports tell it afterwards, so that the earlier column has to stay open for one interval.
  */
 export class HeatRows {
-  readonly #rowCountMax: number
+  readonly #maxRowCount: number
   #rows: HeatRow[]
 
   /** @param startKeys of the first rows, in order; the first one is empty */
-  constructor(startKeys: readonly Uint8Array[], rowCountMax: number) {
-    this.#rowCountMax = rowCountMax
+  constructor(startKeys: readonly Uint8Array[], maxRowCount: number) {
+    this.#maxRowCount = maxRowCount
     this.#rows = startKeys.map((key) => emptyRow(key))
   }
 
@@ -101,7 +101,7 @@ export class HeatRows {
       return { row, neighbour, weight: row.weight + neighbour.weight }
     })
     light.sort((left, right) => left.weight - right.weight)
-    const taken = new Set(shared.slice(0, dividedCountMax))
+    const taken = new Set(shared.slice(0, maxDividedCount))
     let next = 0
     for (const { busiest } of [...taken]) {
       const joined: HeatRow[] = []
@@ -152,7 +152,7 @@ export class HeatRows {
     const next = this.#rows[at + 1]
     const border = isSame(row.startKey, key) ? row : next !== undefined && isSame(next.startKey, key) ? next : undefined
     if (border !== undefined) border.isOutdated = false
-    if (border !== undefined || this.#rows.length >= this.#rowCountMax) return false
+    if (border !== undefined || this.#rows.length >= this.#maxRowCount) return false
     row.sums.forEach((sum, index) => {
       row.sums[index] = sum / 2
     })
@@ -177,7 +177,7 @@ function emptyRow(startKey: Uint8Array): HeatRow {
 }
 
 function cut(key: Uint8Array): Uint8Array {
-  return key.length > keyBytesMax ? key.slice(0, keyBytesMax) : key
+  return key.length > maxKeyBytes ? key.slice(0, maxKeyBytes) : key
 }
 
 /** @param end an empty one is behind all keys */

@@ -22,7 +22,7 @@ export interface KeyHeatOptions {
 export const defaultKeyHeatOptions: KeyHeatOptions = { columnMs: 60_000 }
 
 /** Most rows of a column. With {@link HeatHistory} that makes at most 16 MiB for all columns and borders. */
-const rowCountMax = 2048
+const maxRowCount = 2048
 /** The history is saved each time when this many columns are new. A crash loses no more than them. */
 const savedColumnCount = 5
 
@@ -57,7 +57,7 @@ export class KeyHeat {
     this.#columnMs = columnMs
     this.#records = new HeatRecords(metadata)
     this.#history = this.#records.load(columnMs)
-    this.#rows = new HeatRows(this.#history.borders.rowsOf(this.#history.borders.version), rowCountMax)
+    this.#rows = new HeatRows(this.#history.borders.rowsOf(this.#history.borders.version), maxRowCount)
   }
 
   /** @internal The complete columns. */

@@ -14,9 +14,9 @@ import {
 import type { MemberNode } from './member-node.ts'
 
 /** A new member may vote when it lacks at most this many entries. Otherwise the group could wait for it. */
-const missingEntryCountMax = 100
+const maxMissingEntryCount = 100
 /** Keeps the membership within the room that each metadata record reserves for it. */
-const memberCountMax = 64
+const maxMemberCount = 64
 
 export interface GroupChangesDeps {
   readonly node: MemberNode
@@ -46,8 +46,8 @@ export class GroupChanges {
     if (isRemoved(info.id)) throw new MemberChangeError(`the member ${info.id} was removed and cannot come back`)
     const known = members().find(({ id }) => id === info.id)
     if (known !== undefined && isSameInfo(known, info)) return
-    if (known === undefined && members().length >= memberCountMax) {
-      throw new MemberChangeError(`there are already ${memberCountMax} members; remove one first`)
+    if (known === undefined && members().length >= maxMemberCount) {
+      throw new MemberChangeError(`there are already ${maxMemberCount} members; remove one first`)
     }
     const record = putMember(info)
     if (known !== undefined) await node.propose([record])
@@ -121,7 +121,7 @@ export class GroupChanges {
     return (
       follower !== undefined &&
       follower.state === 'replicate' &&
-      follower.match + missingEntryCountMax >= node.status.committed
+      follower.match + maxMissingEntryCount >= node.status.committed
     )
   }
 }

@@ -14,9 +14,9 @@ interface LogPosition {
 }
 
 /** A longer log is cut to half of this. Members that lack older entries get a snapshot. */
-const entryCountMax = 1000
+const maxEntryCount = 1000
 /** The same limit for the data of the entries, in bytes. They are all in memory. */
-const entryBytesMax = 32 * 1024 * 1024
+const maxEntryBytes = 32 * 1024 * 1024
 
 /** What is stored beside the entries, as JSON. */
 interface LogState extends HardState {
@@ -150,12 +150,12 @@ export class GroupLog {
   async trim(applied: LogIndex): Promise<void> {
     const { base } = this.#state
     const entryCount = this.storage.lastIndex() - base.index
-    if (entryCount <= entryCountMax && this.#entryBytes <= entryBytesMax) return
+    if (entryCount <= maxEntryCount && this.#entryBytes <= maxEntryBytes) return
     let keptBytes = 0
     let keptCount = 0
     for (const { data } of [...this.#entriesFrom(base.index + 1)].reverse()) {
       keptBytes += data.length
-      if (keptBytes > entryBytesMax / 2 || keptCount >= entryCountMax / 2) break
+      if (keptBytes > maxEntryBytes / 2 || keptCount >= maxEntryCount / 2) break
       keptCount++
     }
     await this.compact(Math.min(applied, this.storage.lastIndex() - keptCount))

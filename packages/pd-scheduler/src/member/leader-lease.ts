@@ -2,7 +2,7 @@ import type { Clock, Instant, Term } from '@stratakv/core'
 import { Lease } from '@stratakv/raft'
 
 /** Questions without an answer that are remembered. Older ones are forgotten; each newer answer is worth more. */
-const questionCountMax = 64
+const maxQuestionCount = 64
 
 interface Question {
   readonly number: number
@@ -35,7 +35,7 @@ export class LeaderLease {
   ask(): Uint8Array {
     const number = ++this.#lastNumber
     this.#questions.push({ number, askedAt: this.#clock.now(), askedAtUnixMs: this.#clock.unixMs() })
-    if (this.#questions.length > questionCountMax) this.#questions.shift()
+    if (this.#questions.length > maxQuestionCount) this.#questions.shift()
     const context = new Uint8Array(8)
     new DataView(context.buffer).setFloat64(0, number)
     return context

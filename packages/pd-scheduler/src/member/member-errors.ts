@@ -16,8 +16,8 @@ export class PdNotLeaderError extends StrataError {
   }
 }
 
-/** The data folder belongs to a member of a group. Opened alone, it could give out timestamps that the group gives out, too. */
-export class GroupFolderError extends StrataError {
+/** The data directory belongs to a member of a group. Opened alone, it could give out timestamps that the group gives out, too. */
+export class GroupDirectoryError extends StrataError {
   readonly code = 'PD_GROUP_FOLDER'
   readonly directory: string
   constructor(directory: string) {
@@ -65,7 +65,7 @@ export class MemberChangeError extends StrataError {
   }
 }
 
-/** The group has removed this member. Its data folder is of no more use. */
+/** The group has removed this member. Its data directory is of no more use. */
 export class MemberRemovedError extends StrataError {
   readonly code = 'PD_MEMBER_REMOVED'
   readonly id: MemberId

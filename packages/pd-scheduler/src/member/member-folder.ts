@@ -18,29 +18,29 @@ import {
 } from './group-records.ts'
 import type { GroupMember, MemberId, MemberInfo } from './member-info.ts'
 
-/** The metadata file of a member, open, with the lock on its folder. */
-export interface MemberFolder {
+/** The metadata file of a member, open, with the lock on its directory. */
+export interface MemberDirectory {
   readonly store: MetadataStore
   readonly lock: FileLock
   readonly id: MemberId
   /**
-   * - `new`: the folder was made just now.
+   * - `new`: the directory was made just now.
    * - `alone`: it belongs to a placement driver that had no other members.
    * - `member`: it belongs to a member, of a group or still of none.
    */
   readonly kind: 'new' | 'alone' | 'member'
 }
 
-/** True when the folder belongs to one member of a placement driver with several, or of one that was begun. Takes no lock. */
+/** True when the directory belongs to one member of a placement driver with several, or of one that was begun. Takes no lock. */
 export function isMemberStore(store: Pick<MetadataStore, 'get'>): boolean {
   return store.get(groupKeys.progress) !== undefined
 }
 
 /** @throws FileLockedError, MetadataCorruptionError, MetadataValueError, MetadataVersionError */
-export async function openMemberFolder(
+export async function openMemberDirectory(
   { fs, random }: { readonly fs: FileSystem; readonly random: Random },
   options: { readonly directory: string; readonly rewriteAfterBytes: number },
-): Promise<MemberFolder> {
+): Promise<MemberDirectory> {
   const { directory } = options
   await createDurableDirectory(fs, directory)
   const lock = await fs.lock(`${directory}/LOCK`)
@@ -78,10 +78,10 @@ export function progressOf(store: Pick<MetadataStore, 'get' | 'entries' | 'path'
 }
 
 /**
- * Makes the folder the first of a new group. What it has becomes the group's first state, and a folder without a cluster gets one. The other
+ * Makes the directory the first of a new group. What it has becomes the group's first state, and a directory without a cluster gets one. The other
  * voters are told when they answer.
  *
- * After a crash between the two writes, the folder is as before: a log without progress in the metadata does not count.
+ * After a crash between the two writes, the directory is as before: a log without progress in the metadata does not count.
  */
 export async function beginGroup(
   {

@@ -1,6 +1,6 @@
 import { type Check, is } from '@stratakv/core'
 
-/** Id of one member of the placement driver: the id of its Raft node, and PD's `member_id`. Random, made once for each data folder. */
+/** Id of one member of the placement driver: the id of its Raft node, and PD's `member_id`. Random, made once for each data directory. */
 export type MemberId = number
 
 /** One process of a placement driver that several processes form together. */
@@ -17,26 +17,26 @@ export interface GroupMember extends MemberInfo {
   readonly isVoter: boolean
 }
 
-const textLengthMax = 1024
-const urlCountMax = 16
+const maxTextLength = 1024
+const maxUrlCount = 16
 
 export const isMemberName = is.satisfying(
-  `a string of 1 to ${textLengthMax} characters`,
-  (name) => typeof name === 'string' && name !== '' && name.length <= textLengthMax,
+  `a string of 1 to ${maxTextLength} characters`,
+  (name) => typeof name === 'string' && name !== '' && name.length <= maxTextLength,
 )
 
 function isUrl(url: unknown): boolean {
   return (
     typeof url === 'string' &&
-    url.length <= textLengthMax &&
+    url.length <= maxTextLength &&
     /^https?:\/\/[^\s/@?#\\]+\/?$/.test(url) &&
     URL.canParse(url)
   )
 }
 
 export const isClientUrls = is.satisfying(
-  `an array of 1 to ${urlCountMax} URLs such as "http://127.0.0.1:2379"`,
-  (urls) => Array.isArray(urls) && urls.length > 0 && urls.length <= urlCountMax && [...urls].every(isUrl),
+  `an array of 1 to ${maxUrlCount} URLs such as "http://127.0.0.1:2379"`,
+  (urls) => Array.isArray(urls) && urls.length > 0 && urls.length <= maxUrlCount && [...urls].every(isUrl),
 )
 
 export const isMemberInfo: Check = is.having<MemberInfo>({

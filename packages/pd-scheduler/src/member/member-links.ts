@@ -23,9 +23,9 @@ export interface MemberLinksOptions {
 /**
  * Packets to one member that may be under way at once. A packet whose answer does not come must not hold up the next heartbeats.
  */
-const packetCountMax = 8
+const maxPacketCount = 8
 /** Messages that may wait for a free packet. Further ones are dropped; Raft repeats them. */
-const waitingCountMax = 1024
+const maxWaitingCount = 1024
 
 interface Link {
   waiting: Message[]
@@ -51,7 +51,7 @@ export class MemberLinks {
       link = { waiting: [], underWayCount: 0 }
       this.#links.set(message.to, link)
     }
-    if (link.waiting.length < waitingCountMax) link.waiting.push(message)
+    if (link.waiting.length < maxWaitingCount) link.waiting.push(message)
   }
 
   /** Sends what was added since the last call. */
@@ -66,7 +66,7 @@ export class MemberLinks {
   }
 
   #flush(id: MemberId, link: Link): void {
-    if (this.#isClosed || link.waiting.length === 0 || link.underWayCount >= packetCountMax) return
+    if (this.#isClosed || link.waiting.length === 0 || link.underWayCount >= maxPacketCount) return
     const messages = link.waiting
     link.waiting = []
     const info = this.#deps.infoOf(id)

@@ -58,14 +58,14 @@ export interface MemberNodeOptions {
 }
 
 /** Changes that may wait for a majority. Further ones are refused. */
-const proposalCountMax = 10_000
+const maxProposalCount = 10_000
 /** Data of entries that may wait for a majority, in bytes. */
-const uncommittedBytesMax = 64 * 1024 * 1024
+const maxUncommittedBytes = 64 * 1024 * 1024
 /**
  * Committed entries that are being applied, in bytes. An entry has at least 16, so that there are fewer of them than the metadata store lets
  * wait.
  */
-const applyingBytesMax = 1024 * 1024
+const maxApplyingBytes = 1024 * 1024
 const heartbeatTicks = 8
 
 interface Work {
@@ -119,10 +119,10 @@ export class MemberNode {
         electionTicks,
         heartbeatTicks,
         ...(progress.index > 0 && { applied: progress.index }),
-        messageBytesMax: applyingBytesMax,
-        applyingBytesMax,
-        uncommittedBytesMax,
-        inflightCountMax: 64,
+        maxMessageBytes: maxApplyingBytes,
+        maxApplyingBytes,
+        maxUncommittedBytes,
+        maxInflightCount: 64,
         checkQuorum: true,
         preVote: true,
       },
@@ -266,7 +266,7 @@ export class MemberNode {
   #propose(type: Entry['type'], changes: readonly MetadataChange[], give: (record: Uint8Array) => void): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.#isStopped || this.#node.role !== 'leader') throw new PdNotLeaderError(undefined)
-      if (this.#proposals.count >= proposalCountMax) throw new PdBusyError('changes of the metadata', proposalCountMax)
+      if (this.#proposals.count >= maxProposalCount) throw new PdBusyError('changes of the metadata', maxProposalCount)
       validateChanges(changes)
       try {
         give(encodeRecord(0n, changes))
@@ -274,7 +274,7 @@ export class MemberNode {
         if (!(error instanceof RaftProposalDroppedError)) throw error
         const isLeaving = this.#node.status.transferee !== 0 || !this.#node.progress.has(this.#options.id)
         if (isLeaving) throw new PdNotLeaderError(undefined, { cause: error })
-        throw new PdBusyError('bytes of metadata changes', uncommittedBytesMax)
+        throw new PdBusyError('bytes of metadata changes', maxUncommittedBytes)
       }
       this.#proposals.add(this.#node.lastIndex, { term: this.#node.term, type, resolve, reject })
       this.#schedule()

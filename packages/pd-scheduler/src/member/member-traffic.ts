@@ -28,7 +28,7 @@ export interface MemberTrafficOptions {
 }
 
 /** Senders that are remembered. */
-const heardCountMax = 16
+const maxHeardCount = 16
 
 /** What the Raft nodes of a group say to each other: messages in packets, and snapshots in parts. */
 export class MemberTraffic {
@@ -166,7 +166,7 @@ export class MemberTraffic {
     this.#heard.delete(from.id)
     this.#heard.set(from.id, from)
     const [oldest] = this.#heard.keys()
-    if (this.#heard.size > heardCountMax) this.#heard.delete(oldest!)
+    if (this.#heard.size > maxHeardCount) this.#heard.delete(oldest!)
     return false
   }
 }

@@ -31,7 +31,7 @@ import { GroupSearch } from './group-search.ts'
 import { selfOf, sortedJoinList } from './join-list.ts'
 import { LeaderHandOver } from './leader-hand-over.ts'
 import { JoinListError, MemberRemovedError } from './member-errors.ts'
-import { beginGroup, type MemberFolder, membersOf, openMemberFolder, progressOf } from './member-folder.ts'
+import { beginGroup, type MemberDirectory, membersOf, openMemberDirectory, progressOf } from './member-folder.ts'
 import {
   type GroupMember,
   isClientUrls,
@@ -86,7 +86,7 @@ const electionTicks = 40
 const leaseTicks = 32
 const searchTicks = 12
 /** When a leader's disk has done nothing for so long, another member should lead. Everybody waits for that disk until then. */
-const stalledTicksMax = 80
+const maxStalledTicks = 80
 /** The log engine frees disk space this often. */
 const purgeTicks = 400
 
@@ -103,7 +103,7 @@ export class PlacementDriverMember {
   readonly failed: Promise<Error>
   readonly #deps: PlacementDriverMemberDeps
   readonly #options: PlacementDriverMemberOptions
-  readonly #folder: MemberFolder
+  readonly #directory: MemberDirectory
   readonly #join: readonly string[]
   readonly #tickMs: number
   readonly #traffic: MemberTraffic
@@ -125,15 +125,15 @@ export class PlacementDriverMember {
   private constructor(
     deps: PlacementDriverMemberDeps,
     options: PlacementDriverMemberOptions,
-    folder: MemberFolder,
+    directory: MemberDirectory,
     join: readonly string[],
   ) {
     this.#deps = deps
     this.#options = options
-    this.#folder = folder
+    this.#directory = directory
     this.#join = join
     this.#tickMs = options.tickMs ?? tickMsDefault
-    this.self = selfOf(folder.id, options)
+    this.self = selfOf(directory.id, options)
     this.failed = new Promise((resolve) => {
       this.#tellFailed = resolve
     })
@@ -142,7 +142,7 @@ export class PlacementDriverMember {
       {
         rpc: deps.rpc,
         self: this.self,
-        store: folder.store,
+        store: directory.store,
         node: () => this.#node,
         memberOf: (id) => this.#memberOf(id),
         onRemoved: () => this.#fail(new MemberRemovedError(this.self.id)),
@@ -170,9 +170,9 @@ export class PlacementDriverMember {
    * {@link PlacementDriverMember.methods} at once.
    *
    * - A new folder: see `options.join`.
-   * - A folder of a placement driver that was alone becomes the first member of a group, with all that it has, once all the others have
+   * - A directory of a placement driver that was alone becomes the first member of a group, with all that it has, once all the others have
    *   confirmed that they are empty. They then join it. If one is not empty, `failed` resolves with a JoinListError.
-   * - A folder of a member: it goes on as that member, whatever `options.join` says.
+   * - A directory of a member: it goes on as that member, whatever `options.join` says.
    *
    * @throws JoinListError, MemberLogError, FileLockedError
    * @throws MetadataCorruptionError, MetadataValueError, MetadataVersionError when the metadata file cannot be trusted
@@ -186,7 +186,7 @@ export class PlacementDriverMember {
     placementConfig(options.placement)
     const { directory, rewriteAfterBytes = rewriteAfterBytesDefault } = options
     const join = sortedJoinList(options)
-    const folder = await openMemberFolder(deps, { directory, rewriteAfterBytes })
+    const folder = await openMemberDirectory(deps, { directory, rewriteAfterBytes })
     try {
       const member = new PlacementDriverMember(deps, options, folder, join)
       await member.#start(folder.kind === 'new' ? 'new' : 'restored')
@@ -211,7 +211,7 @@ export class PlacementDriverMember {
 
   /** The cluster's id; `undefined` until this member belongs to one. */
   get clusterId(): ClusterId | undefined {
-    return new PersistedValues(this.#folder.store).decimal(metadataKeys.clusterId)
+    return new PersistedValues(this.#directory.store).decimal(metadataKeys.clusterId)
   }
 
   /** All members, as far as this one knows. Empty until it belongs to a cluster. */
@@ -309,8 +309,8 @@ export class PlacementDriverMember {
     // Ticks go on meanwhile: without a majority, the node notices with them that it does not lead any more, and nobody waits for ever.
     await this.#endTenure()
     this.#halt()
-    await this.#folder.store.close()
-    await this.#folder.lock.release()
+    await this.#directory.store.close()
+    await this.#directory.lock.release()
   }
 
   #halt(): void {
@@ -331,7 +331,7 @@ export class PlacementDriverMember {
 
   async #start(past: MemberNodeOptions['past']): Promise<void> {
     const { clock, random, logEngine } = this.#deps
-    const { store } = this.#folder
+    const { store } = this.#directory
     const progress = progressOf(store)
     const log = await GroupLog.open(logEngine, progress, () => this.#traffic.capture())
     this.#node = new MemberNode(
@@ -374,7 +374,7 @@ export class PlacementDriverMember {
     if (!this.#node.isFresh || this.#isOver) return
     this.#node.stop()
     try {
-      await beginGroup({ store: this.#folder.store, logEngine, random }, members, clock.unixMs())
+      await beginGroup({ store: this.#directory.store, logEngine, random }, members, clock.unixMs())
       if (!this.#isOver) await this.#start('founder')
     } catch (error) {
       this.#fail(error as Error)
@@ -388,7 +388,7 @@ export class PlacementDriverMember {
   }
 
   get #isRemoved(): boolean {
-    return this.#folder.store.get(groupKeys.removed(this.self.id)) !== undefined
+    return this.#directory.store.get(groupKeys.removed(this.self.id)) !== undefined
   }
 
   #memberOf(id: MemberId): GroupMember | undefined {
@@ -401,7 +401,7 @@ export class PlacementDriverMember {
       this.#tick()
       this.#node.tick()
       // A removed leader hands over with a tick, and not at once: the others cannot take over before they have applied the removal.
-      if (this.#isRemoved || this.#node.stalledMs > stalledTicksMax * this.#tickMs) this.#handOver.offer()
+      if (this.#isRemoved || this.#node.stalledMs > maxStalledTicks * this.#tickMs) this.#handOver.offer()
       // What fails now is tried again with the next tick.
       this.#changes.promote().catch(unlessExpected)
       if (++this.#tickCount % purgeTicks === 0) this.#node.purge().catch((error: Error) => this.#purgeFailed(error))
@@ -424,7 +424,7 @@ export class PlacementDriverMember {
   }
 
   #refresh(): void {
-    const { store } = this.#folder
+    const { store } = this.#directory
     const node = this.#node
     this.#members = membersOf(store, node.progress.confState)
     const term = node.leadingTerm
@@ -437,7 +437,7 @@ export class PlacementDriverMember {
   }
 
   #beginTenure(term: Term): void {
-    const deps = { store: this.#folder.store, node: this.#node, leader: () => this.leader }
+    const deps = { store: this.#directory.store, node: this.#node, leader: () => this.leader }
     const options = { ...this.#options, name: this.self.name }
     try {
       this.#tenure = new Tenure(this.#deps, options, new ReplicatedMetadata(deps, term), term)

@@ -2,7 +2,7 @@ import type { Random } from '@stratakv/core'
 import type { RegionList } from '../region-list.ts'
 import { type RegionState, withMovedPeer } from '../region-state.ts'
 import type { ClusterView, StoreView } from './cluster-view.ts'
-import { weightMin } from './leader-loads.ts'
+import { minWeight } from './leader-loads.ts'
 import type { OperatorPlan } from './operator-plan.ts'
 import { drawRegions } from './region-draw.ts'
 import { isSettled, placesOf } from './region-health.ts'
@@ -10,7 +10,7 @@ import { mayTakeReplica } from './replica-move.ts'
 import { leaderCandidates } from './store-choice.ts'
 
 /** Most regions of one store that are examined to find one that can move. */
-const looksMax = 64
+const maxLooks = 64
 const automaticTolerance = 0.02
 
 /**
@@ -61,7 +61,7 @@ function toleranceOf(scores: readonly number[], { config }: ClusterView): number
 }
 
 function weightOf({ weights }: StoreView): number {
-  return Math.max(weightMin, weights.region)
+  return Math.max(minWeight, weights.region)
 }
 
 /** The first plan that can be made for a region of `list`. */
@@ -71,7 +71,7 @@ function firstOf(
   random: Random,
   plan: (state: RegionState) => OperatorPlan | undefined,
 ): OperatorPlan | undefined {
-  for (const state of drawRegions(list, view, random, looksMax)) {
+  for (const state of drawRegions(list, view, random, maxLooks)) {
     if (view.hasOperator(state.region.id) || !view.isHeard(state)) continue
     // Another scheduler spreads the regions with much traffic. The two would move them back and forth.
     if (view.flows.isHot(state.region.id, view.config.hotRegionCacheHitsThreshold)) continue

@@ -57,7 +57,7 @@ export interface ClusterScheduler {
   /**
    * Most operators that the scheduler may have running while nobody has set the limit of its kind. Absent: PD's default for the kind binds.
    */
-  readonly runningMax?: number
+  readonly maxRunning?: number
   /**
    * Stores whose leaders only this scheduler moves, such as stores that must have none. All others neither bring leaders there nor take any
    * away. Absent: none.

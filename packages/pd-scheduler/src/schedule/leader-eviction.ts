@@ -21,7 +21,7 @@ export interface LeaderlessStore {
  * Transfers of leaders that all schedulers of this kind together have running. A transfer takes about 20 ms, so this empties a store of
  * thousands of leaders within seconds, and the two stores that take over do not stand still.
  */
-export const evictionsRunningMax = 64
+export const maxEvictionsRunning = 64
 
 /** Time until a store without leaders is looked at again. A new leader there is noticed at once, by its report. */
 const idleMs = 500

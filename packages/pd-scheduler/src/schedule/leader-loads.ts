@@ -3,7 +3,7 @@ import type { RegionState } from '../region-state.ts'
 import type { ClusterView, StoreView } from './cluster-view.ts'
 
 /** A weight is never taken for less than this (pd v6.1.0, server/core/store.go). */
-export const weightMin = 1e-6
+export const minWeight = 1e-6
 
 /**
  * The leaders of each store while moves are planned: their number, or with `leader-schedule-policy = "size"` the MiB in their regions.
@@ -58,5 +58,5 @@ export class LeaderLoads {
 }
 
 export function weightOf({ weights }: StoreView): number {
-  return Math.max(weightMin, weights.leader)
+  return Math.max(minWeight, weights.leader)
 }

@@ -18,7 +18,7 @@ export interface LeaderMove {
 }
 
 /** Most regions that one call of {@link planLeaderMoves} looks at. A store of 100,000 leaders is searched in several calls. */
-const looksMax = 8192
+const maxLooks = 8192
 /** Stores may differ by this share of their mean load before anything moves. */
 const automaticTolerance = 0.02
 
@@ -49,14 +49,14 @@ export function leadersToMove(view: ClusterView, isBegun: boolean): number {
 }
 
 /**
- * Plans up to `countMax` moves that make the loads of the stores even. Leaders go from stores above the mean to stores below it, so each move
+ * Plans up to `maxCount` moves that make the loads of the stores even. Leaders go from stores above the mean to stores below it, so each move
  * is needed. If no region allows that, a move between any two stores will do that makes them more even: later moves can lead further.
  * Only the choice of the regions is random.
  */
 export function planLeaderMoves(
   view: ClusterView,
   random: Random,
-  { countMax, ranges }: { readonly countMax: number; readonly ranges: readonly KeyRange[] },
+  { maxCount, ranges }: { readonly maxCount: number; readonly ranges: readonly KeyRange[] },
 ): LeaderMove[] {
   const takers = view.stores.filter(mayLead)
   const givers = view.stores.filter(mayGive)
@@ -64,11 +64,11 @@ export function planLeaderMoves(
   const mean = meanScore(takers, loads)
   const isAbove = (store: StoreView) => loads.score(store) > mean
   const isBelow = (store: StoreView) => loads.score(store) < mean
-  const direct = search(view, random, { sources: givers, targets: takers, loads, countMax, ranges, isAbove, isBelow })
+  const direct = search(view, random, { sources: givers, targets: takers, loads, maxCount, ranges, isAbove, isBelow })
   if (direct.length > 0) return direct
   const everyStore = () => true
   return search(view, random, {
-    ...{ sources: givers, targets: takers, loads, countMax: Math.min(countMax, 1) },
+    ...{ sources: givers, targets: takers, loads, maxCount: Math.min(maxCount, 1) },
     ...{ ranges, isAbove: everyStore, isBelow: everyStore },
   })
 }
@@ -77,7 +77,7 @@ interface Search {
   readonly sources: readonly StoreView[]
   readonly targets: readonly StoreView[]
   readonly loads: LeaderLoads
-  readonly countMax: number
+  readonly maxCount: number
   readonly ranges: readonly KeyRange[]
   /** Whether a store may give a leader away, as the loads are now. */
   isAbove(store: StoreView): boolean
@@ -86,7 +86,7 @@ interface Search {
 }
 
 function search(view: ClusterView, random: Random, of: Search): LeaderMove[] {
-  const { loads, countMax, ranges } = of
+  const { loads, maxCount, ranges } = of
   const sources = new Map(of.sources.filter(of.isAbove).map((store) => [store.id, store]))
   const targets = new Map(of.targets.filter(of.isBelow).map((store) => [store.id, store]))
   const moves: LeaderMove[] = []
@@ -96,13 +96,13 @@ function search(view: ClusterView, random: Random, of: Search): LeaderMove[] {
   const byScore = [...(isFromSources ? sources : targets).values()].sort((left, right) =>
     isFromSources ? loads.score(right) - loads.score(left) : loads.score(left) - loads.score(right),
   )
-  const looksEach = Math.ceil(looksMax / Math.max(1, byScore.length))
-  const countEach = Math.ceil(countMax / Math.max(1, byScore.length))
+  const looksEach = Math.ceil(maxLooks / Math.max(1, byScore.length))
+  const countEach = Math.ceil(maxCount / Math.max(1, byScore.length))
   for (const store of byScore) {
     const list = isFromSources ? view.regions.leadersOn(store.id) : view.regions.followersOn(store.id)
     const countBefore = moves.length
     for (const state of drawRegions(list, view, random, looksEach)) {
-      if (moves.length === countMax || moves.length - countBefore === countEach) break
+      if (moves.length === maxCount || moves.length - countBefore === countEach) break
       if (!(isFromSources ? of.isAbove(store) : of.isBelow(store))) break
       const source = sources.get(state.leader?.storeId ?? 0)
       if (source === undefined || !of.isAbove(source) || planned.has(state.region.id)) continue

@@ -40,7 +40,7 @@ export interface LiveViewDeps {
 }
 
 /** Most regions whose split is remembered. The oldest is forgotten first. */
-const splitsMax = 100_000
+const maxSplits = 100_000
 
 /** The {@link ClusterView} of the real cluster. Parts that are expensive to make are kept until {@link LiveView.refresh}. */
 export class LiveView implements ClusterView {
@@ -124,7 +124,7 @@ export class LiveView implements ClusterView {
     for (const id of ids) {
       this.#splitAt.delete(id)
       this.#splitAt.set(id, this.#deps.clock.now())
-      const oldest = this.#splitAt.size > splitsMax ? this.#splitAt.keys().next().value : undefined
+      const oldest = this.#splitAt.size > maxSplits ? this.#splitAt.keys().next().value : undefined
       if (oldest !== undefined) this.#splitAt.delete(oldest)
     }
   }

@@ -7,7 +7,7 @@ import { isSettled, placesOf } from './region-health.ts'
 import { leaderCandidates } from './store-choice.ts'
 
 /** Largest region into which another one is merged, in MiB. A larger one would have to be split again. */
-const targetSizeMiBMax = 500
+const maxTargetSizeMiB = 500
 
 /** The two operators of a merge. They begin and end together. */
 export interface MergePlan {
@@ -25,7 +25,7 @@ export function checkMerge(state: RegionState, view: ClusterView): MergePlan | u
   const previous = config.enableOneWayMerge ? undefined : neighbour(state, view, 'previous')
   const fits = (target: RegionState | undefined) =>
     target !== undefined &&
-    target.approximateSizeMiB <= targetSizeMiBMax &&
+    target.approximateSizeMiB <= maxTargetSizeMiB &&
     mayMerge(target, view) &&
     !hasBorder(state, target, view)
       ? target

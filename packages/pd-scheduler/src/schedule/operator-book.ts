@@ -6,11 +6,11 @@ import type { OperatorKind } from './operator-plan.ts'
 import { stepTargets } from './operator-step.ts'
 
 /**
- * An ended operator can be looked up for `recordsKeptMs`. If there are more than `recordsMax`, the oldest `forgottenCount` are forgotten
+ * An ended operator can be looked up for `recordsKeptMs`. If there are more than `maxRecords`, the oldest `forgottenCount` are forgotten
  * together: to find the oldest entry of a map, V8 passes by all that were deleted before it.
  */
 const recordsKeptMs = 600_000
-const recordsMax = 10_000
+const maxRecords = 10_000
 const forgottenCount = 1000
 
 /** All running operators, at most one per region, and those that ended lately. It does no I/O. */
@@ -136,15 +136,15 @@ export class OperatorBook {
     this.#counts.set(operator.plan.kind, this.countOf(operator.plan.kind) - 1)
     this.#ended.delete(operator.regionId)
     this.#ended.set(operator.regionId, operator.record())
-    if (this.#ended.size > recordsMax) this.#forgetOld(now, recordsMax - forgottenCount)
+    if (this.#ended.size > maxRecords) this.#forgetOld(now, maxRecords - forgottenCount)
     const { status } = operator
     this.#note(operator, status === 'success' ? 'finish' : status === 'cancelled' ? 'cancel' : status)
     if (status === 'success') this.#durations.observe((now - operator.startedAt) / 1000, operator.plan.reason)
   }
 
-  #forgetOld(now: Instant, countMax = recordsMax): void {
+  #forgetOld(now: Instant, maxCount = maxRecords): void {
     for (const [id, { finishedAt = 0 }] of this.#ended) {
-      if (now - finishedAt < recordsKeptMs && this.#ended.size <= countMax) return
+      if (now - finishedAt < recordsKeptMs && this.#ended.size <= maxCount) return
       this.#ended.delete(id)
     }
   }

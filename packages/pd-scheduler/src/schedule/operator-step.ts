@@ -193,17 +193,17 @@ export function stepTargets(step: OperatorStep): readonly StoreId[] {
   }
 }
 
-const fastMsMin = 10_000
+const minFastMs = 10_000
 const fastMsPerMiB = 100
-const slowMsMin = 600_000
+const minSlowMs = 600_000
 const slowMsPerMiB = 6000
 
 export function stepTimeoutMs(step: OperatorStep, sizeMiB: number): number {
-  const fastMs = Math.max(fastMsMin, sizeMiB * fastMsPerMiB)
+  const fastMs = Math.max(minFastMs, sizeMiB * fastMsPerMiB)
   switch (step.type) {
     case 'add-peer':
     case 'add-learner':
-      return Math.max(slowMsMin, sizeMiB * slowMsPerMiB)
+      return Math.max(minSlowMs, sizeMiB * slowMsPerMiB)
     case 'enter-joint':
     case 'leave-joint':
       return fastMs * (step.promote.length + step.demote.length + 1)

@@ -8,7 +8,7 @@ import {
 } from '@stratakv/core'
 
 /** Most orders that may wait for a store. Further ones are dropped, and sent again when they are due. */
-export const waitingOrdersMax = 1024
+export const maxWaitingOrders = 1024
 
 /** The stream over which a store gets its orders. */
 export interface OrderStream {
@@ -93,7 +93,7 @@ export function localHeartbeats(
     for (const operator of waiting.splice(0)) if (!isClosed && !stream.isReplaced) onOperator(operator)
   }
   const stream = streams.open(storeId, (operator) => {
-    if (waiting.length >= waitingOrdersMax) return false
+    if (waiting.length >= maxWaitingOrders) return false
     waiting.push(operator)
     if (!isScheduled) queueMicrotask(handOver)
     isScheduled = true

@@ -24,13 +24,13 @@ export interface PlacementOption<T, Key extends string = string> {
 }
 
 /** Largest value of a count for which nothing smaller makes sense. */
-const countMax = 1_000_000_000
+const maxCount = 1_000_000_000
 
 export function count<Key extends string>(
   key: Key,
   defaultValue: number,
   doc: string,
-  { min = 0, max = countMax }: { readonly min?: number; readonly max?: number } = {},
+  { min = 0, max = maxCount }: { readonly min?: number; readonly max?: number } = {},
 ): PlacementOption<number, Key> {
   return {
     ...{ key, default: defaultValue, doc, type: 'number', isIdle: false },

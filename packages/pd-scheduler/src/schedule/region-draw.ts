@@ -5,17 +5,17 @@ import type { ClusterView } from './cluster-view.ts'
 
 /**
  * The regions of a list, each once. The first one is drawn by lot, so that regions that cannot move do not hide the others for ever.
- * @param countMax most regions to look at
+ * @param maxCount most regions to look at
  */
 export function* drawRegions(
   list: RegionList,
   view: ClusterView,
   random: Random,
-  countMax = list.count,
+  maxCount = list.count,
 ): Generator<RegionState> {
   const { count } = list
   const start = count === 0 ? 0 : below(random, count)
-  for (let look = 0; look < Math.min(count, countMax); look++) {
+  for (let look = 0; look < Math.min(count, maxCount); look++) {
     const state = view.regions.byId(list.at((start + look) % count))
     if (state !== undefined) yield state
   }

@@ -5,7 +5,7 @@ import type { RegionDirectory } from '../reported-regions.ts'
 /** Regions of one round. A million take about eight minutes. Every report also has its region checked. */
 const roundCount = 1024
 /** Shortest time from the start of one pass to that of the next. A small cluster would otherwise be checked twice a second for nothing. */
-const passMsMin = 5000
+const minPassMs = 5000
 
 const firstKey = new Uint8Array(0)
 
@@ -26,7 +26,7 @@ export class RegionPatrol {
     const now = this.#clock.now()
     if (this.#from.length === 0) {
       if (now < this.#nextPassAt && !this.#isWorkLeft) return []
-      this.#nextPassAt = now + passMsMin
+      this.#nextPassAt = now + minPassMs
       this.#isWorkLeft = false
     }
     const states = regions.scan(this.#from, firstKey, roundCount)

@@ -7,7 +7,7 @@ import { isSettled, placesOf, storeIds } from './region-health.ts'
 import { leaderCandidates, unfitFor } from './store-choice.ts'
 
 /** Most groups whose counts are kept. The one that was used longest ago is forgotten. */
-const groupsMax = 1000
+const maxGroups = 1000
 
 interface GroupCounts {
   readonly peers: Map<StoreId, number>
@@ -53,7 +53,7 @@ export class Scatter {
     const counts = this.#groups.get(name) ?? { peers: new Map(), leaders: new Map() }
     this.#groups.delete(name)
     this.#groups.set(name, counts)
-    const oldest = this.#groups.size > groupsMax ? this.#groups.keys().next().value : undefined
+    const oldest = this.#groups.size > maxGroups ? this.#groups.keys().next().value : undefined
     if (oldest !== undefined) this.#groups.delete(oldest)
     return counts
   }

@@ -19,8 +19,8 @@ export interface SchedulerTurnsDeps {
   readonly random: Random
   readonly telemetry: Telemetry
   readonly view: ClusterView
-  /** @param runningMax takes the place of PD's default for the kind, but not of a limit that somebody has set */
-  roomOf(kind: OperatorKind, runningMax?: number): KindRoom
+  /** @param maxRunning takes the place of PD's default for the kind, but not of a limit that somebody has set */
+  roomOf(kind: OperatorKind, maxRunning?: number): KindRoom
   /** Starts an operator. @returns false when the limits of the stores do not allow it, or nothing has to change */
   begin(plan: OperatorPlan): boolean
 }
@@ -47,7 +47,7 @@ export interface SchedulerStatus {
 }
 
 /** Turns that one scheduler may take without a pause. */
-const turnsMax = 16
+const maxTurns = 16
 /** Time until a scheduler looks again whether its limit leaves room. */
 const limitCheckMs = 500
 
@@ -144,7 +144,7 @@ export class SchedulerTurns {
 
   /** Lets the scheduler decide, several times if it has more to do at once. @param ended the operator whose end has led to this turn */
   take(ended?: Operator): void {
-    for (let turn = 0; turn < turnsMax; turn++) {
+    for (let turn = 0; turn < maxTurns; turn++) {
       const startedAt = this.#deps.clock.now()
       const nextMs = this.#takeOne(turn === 0 ? ended : undefined)
       this.#dueAt = startedAt + nextMs
@@ -155,13 +155,13 @@ export class SchedulerTurns {
   /** @returns the time until the next turn, in ms */
   #takeOne(ended: Operator | undefined): number {
     const { clock, random, view } = this.#deps
-    const { kind, name, runningMax } = this.#scheduler
+    const { kind, name, maxRunning } = this.#scheduler
     if (this.isPaused) {
       this.#explain('paused', 'it is paused')
       return limitCheckMs
     }
     this.#allowed.set(1, name, 'allow')
-    const { limitKey, limit, runningCount, roomCount } = this.#deps.roomOf(kind, runningMax)
+    const { limitKey, limit, runningCount, roomCount } = this.#deps.roomOf(kind, maxRunning)
     if (roomCount <= 0) {
       const waiting = this.#wantedCount > 0 ? `; ${this.#wantedCount} moves wait` : ''
       const reached = limitKey === undefined ? `${limit} moves are under way` : `${limitKey} ${limit} is reached`

@@ -66,7 +66,7 @@ const roundMs = 500
  * A store that is restarted gets leaders at once, also when that happens twice. One that goes on coming and going has to stay up for a minute, and
  * then for longer each time.
  */
-const upTimes = { forgivenCount: 2, waitMs: 60_000, waitMsMax: 600_000 }
+const upTimes = { forgivenCount: 2, waitMs: 60_000, maxWaitMs: 600_000 }
 /**
  * After a start nothing is done until this share of the regions has reported, or until this much time has
  * passed. A region that has not reported yet is not lost.
@@ -147,7 +147,7 @@ export class Scheduler {
     this.schedulers = new SchedulerSet({
       ...deps,
       view: this.#view,
-      roomOf: (kind, runningMax) => this.#roomOf(kind, runningMax),
+      roomOf: (kind, maxRunning) => this.#roomOf(kind, maxRunning),
       onPausedStores: () => this.#view.refresh(),
       // A plan that waits for ids does not count as influence yet. Another one could move the same replica or leader again.
       begin: (plan) => this.#view.reservedCount === 0 && this.#propose([plan]),
@@ -359,7 +359,7 @@ export class Scheduler {
     return true
   }
 
-  #roomOf(kind: OperatorKind, runningMax?: number): KindRoom {
+  #roomOf(kind: OperatorKind, maxRunning?: number): KindRoom {
     const config = this.#settings.current
     const limits: Partial<Record<OperatorKind, keyof PlacementConfig & `${string}Limit`>> = {
       leader: 'leaderScheduleLimit',
@@ -371,8 +371,8 @@ export class Scheduler {
     const option = limits[kind]
     const isChosen = option !== undefined && this.#settings.isSet(option)
     const runningCount = this.#view.countOf(kind)
-    if (!isChosen && runningMax !== undefined) {
-      return { limit: runningMax, runningCount, roomCount: runningMax - runningCount }
+    if (!isChosen && maxRunning !== undefined) {
+      return { limit: maxRunning, runningCount, roomCount: maxRunning - runningCount }
     }
     const limit = option === undefined ? Number.POSITIVE_INFINITY : config[option]
     return { limitKey: `${kind}-schedule-limit`, limit, runningCount, roomCount: limit - runningCount }

@@ -12,7 +12,7 @@ export interface StoreRanges {
 }
 
 /** Most stores that one scheduler may name. */
-const storesMax = 1000
+const maxStores = 1000
 
 /** Name of the field in the settings, as in PD. */
 const field = 'store-id-ranges'
@@ -31,7 +31,7 @@ export function storeRangesOf(scheduler: string, settings: SchedulerSettings): S
     return { id: Number(key), ranges }
   })
   if (stores.length === 0) throw new InvalidSchedulerError(scheduler, 'missing store id')
-  if (stores.length > storesMax) throw new InvalidSchedulerError(scheduler, `it takes at most ${storesMax} stores`)
+  if (stores.length > maxStores) throw new InvalidSchedulerError(scheduler, `it takes at most ${maxStores} stores`)
   return stores.sort((left, right) => left.id - right.id)
 }
 

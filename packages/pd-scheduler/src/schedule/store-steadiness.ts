@@ -3,9 +3,9 @@ import type { Instant, StoreId } from '@stratakv/core'
 export interface SteadinessOptions {
   /** Number of short good times in a row after which a store is still trusted at once. */
   readonly forgivenCount: number
-  /** Good time that a store needs after the next one, ms. It doubles each time, up to `waitMsMax`. */
+  /** Good time that a store needs after the next one, ms. It doubles each time, up to `maxWaitMs`. */
   readonly waitMs: number
-  readonly waitMsMax: number
+  readonly maxWaitMs: number
 }
 
 /** A store that was well for less than this has had a short good time, ms. */
@@ -62,8 +62,8 @@ export class StoreSteadiness {
   }
 
   #waitMs({ shortCount }: Course): number {
-    const { forgivenCount, waitMs, waitMsMax } = this.#options
+    const { forgivenCount, waitMs, maxWaitMs } = this.#options
     const doublings = shortCount - forgivenCount
-    return doublings < 0 ? 0 : Math.min(waitMsMax, waitMs * 2 ** doublings)
+    return doublings < 0 ? 0 : Math.min(maxWaitMs, waitMs * 2 ** doublings)
   }
 }

@@ -4,17 +4,17 @@ import type { StoreView } from './cluster-view.ts'
 /** Transfers at a time, for one store, in the beginning. It doubles with every round of transfers that is quick. */
 const countFirst = 8
 /** At 50 ms a transfer this is 2,500 leaders a second. More would only lengthen queues. */
-const countMax = 128
+const maxCount = 128
 /** PD's default limit. Transfers go on at this pace however slow the stores are, because even leaders may be just what they need. */
-const countMin = 4
+const minCount = 4
 /** A transfer is slow when it takes more than twice the shortest time and this much more, ms. Less is noise of the machine. */
 const transferSlackMs = 10
 /** After this time the order was sent again, so the first one was lost. That says nothing about the number of transfers. */
-const lostMsMin = 2000
+const minLostMs = 2000
 /** Writes are slow when they wait half as long again as usual and this much more, ms. */
 const clientSlackMs = 5
 /** A slow store that has not reported for this long, ms, does not hold transfers back any more. */
-const silentMsMax = 30_000
+const maxSilentMs = 30_000
 /** A good report of a store lets this many more transfers at a time. */
 const countStep = 16
 
@@ -48,7 +48,7 @@ export class TransferWindow {
   /** Transfers at a time that the duration of earlier transfers allows. */
   #size = countFirst
   /** Transfers at a time that the latency of clients allows. */
-  #ceiling = countMax
+  #ceiling = maxCount
   #isProbing = true
   #leastMs = Number.POSITIVE_INFINITY
   #endedCount = 0
@@ -61,7 +61,7 @@ export class TransferWindow {
 
   /** Most transfers that one store may take part in now. */
   get count(): number {
-    return Math.max(countMin, Math.floor(Math.min(this.#size, this.#ceiling)))
+    return Math.max(minCount, Math.floor(Math.min(this.#size, this.#ceiling)))
   }
 
   /** The store that holds back transfers; `undefined`: none does. */
@@ -72,11 +72,11 @@ export class TransferWindow {
   /** Notes that a transfer has succeeded after `tookMs`. */
   ended(tookMs: number): void {
     this.#endedCount++
-    if (tookMs >= lostMsMin) return
+    if (tookMs >= minLostMs) return
     const isSlow = (ms: number) => ms > this.#leastMs * 2 + transferSlackMs
     // The shortest time is forgotten slowly, because the network or the load may have changed for good.
     this.#leastMs = Math.min(tookMs, this.#leastMs * 1.0001)
-    if (!isSlow(tookMs)) this.#size = Math.min(countMax, this.#size + (this.#isProbing ? 1 : 1 / this.#size))
+    if (!isSlow(tookMs)) this.#size = Math.min(maxCount, this.#size + (this.#isProbing ? 1 : 1 / this.#size))
     this.#roundMs = Math.min(this.#roundMs, tookMs)
     if (++this.#roundCount < this.#size) return
     if (isSlow(this.#roundMs)) this.#slowDown()
@@ -88,8 +88,8 @@ export class TransferWindow {
   #slowDown(): void {
     this.#isProbing = false
     // With so few at a time, it is not their number that makes them slow: the stores are busy with something else.
-    if (this.#size <= countMin) this.#leastMs = this.#roundMs
-    this.#size = Math.max(countMin, this.#size * 0.7)
+    if (this.#size <= minCount) this.#leastMs = this.#roundMs
+    this.#size = Math.max(minCount, this.#size * 0.7)
     // The next transfers to end began before the decrease, so they do not count.
     this.#roundCount = -this.#size
   }
@@ -113,14 +113,14 @@ export class TransferWindow {
     // A store that is slow although no leaders move is not helped by moving them more slowly.
     if (slow !== undefined && isAboutTransfers) {
       this.#slow.set(store.id, slow)
-      this.#ceiling = Math.max(countMin, this.count / 2)
+      this.#ceiling = Math.max(minCount, this.count / 2)
       return
     }
     this.#slow.delete(store.id)
     for (const id of this.#slow.keys()) {
-      if (store.reportedAtMs - this.#stores.get(id)!.reportedAtMs > silentMsMax) this.#slow.delete(id)
+      if (store.reportedAtMs - this.#stores.get(id)!.reportedAtMs > maxSilentMs) this.#slow.delete(id)
     }
-    if (this.#slow.size === 0) this.#ceiling = Math.min(countMax, this.#ceiling + countStep)
+    if (this.#slow.size === 0) this.#ceiling = Math.min(maxCount, this.#ceiling + countStep)
   }
 }
 

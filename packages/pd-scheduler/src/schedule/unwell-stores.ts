@@ -3,7 +3,7 @@ import { InvalidSchedulerError } from '../errors.ts'
 import type { ClusterScheduler, SchedulerSettings, SchedulerTurn, SchedulerVerdict } from './cluster-scheduler.ts'
 import type { ClusterView, StoreView } from './cluster-view.ts'
 import type { KeyRange } from './key-ranges.ts'
-import { evictionsRunningMax, evictLeaders } from './leader-eviction.ts'
+import { evictLeaders, maxEvictionsRunning } from './leader-eviction.ts'
 import { StoreSteadiness } from './store-steadiness.ts'
 
 /** What is wrong with a store, and when that is over. */
@@ -21,7 +21,7 @@ export interface StoreTrouble {
 }
 
 /** A store that has the trouble a second time within minutes has to be well for this long. The time doubles with each further one. */
-const steadiness = { forgivenCount: 1, waitMs: 300_000, waitMsMax: 3_600_000 }
+const steadiness = { forgivenCount: 1, waitMs: 300_000, maxWaitMs: 3_600_000 }
 
 /** Stores report every 10 s. */
 const lookMs = 1000
@@ -48,7 +48,7 @@ export function evictFromUnwellStores(
 class UnwellStoreEviction implements ClusterScheduler {
   readonly name: string
   readonly kind = 'leader'
-  readonly runningMax = evictionsRunningMax
+  readonly maxRunning = maxEvictionsRunning
   readonly #trouble: StoreTrouble
   readonly #steadiness = new StoreSteadiness(steadiness)
   #evicted: readonly StoreId[]

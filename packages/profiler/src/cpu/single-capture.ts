@@ -8,11 +8,11 @@ import { WindowRecorder } from './window-recorder.ts'
 export class ProfilerBusyError extends StrataError {
   readonly code = 'PROFILER_BUSY'
 
-  readonly captureCountMax: number
+  readonly maxCaptureCount: number
 
-  constructor(captureCountMax: number) {
-    super(`${captureCountMax} processor profiles are being recorded already: try again when one has ended`)
-    this.captureCountMax = captureCountMax
+  constructor(maxCaptureCount: number) {
+    super(`${maxCaptureCount} processor profiles are being recorded already: try again when one has ended`)
+    this.maxCaptureCount = maxCaptureCount
   }
 }
 

@@ -18,7 +18,7 @@ export interface HeapSampler {
 
 /** One object is remembered for so many bytes of new objects, as in V8 and Go. */
 const sampleBytes = 512 * 1024
-const stackDepthMax = 64
+const maxStackDepth = 64
 
 /**
  * Opens the sampler of `@datadog/pprof` where this optional package is installed and has a binary for the machine, and otherwise the one of
@@ -48,7 +48,7 @@ async function openGentleSampler(locate: LocateFrame): Promise<HeapSampler | und
   const module = await import('@datadog/pprof').catch(() => undefined)
   if (module === undefined) return undefined
   const { heap } = module.default ?? module
-  heap.start(sampleBytes, stackDepthMax)
+  heap.start(sampleBytes, maxStackDepth)
   return {
     isGentle: true,
     capture(unixMs) {
@@ -74,7 +74,7 @@ export async function openInspectorSampler(locate: LocateFrame): Promise<HeapSam
   const { Session } = await import('node:inspector')
   const session = new Session()
   session.connect()
-  session.post('HeapProfiler.startSampling', { samplingInterval: sampleBytes, stackDepth: stackDepthMax })
+  session.post('HeapProfiler.startSampling', { samplingInterval: sampleBytes, stackDepth: maxStackDepth })
   return {
     isGentle: false,
     capture(unixMs) {

@@ -8,7 +8,7 @@ const rowHeight = 18
 const titleHeight = 36
 const characterWidth = 7
 /** Narrower calls could not be seen. */
-const widthMin = 0.5
+const minWidth = 0.5
 
 const colors: Readonly<Record<FrameKind, string>> = {
   source: '#f0a35e',
@@ -29,11 +29,11 @@ export function flameImage(tree: StackTree, title: string): string {
   checkArgument('title', title, is.string)
   const { root } = tree
   const calls: string[] = []
-  let depthMax = 0
+  let maxDepth = 0
   const draw = (node: StackNode, left: number, depth: number) => {
     const callWidth = root.total === 0 ? width : (node.total / root.total) * width
-    if (callWidth < widthMin) return
-    depthMax = Math.max(depthMax, depth)
+    if (callWidth < minWidth) return
+    maxDepth = Math.max(maxDepth, depth)
     calls.push(callBox(node, share(node, root), { left, top: titleHeight + depth * rowHeight, width: callWidth }))
     let calleeLeft = left
     for (const callee of [...node.callees.values()].sort((one, other) => other.total - one.total)) {
@@ -42,7 +42,7 @@ export function flameImage(tree: StackTree, title: string): string {
     }
   }
   draw({ ...root, name: root.total === 0 ? 'nothing was recorded' : 'all' }, 0, 0)
-  const height = titleHeight + (depthMax + 1) * rowHeight
+  const height = titleHeight + (maxDepth + 1) * rowHeight
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" height="${height}"`,
     ` font-family="monospace" font-size="12">\n<rect width="100%" height="100%" fill="#fff"/>\n`,
@@ -64,9 +64,9 @@ interface Box {
 
 function callBox({ name, file, kind }: StackNode, percent: string, { left, top, width }: Box): string {
   const about = [name, file, percent].filter((part) => part !== '').join(', ')
-  const lengthMax = Math.floor((width - 4) / characterWidth)
-  const shown = name.length <= lengthMax ? name : `${name.slice(0, Math.max(0, lengthMax - 1))}…`
-  const text = lengthMax < 3 ? '' : `<text x="${(left + 3).toFixed(1)}" y="${top + 13}">${escaped(shown)}</text>`
+  const maxLength = Math.floor((width - 4) / characterWidth)
+  const shown = name.length <= maxLength ? name : `${name.slice(0, Math.max(0, maxLength - 1))}…`
+  const text = maxLength < 3 ? '' : `<text x="${(left + 3).toFixed(1)}" y="${top + 13}">${escaped(shown)}</text>`
   const place = `x="${left.toFixed(1)}" y="${top}" width="${width.toFixed(1)}" height="${rowHeight - 1}"`
   return `<g><title>${escaped(about)}</title><rect ${place} fill="${colors[kind]}" rx="1"/>${text}</g>\n`
 }

@@ -29,7 +29,7 @@ const nativeNames: Readonly<Record<string, string>> = {
 }
 
 const wasmFile = 'WebAssembly'
-const packagesFolder = 'node_modules/'
+const packagesDirectory = 'node_modules/'
 
 /**
  * Names the function of a frame. V8 has an own name for each way in which JavaScript and WebAssembly call each other, such as
@@ -49,8 +49,8 @@ export function functionOf(frame: Pick<Frame, 'name' | 'file'>): CodeFunction {
   }
   if (file === '') return { name: nativeNames[name] ?? name, file, kind: 'native' }
   if (file.startsWith('node:')) return { name, file, kind: 'node' }
-  const inPackage = file.lastIndexOf(packagesFolder)
+  const inPackage = file.lastIndexOf(packagesDirectory)
   // Where the program was installed says nothing about a package, and differs between nodes.
-  if (inPackage >= 0) return { name, file: file.slice(inPackage + packagesFolder.length), kind: 'package' }
+  if (inPackage >= 0) return { name, file: file.slice(inPackage + packagesDirectory.length), kind: 'package' }
   return { name, file, kind: 'source' }
 }

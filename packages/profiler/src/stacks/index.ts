@@ -23,7 +23,7 @@ export { decodeProfile, encodeParts, encodeProfile } from './profile-bytes.ts'
 export {
   type ChoosableProfile,
   coveringProfiles,
-  intervalsMax,
+  maxIntervals,
   momentProfiles,
   type ProfileRange,
 } from './profile-choice.ts'

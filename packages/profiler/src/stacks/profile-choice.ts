@@ -19,7 +19,7 @@ export interface ProfileRange {
 const hourMs = 3_600_000
 
 /** Profiles of one process that are added up at most. Of a longer time, single intervals are left out. */
-export const intervalsMax = 180
+export const maxIntervals = 180
 
 const choosableProfileCheck = is.having<ChoosableProfile>({
   thread: is.string,
@@ -79,10 +79,10 @@ function isWithin(entry: ChoosableProfile, hour: ChoosableProfile): boolean {
   return entry.thread === hour.thread && entry.unixMs >= hour.unixMs && entry.unixMs < hour.unixMs + hourMs
 }
 
-/** Leaves intervals out at equal distances, so that no more than `intervalsMax` are left. All threads keep the same ones. */
+/** Leaves intervals out at equal distances, so that no more than `maxIntervals` are left. All threads keep the same ones. */
 function thinned<Entry extends ChoosableProfile>(entries: readonly Entry[]): Entry[] {
   const times = [...new Set(entries.map(({ unixMs }) => unixMs))].sort((left, right) => left - right)
-  const step = Math.ceil(times.length / intervalsMax)
+  const step = Math.ceil(times.length / maxIntervals)
   const kept = new Set(times.filter((_, index) => index % step === 0))
   return entries.filter(({ unixMs }) => kept.has(unixMs))
 }

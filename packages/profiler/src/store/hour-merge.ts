@@ -6,7 +6,7 @@ import { mergeStored } from './stored-merge.ts'
 export const hourMs = 3_600_000
 
 /** Workers answer a little after the end of the hour. */
-const lateMsMax = 5 * 60_000
+const maxLateMs = 5 * 60_000
 
 /** A thread and an hour whose profiles can be merged. */
 export interface MergeableHour {
@@ -37,7 +37,7 @@ export function oldestMergeableHour(
   return profiles
     .filter(({ durationMs, state }) => durationMs < hourMs && state === 'finished')
     .map(hourOf)
-    .filter((hour) => hour.beginMs + hourMs + lateMsMax <= now && !merged.has(keyOf(hour)))
+    .filter((hour) => hour.beginMs + hourMs + maxLateMs <= now && !merged.has(keyOf(hour)))
     .filter((hour) => last === undefined || isAfter(hour, last))
     .reduce<MergeableHour | undefined>(
       (first, hour) => (first === undefined || isAfter(first, hour) ? hour : first),

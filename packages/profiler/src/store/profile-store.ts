@@ -37,14 +37,14 @@ export class ProfileStore implements Profiles {
     this.#shelves = shelves
   }
 
-  /** Reads what is there. Folders whose deletion a crash has interrupted are deleted. @throws FileIoError */
+  /** Reads what is there. Directories whose deletion a crash has interrupted are deleted. @throws FileIoError */
   static async open(deps: ProfileStoreDeps, options: ProfileStoreOptions): Promise<ProfileStore> {
     const { fileSystem: fs } = deps
     const shelves: Shelf[] = []
     for (const tier of ['recent', 'merged'] as const) {
-      const folder = `${options.directory}/${tier}`
-      await fs.createDirectory(folder)
-      for (const { name } of await fs.list(folder)) {
+      const directory = `${options.directory}/${tier}`
+      await fs.createDirectory(directory)
+      for (const { name } of await fs.list(directory)) {
         const place = shelfPlaceOf(options.directory, tier, name)
         if (place === undefined) continue
         const shelf = await Shelf.open(fs, place)
@@ -147,15 +147,15 @@ export class ProfileStore implements Profiles {
   /** Deletes what has expired. Returns the reason when the disk has too little space even so. */
   async #makeRoom(): Promise<string | undefined> {
     const { fileSystem: fs, clock } = this.#deps
-    const { directory, freeBytesMin } = this.#options
+    const { directory, minFreeBytes } = this.#options
     const { availableBytes } = await fs.diskSpace(directory)
     const expired = new Set(expiredShelves(this.#shelves, this.#options, clock.unixMs(), availableBytes))
     this.#shelves = this.#shelves.filter((shelf) => !expired.has(shelf))
     for (const { path } of expired) await fs.removeDirectory(path)
-    if (availableBytes >= freeBytesMin) return undefined
+    if (availableBytes >= minFreeBytes) return undefined
     const { availableBytes: leftBytes } = await fs.diskSpace(directory)
-    if (leftBytes >= freeBytesMin) return undefined
+    if (leftBytes >= minFreeBytes) return undefined
     const toMiB = (bytes: number) => `${Math.floor(bytes / 2 ** 20)} MiB`
-    return `the disk has ${toMiB(leftBytes)} free, and profiles leave ${toMiB(freeBytesMin)} to others`
+    return `the disk has ${toMiB(leftBytes)} free, and profiles leave ${toMiB(minFreeBytes)} to others`
   }
 }

@@ -1,4 +1,4 @@
-/** A folder with the profiles of some time. Folders are deleted as a whole. */
+/** A directory with the profiles of some time. Directories are deleted as a whole. */
 export interface ShelfSize {
   /** `recent`: all profiles of an hour. `merged`: one profile for each hour of a day. */
   readonly tier: 'recent' | 'merged'
@@ -9,13 +9,13 @@ export interface ShelfSize {
 
 export interface RetentionLimits {
   /** Milliseconds for which the profiles of single intervals are kept. */
-  readonly recentMsMax: number
+  readonly maxRecentMs: number
   /** Milliseconds for which hourly profiles are kept. */
-  readonly mergedMsMax: number
+  readonly maxMergedMs: number
   /** Bytes of all profiles together. */
-  readonly bytesMax: number
+  readonly maxBytes: number
   /** Bytes of the disk that must stay free for others. Profiles are deleted when less is free. */
-  readonly freeBytesMin: number
+  readonly minFreeBytes: number
 }
 
 /** Hourly profiles may take this part of all bytes. Otherwise they would slowly push out the recent ones. */
@@ -35,8 +35,8 @@ export function expiredShelves<S extends ShelfSize>(
   availableBytes: number,
 ): S[] {
   const oldestFirst = shelves.toSorted((left, right) => left.endMs - right.endMs)
-  const ageMax = { recent: limits.recentMsMax, merged: limits.mergedMsMax }
-  const expired = new Set(oldestFirst.filter(({ tier, endMs }) => endMs <= now - ageMax[tier]))
+  const maxAge = { recent: limits.maxRecentMs, merged: limits.maxMergedMs }
+  const expired = new Set(oldestFirst.filter(({ tier, endMs }) => endMs <= now - maxAge[tier]))
   const of = (tier: ShelfSize['tier']) => oldestFirst.filter((shelf) => shelf.tier === tier && !expired.has(shelf))
   const bytesOf = (list: readonly S[]) => list.reduce((sum, { byteCount }) => sum + byteCount, 0)
 
@@ -46,10 +46,10 @@ export function expiredShelves<S extends ShelfSize>(
       expired.add(shelf)
     }
   }
-  expireUntil(of('merged'), () => bytesOf(of('merged')) <= limits.bytesMax * mergedShare)
+  expireUntil(of('merged'), () => bytesOf(of('merged')) <= limits.maxBytes * mergedShare)
   const isWithinLimits = () => {
     const keptBytes = bytesOf(of('recent')) + bytesOf(of('merged'))
-    return keptBytes <= limits.bytesMax && availableBytes + bytesOf([...expired]) >= limits.freeBytesMin
+    return keptBytes <= limits.maxBytes && availableBytes + bytesOf([...expired]) >= limits.minFreeBytes
   }
   expireUntil([...of('recent'), ...of('merged')], isWithinLimits)
   return oldestFirst.filter((shelf) => expired.has(shelf))

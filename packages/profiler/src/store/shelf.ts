@@ -19,7 +19,7 @@ const hourMs = 3_600_000
 const dayMs = 24 * hourMs
 
 /**
- * A folder with the profiles of an hour or a day. `data` has their bytes one after another, and `index` a line of JSON for each. FORMAT.md
+ * A directory with the profiles of an hour or a day. `data` has their bytes one after another, and `index` a line of JSON for each. FORMAT.md
  * describes both.
  *
  * Nothing is synced, because a lost profile is no harm. After a crash the last ones may be missing or damaged: entries without their data
@@ -42,7 +42,7 @@ export class Shelf implements ShelfSize {
     this.#byteCount = byteCount
   }
 
-  /** Reads the index of an existing folder. */
+  /** Reads the index of an existing directory. */
   static async open(fs: FileSystem, place: ShelfPlace): Promise<Shelf> {
     const lines = new TextDecoder().decode(await readWhole(fs, `${place.path}/${indexName}`)).split('\n')
     const dataBytes = (await fs.stat(`${place.path}/${dataName}`))?.sizeBytes ?? 0
@@ -63,7 +63,7 @@ export class Shelf implements ShelfSize {
     return this.#byteCount
   }
 
-  /** Calls must not overlap. The folder must exist. @throws NoSpaceError, FileIoError. The entry is not there then */
+  /** Calls must not overlap. The directory must exist. @throws NoSpaceError, FileIoError. The entry is not there then */
   async add(entry: ProfileEntry, data: Uint8Array): Promise<void> {
     let offset = 0
     if (data.length > 0) {
@@ -101,14 +101,14 @@ export class Shelf implements ShelfSize {
   }
 }
 
-/** A folder, and the time whose profiles it has. */
+/** A directory, and the time whose profiles it has. */
 export interface ShelfPlace {
   readonly tier: ShelfSize['tier']
   readonly path: string
   readonly endMs: number
 }
 
-/** The folder for a profile that began at `unixMs`: one for each hour, and for merged profiles one for each day (UTC). */
+/** The directory for a profile that began at `unixMs`: one for each hour, and for merged profiles one for each day (UTC). */
 export function shelfPlace(directory: string, tier: ShelfSize['tier'], unixMs: number): ShelfPlace {
   const lengthMs = tier === 'recent' ? hourMs : dayMs
   const beginMs = Math.floor(unixMs / lengthMs) * lengthMs
@@ -116,7 +116,7 @@ export function shelfPlace(directory: string, tier: ShelfSize['tier'], unixMs: n
   return { tier, path: `${directory}/${tier}/${name}`, endMs: beginMs + lengthMs }
 }
 
-/** The time of a folder that {@link shelfPlace} has named. `undefined` for other names. */
+/** The time of a directory that {@link shelfPlace} has named. `undefined` for other names. */
 export function shelfPlaceOf(directory: string, tier: ShelfSize['tier'], name: string): ShelfPlace | undefined {
   const beginMs = Date.parse(tier === 'recent' ? `${name}:00Z` : name)
   if (Number.isNaN(beginMs)) return undefined

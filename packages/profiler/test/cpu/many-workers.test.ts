@@ -8,12 +8,12 @@ import { expect, it } from 'vitest'
 
 // In a process of its own, because the bugs that this is about end the process.
 it('starts, profiles and ends 200 workers', { tags: ['long'] }, async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'stratakv-workers-'))
+  const directory = await mkdtemp(join(tmpdir(), 'stratakv-workers-'))
   try {
     // Workers load the few files that they need faster than 200 times the whole.
     await build({
       entryPoints: ['many-workers', 'burning-worker'].map((name) => join(import.meta.dirname, 'child', `${name}.ts`)),
-      outdir: folder,
+      outdir: directory,
       bundle: true,
       platform: 'node',
       format: 'esm',
@@ -22,10 +22,10 @@ it('starts, profiles and ends 200 workers', { tags: ['long'] }, async () => {
       external: ['@datadog/pprof'],
       logLevel: 'warning',
     })
-    await writeFile(join(folder, 'package.json'), '{"type":"module"}')
-    const { stdout } = await promisify(execFile)(process.execPath, [join(folder, 'many-workers.js')])
+    await writeFile(join(directory, 'package.json'), '{"type":"module"}')
+    const { stdout } = await promisify(execFile)(process.execPath, [join(directory, 'many-workers.js')])
     expect(JSON.parse(stdout)).toEqual({ endedCount: 200, hasWork: true })
   } finally {
-    await rm(folder, { recursive: true })
+    await rm(directory, { recursive: true })
   }
 })

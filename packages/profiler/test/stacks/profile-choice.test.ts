@@ -1,4 +1,4 @@
-import { type ChoosableProfile, coveringProfiles, intervalsMax, momentProfiles } from '@stratakv/profiler/stacks'
+import { type ChoosableProfile, coveringProfiles, maxIntervals, momentProfiles } from '@stratakv/profiler/stacks'
 import { describe, expect, it } from 'vitest'
 
 const minute = 60_000
@@ -37,7 +37,7 @@ describe('the profiles of a time', () => {
     expect(coveringProfiles([failed], { fromMs: now, toMs: now + minute })).toEqual([])
     const many = minutes(now + 1, 400).flatMap((each) => [each, { ...each, thread: 'flush' }])
     const left = coveringProfiles(many, { fromMs: now, toMs: now + 400 * minute })
-    expect(left.length / 2).toBeLessThanOrEqual(intervalsMax)
+    expect(left.length / 2).toBeLessThanOrEqual(maxIntervals)
     expect(left.filter(({ thread }) => thread === 'flush')).toHaveLength(left.length / 2)
   })
 

@@ -45,7 +45,7 @@ describe('mergeOldestHour', () => {
   it('adds up the profiles of an hour, and says it when none can be read', async () => {
     const fileSystem = createMemoryDisk({ random: seededRandom(1) })
     const clock = simulatedClock({ unixMs: start + 4 * hourMs })
-    const limits = { recentMsMax: 72 * hourMs, mergedMsMax: 720 * hourMs, bytesMax: MiB(10), freeBytesMin: 0 }
+    const limits = { maxRecentMs: 72 * hourMs, maxMergedMs: 720 * hourMs, maxBytes: MiB(10), minFreeBytes: 0 }
     const onTrouble = (reason: string | undefined) => expect(reason).toBeUndefined()
     const store = await ProfileStore.open({ fileSystem, clock, onTrouble }, { directory: '/profiles', ...limits })
     const meaning = { type: 'cpu', unit: 'nanoseconds' }

@@ -8,10 +8,10 @@ const hour = 3_600_000
 const start = Date.UTC(2026, 11, 23, 3)
 const options: ProfileStoreOptions = {
   directory: '/profiles',
-  recentMsMax: 72 * hour,
-  mergedMsMax: 720 * hour,
-  bytesMax: MiB(100),
-  freeBytesMin: 0,
+  maxRecentMs: 72 * hour,
+  maxMergedMs: 720 * hour,
+  maxBytes: MiB(100),
+  minFreeBytes: 0,
 }
 const cpu = { kind: 'cpu', thread: 'main', durationMs: 60_000, state: 'finished' } as const
 const data = (length: number, seed = 1) => Uint8Array.from({ length }, (_, index) => (index * 31 + seed) % 251)
@@ -63,7 +63,7 @@ describe('ProfileStore', () => {
   })
 
   it('keeps to its limit of bytes', async () => {
-    const { store } = await storeOn(newDisk(), { bytesMax: KiB(100) })
+    const { store } = await storeOn(newDisk(), { maxBytes: KiB(100) })
     for (let count = 0; count < 20; count++) await store.put({ ...cpu, unixMs: start + count * hour }, data(KiB(10)))
     // The limit is applied before a write, so the newest profile may pass it.
     expect(store.byteCount).toBeLessThan(KiB(115))
@@ -73,7 +73,7 @@ describe('ProfileStore', () => {
 
   it('gives its space to others when the disk is nearly full, says so once, and goes on when there is room', async () => {
     const disk = newDisk(MiB(4))
-    const { store, clock, troubles } = await storeOn(disk, { freeBytesMin: MiB(2) })
+    const { store, clock, troubles } = await storeOn(disk, { minFreeBytes: MiB(2) })
     await store.put({ ...cpu, unixMs: start }, data(KiB(100)))
     const file = await disk.open('/data', 'create')
     await file.append([data(MiB(3))])
@@ -106,7 +106,7 @@ describe('ProfileStore', () => {
   it('opens after a power cut at any moment, and gives whole profiles or none', async () => {
     const disk = newDisk()
     const cuts: MemoryDisk[] = []
-    const { store } = await storeOn(disk, { bytesMax: KiB(30) })
+    const { store } = await storeOn(disk, { maxBytes: KiB(30) })
     for (let count = 0; count < 12; count++) {
       await store.put({ ...cpu, unixMs: start + count * 900_000 }, data(3000, count))
       for (let seed = 0; seed < 8; seed++) cuts.push(disk.clonePowerCut(seededRandom(seed + 1)))

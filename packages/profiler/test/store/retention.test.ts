@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { expiredShelves, type RetentionLimits, type ShelfSize } from '../../src/store/retention.ts'
 
 const hour = 3_600_000
-const limits: RetentionLimits = { recentMsMax: 3 * hour, mergedMsMax: 100 * hour, bytesMax: 90, freeBytesMin: 0 }
+const limits: RetentionLimits = { maxRecentMs: 3 * hour, maxMergedMs: 100 * hour, maxBytes: 90, minFreeBytes: 0 }
 
 const shelf = (tier: ShelfSize['tier'], endHour: number, byteCount = 1): ShelfSize => ({
   tier,
@@ -35,7 +35,7 @@ describe('expiredShelves', () => {
   it('deletes the oldest first when there are too many bytes, and recent ones before merged ones', () => {
     const shelves = [shelf('merged', 1, 20), shelf('recent', 4, 40), shelf('recent', 3, 40), shelf('recent', 2, 40)]
     expect(expiredAt(4, shelves)).toEqual(['recent 2', 'recent 3'])
-    expect(expiredAt(4, shelves, { bytesMax: 60 })).toEqual(['recent 2', 'recent 3'])
+    expect(expiredAt(4, shelves, { maxBytes: 60 })).toEqual(['recent 2', 'recent 3'])
   })
 
   it('does not let merged profiles push out recent ones', () => {
@@ -44,7 +44,7 @@ describe('expiredShelves', () => {
 
   it('makes room on a full disk, and gives up everything if it must', () => {
     const shelves = [shelf('recent', 3, 10), shelf('recent', 4, 10), shelf('merged', 4, 10)]
-    expect(expiredAt(4, shelves, { freeBytesMin: 50 }, 45)).toEqual(['recent 3'])
-    expect(expiredAt(4, shelves, { freeBytesMin: 50 }, 0)).toHaveLength(3)
+    expect(expiredAt(4, shelves, { minFreeBytes: 50 }, 45)).toEqual(['recent 3'])
+    expect(expiredAt(4, shelves, { minFreeBytes: 50 }, 0)).toHaveLength(3)
   })
 })

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url'
 import { transformSync } from 'esbuild'
 
 const here = dirname(fileURLToPath(import.meta.url))
-const protoFolder = join(here, '../../proto')
+const protoDirectory = join(here, '../../proto')
 const run = (command, args) => execFileSync(command, args, { cwd: here, stdio: 'inherit' })
 
 run('npm', ['install', '--no-package-lock', '--no-audit', '--no-fund'])
@@ -34,7 +34,7 @@ const template = {
 }
 mkdirSync(join(here, 'dist/protobufjs'), { recursive: true })
 writeFileSync(join(here, 'dist/buf.gen.json'), JSON.stringify(template))
-run('node', ['../../../../tools/run.mjs', 'buf', 'generate', protoFolder, '--template', 'dist/buf.gen.json'])
+run('node', ['../../../../tools/run.mjs', 'buf', 'generate', protoDirectory, '--template', 'dist/buf.gen.json'])
 // Only stripped of types, not checked: it is theirs.
 const tsProto = join(here, 'dist/ts-proto')
 for (const name of readdirSync(tsProto).filter((each) => each.endsWith('.ts'))) {
@@ -55,10 +55,10 @@ run('node_modules/.bin/pbjs', [
   ],
   ...[
     '-p',
-    protoFolder,
+    protoDirectory,
     '-o',
     'dist/protobufjs/proto.js',
-    join(protoFolder, 'tikvpb.proto'),
-    join(protoFolder, 'pdpb.proto'),
+    join(protoDirectory, 'tikvpb.proto'),
+    join(protoDirectory, 'pdpb.proto'),
   ],
 ])

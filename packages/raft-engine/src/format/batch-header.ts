@@ -4,9 +4,9 @@ export const batchHeaderBytes = 16
 /** A checksum follows the entries, if there are any, and ends every batch. */
 export const batchChecksumBytes = 4
 /** Limit for the uncompressed entries of one batch. Offsets in them have 32 bits, and the Rust engine allows one byte less than 2 GiB. */
-export const batchEntriesBytesMax = 2 ** 31 - 1
+export const maxBatchEntriesBytes = 2 ** 31 - 1
 /** The shortest footer has an item count of 0 and a checksum. */
-const footerBytesMin = 1 + batchChecksumBytes
+const minFooterBytes = 1 + batchChecksumBytes
 
 export type BatchCompression = 'none' | 'lz4'
 
@@ -20,7 +20,7 @@ export interface BatchHeader {
   /** Offset of the footer from the start of the batch. Before it lie the stored entries with their checksum, if there are any. */
   readonly footerOffset: number
   /** Upper limit for the size of the uncompressed entries. No entry may end beyond it. */
-  readonly entriesBytesMax: number
+  readonly maxEntriesBytes: number
 }
 
 /**
@@ -35,13 +35,13 @@ export function decodeBatchHeader(bytes: Uint8Array, at: number): BatchHeader | 
   const totalBytes = number56(bytes, at)
   const type = bytes[at + 7]!
   if (type > 1) return { fault: 'compression', offset: 7, detail: `compression type ${type}` }
-  if (!(totalBytes >= batchHeaderBytes + footerBytesMin && totalBytes <= Number.MAX_SAFE_INTEGER)) {
+  if (!(totalBytes >= batchHeaderBytes + minFooterBytes && totalBytes <= Number.MAX_SAFE_INTEGER)) {
     return { fault: 'length', offset: 0, detail: `a batch of ${totalBytes} bytes` }
   }
   const footerOffset = bytes[at + 8]! * 2 ** 56 + number56(bytes, at + 9)
   const entriesBytes = footerOffset - batchHeaderBytes
   const isPossible = entriesBytes === 0 || entriesBytes > batchChecksumBytes
-  if (!(isPossible && footerOffset >= batchHeaderBytes && footerOffset <= totalBytes - footerBytesMin)) {
+  if (!(isPossible && footerOffset >= batchHeaderBytes && footerOffset <= totalBytes - minFooterBytes)) {
     return { fault: 'footer-offset', offset: 8, detail: `footer at ${footerOffset} of ${totalBytes} bytes` }
   }
   const compression = type === compressionTypes.lz4 ? 'lz4' : 'none'
@@ -49,10 +49,10 @@ export function decodeBatchHeader(bytes: Uint8Array, at: number): BatchHeader | 
     totalBytes,
     compression,
     footerOffset,
-    entriesBytesMax:
+    maxEntriesBytes:
       compression === 'lz4' && entriesBytes > 0
-        ? batchEntriesBytesMax
-        : Math.min(Math.max(entriesBytes - batchChecksumBytes, 0), batchEntriesBytesMax),
+        ? maxBatchEntriesBytes
+        : Math.min(Math.max(entriesBytes - batchChecksumBytes, 0), maxBatchEntriesBytes),
   }
 }
 

@@ -1,16 +1,16 @@
 import type { LogIndex, RegionId } from '@stratakv/core'
 import { commandTypes, itemTypes, keyOperations } from './log-items.ts'
-import { putVarint, varintBytesMax } from './varint.ts'
+import { maxVarintBytes, putVarint } from './varint.ts'
 
-const bytesMin = 4096
+const minBytes = 4096
 /** Buffers up to this size are kept for the next batch. */
 const bytesKept = 1024 * 1024
 /** The most that comes before the data of an item: region, type and two numbers. */
-const itemHeadBytesMax = 3 * varintBytesMax + 2
+const maxItemHeadBytes = 3 * maxVarintBytes + 2
 
 /** The encoded items of a batch that is being assembled. In the batch they follow the entries. */
 export class BatchItems {
-  #bytes = new Uint8Array(bytesMin)
+  #bytes = new Uint8Array(minBytes)
   #length = 0
   #count = 0
 
@@ -23,7 +23,7 @@ export class BatchItems {
   }
 
   clear(): void {
-    if (this.#bytes.length > bytesKept) this.#bytes = new Uint8Array(bytesMin)
+    if (this.#bytes.length > bytesKept) this.#bytes = new Uint8Array(minBytes)
     this.#length = 0
     this.#count = 0
   }
@@ -33,13 +33,13 @@ export class BatchItems {
   }
 
   /** Upper limit for the size of an item with `count` entries. Their ends are below 2^31, so each takes 5 bytes at most. */
-  static entriesBytesMax(count: number): number {
-    return itemHeadBytesMax + 5 * count
+  static maxEntriesBytes(count: number): number {
+    return maxItemHeadBytes + 5 * count
   }
 
   /** `begin` is the offset of the first payload in the batch's uncompressed entries. */
   addEntries(regionId: RegionId, firstIndex: LogIndex, payloads: readonly Uint8Array[], begin: number): void {
-    const bytes = this.#reserve(BatchItems.entriesBytesMax(payloads.length))
+    const bytes = this.#reserve(BatchItems.maxEntriesBytes(payloads.length))
     let at = this.#start(bytes, regionId, itemTypes.entries)
     at = putVarint(bytes, at, payloads.length)
     at = putVarint(bytes, at, firstIndex)
@@ -52,26 +52,26 @@ export class BatchItems {
   }
 
   addClean(regionId: RegionId): void {
-    const bytes = this.#reserve(itemHeadBytesMax)
+    const bytes = this.#reserve(maxItemHeadBytes)
     const at = this.#start(bytes, regionId, itemTypes.command)
     bytes[at] = commandTypes.clean
     this.#finish(at + 1)
   }
 
   addCompact(regionId: RegionId, index: LogIndex): void {
-    const bytes = this.#reserve(itemHeadBytesMax)
+    const bytes = this.#reserve(maxItemHeadBytes)
     const at = this.#start(bytes, regionId, itemTypes.command)
     bytes[at] = commandTypes.compact
     this.#finish(putVarint(bytes, at + 1, index))
   }
 
-  static keyValueBytesMax(key: Uint8Array, value: Uint8Array | undefined): number {
-    return itemHeadBytesMax + key.length + (value === undefined ? 0 : value.length)
+  static maxKeyValueBytes(key: Uint8Array, value: Uint8Array | undefined): number {
+    return maxItemHeadBytes + key.length + (value === undefined ? 0 : value.length)
   }
 
   /** Adds a put, or a delete if `value` is undefined. */
   addKeyValue(regionId: RegionId, key: Uint8Array, value: Uint8Array | undefined): void {
-    const bytes = this.#reserve(BatchItems.keyValueBytesMax(key, value))
+    const bytes = this.#reserve(BatchItems.maxKeyValueBytes(key, value))
     let at = this.#start(bytes, regionId, itemTypes.keyValue)
     bytes[at++] = value === undefined ? keyOperations.delete : keyOperations.put
     at = putVarint(bytes, at, key.length)

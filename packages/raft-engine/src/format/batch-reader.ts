@@ -1,12 +1,12 @@
 import { type Checksum, CompressedBlockError, type Compressor, emptyBytes } from '@stratakv/core'
 import type { BatchFault, BatchFaultKind } from './batch-fault.ts'
-import { type BatchCompression, batchChecksumBytes, batchEntriesBytesMax } from './batch-header.ts'
+import { type BatchCompression, batchChecksumBytes, maxBatchEntriesBytes } from './batch-header.ts'
 import { commandTypes, itemTypes, keyOperations, type LogItemVisitor } from './log-items.ts'
 import { VarintCursor, varintOverflow, varintUnsafe } from './varint.ts'
 
 /** An LZ4 block follows the length of its uncompressed data, which takes this many bytes. */
 const rawLengthBytes = 4
-const endsCountMin = 64
+const minEndsCount = 64
 /** The array for entry ends is kept for the next batch only up to this length. */
 const endsCountKept = 1 << 16
 
@@ -14,7 +14,7 @@ const endsCountKept = 1 << 16
 export class BatchReader {
   readonly #checksum: Checksum
   readonly #cursor = new VarintCursor()
-  #ends = new Uint32Array(endsCountMin)
+  #ends = new Uint32Array(minEndsCount)
   /** End of the last entry that was read. */
   #entriesEnd = 0
   #spanBegin = 0
@@ -28,12 +28,12 @@ export class BatchReader {
    *
    * @param footer the bytes of the batch from its footer on
    * @param signature what the file's batches are signed with; see `batchSignature`
-   * @param entriesBytesMax the limit from the batch header
+   * @param maxEntriesBytes the limit from the batch header
    */
   readItems(
     footer: Uint8Array,
     signature: number,
-    entriesBytesMax: number,
+    maxEntriesBytes: number,
     visitor: LogItemVisitor,
   ): BatchFault | undefined {
     const itemsEnd = footer.length - batchChecksumBytes
@@ -41,9 +41,9 @@ export class BatchReader {
     const stored = u32(footer, itemsEnd)
     const computed = (this.#checksum.crc32(footer.subarray(0, itemsEnd)) ^ signature) >>> 0
     if (stored !== computed) return checksumFault('items', itemsEnd, stored, computed)
-    const fault = this.#walk(footer, itemsEnd, entriesBytesMax, undefined)
-    if (fault === undefined) this.#walk(footer, itemsEnd, entriesBytesMax, visitor)
-    if (this.#ends.length > endsCountKept) this.#ends = new Uint32Array(endsCountMin)
+    const fault = this.#walk(footer, itemsEnd, maxEntriesBytes, undefined)
+    if (fault === undefined) this.#walk(footer, itemsEnd, maxEntriesBytes, visitor)
+    if (this.#ends.length > endsCountKept) this.#ends = new Uint32Array(minEndsCount)
     // Do not keep a reference to the footer.
     this.#cursor.reset(emptyBytes, 0, 0)
     return fault
@@ -53,7 +53,7 @@ export class BatchReader {
   #walk(
     footer: Uint8Array,
     itemsEnd: number,
-    entriesBytesMax: number,
+    maxEntriesBytes: number,
     visitor: LogItemVisitor | undefined,
   ): BatchFault | undefined {
     const cursor = this.#cursor
@@ -62,7 +62,7 @@ export class BatchReader {
     const itemCount = cursor.next()
     if (itemCount < 0) return this.#badVarint(itemCount, 'length', 'the item count')
     for (let item = 0; item < itemCount; item++) {
-      const fault = this.#item(entriesBytesMax, visitor)
+      const fault = this.#item(maxEntriesBytes, visitor)
       if (fault !== undefined) return fault
     }
     if (cursor.at !== itemsEnd) {
@@ -71,14 +71,14 @@ export class BatchReader {
     return undefined
   }
 
-  #item(entriesBytesMax: number, visitor: LogItemVisitor | undefined): BatchFault | undefined {
+  #item(maxEntriesBytes: number, visitor: LogItemVisitor | undefined): BatchFault | undefined {
     const cursor = this.#cursor
     const regionId = cursor.next()
     if (regionId < 0) return this.#badVarint(regionId, 'region', 'a region id')
     const type = this.#byte()
     switch (type) {
       case itemTypes.entries:
-        return this.#entries(regionId, entriesBytesMax, visitor)
+        return this.#entries(regionId, maxEntriesBytes, visitor)
       case itemTypes.command:
         return this.#command(regionId, visitor)
       case itemTypes.keyValue:
@@ -90,7 +90,7 @@ export class BatchReader {
     }
   }
 
-  #entries(regionId: number, entriesBytesMax: number, visitor: LogItemVisitor | undefined): BatchFault | undefined {
+  #entries(regionId: number, maxEntriesBytes: number, visitor: LogItemVisitor | undefined): BatchFault | undefined {
     const cursor = this.#cursor
     const count = cursor.next()
     if (count < 0) return this.#badVarint(count, 'length', 'an entry count')
@@ -109,9 +109,9 @@ export class BatchReader {
     let previous = begin
     for (let entry = 0; entry < count; entry++) {
       const end = cursor.next()
-      if (end < previous || end > entriesBytesMax) {
+      if (end < previous || end > maxEntriesBytes) {
         if (end < 0) return this.#badVarint(end, 'entry-end', "an entry's end")
-        return this.#fault('entry-end', `an entry from ${previous} to ${end} of ${entriesBytesMax} bytes`)
+        return this.#fault('entry-end', `an entry from ${previous} to ${end} of ${maxEntriesBytes} bytes`)
       }
       ends[entry] = end
       previous = end
@@ -213,7 +213,7 @@ export function readEntriesBlock(
   if (compression === 'none') return block
   if (end <= rawLengthBytes) return { fault: 'lz4', offset: end, detail: `an LZ4 block of ${end} bytes` }
   const rawLength = u32(block, 0)
-  if (rawLength > batchEntriesBytesMax) {
+  if (rawLength > maxBatchEntriesBytes) {
     return { fault: 'lz4', offset: 0, detail: `${rawLength} bytes of entries` }
   }
   try {

@@ -1,8 +1,8 @@
 import {
   assert,
   type Checksum,
-  compressorRawBytesMax,
   type LogIndex,
+  maxCompressorRawBytes,
   RaftLogBatchTooLargeError,
   type RegionId,
 } from '@stratakv/core'
@@ -10,20 +10,20 @@ import { KernelMemoryError, type Kernels, lz4CompressBound } from '@stratakv/was
 import {
   type BatchCompression,
   batchChecksumBytes,
-  batchEntriesBytesMax,
   batchHeaderBytes,
   compressionTypes,
+  maxBatchEntriesBytes,
 } from './batch-header.ts'
 import { BatchItems } from './batch-items.ts'
 import type { FormatVersion } from './file-header.ts'
-import { putVarint, varintBytesMax } from './varint.ts'
+import { maxVarintBytes, putVarint } from './varint.ts'
 
 /** Memory grows in steps of this size, because each step detaches all views of it. */
 const growthBytes = 1024 * 1024
 /** `reset` gives memory above this size back. */
 const memoryBytesKept = 8 * 1024 * 1024
 /** From this size on a native checksum may be faster. The WASM kernel is better for less, because the bytes are already in its memory. */
-const nativeChecksumBytesMin = 512
+const minNativeChecksumBytes = 512
 /** An LZ4 block follows the length of its uncompressed data, which takes this many bytes. */
 const rawLengthBytes = 4
 
@@ -119,10 +119,10 @@ export class LogBatchWriter {
     let bytes = 0
     for (const payload of payloads) bytes += payload.length
     const entriesBytes = this.#entriesBytes + bytes
-    if (entriesBytes > batchEntriesBytesMax) {
-      throw new RaftLogBatchTooLargeError(entriesBytes, batchEntriesBytesMax)
+    if (entriesBytes > maxBatchEntriesBytes) {
+      throw new RaftLogBatchTooLargeError(entriesBytes, maxBatchEntriesBytes)
     }
-    const memory = this.#reserve(entriesBytes, BatchItems.entriesBytesMax(payloads.length))
+    const memory = this.#reserve(entriesBytes, BatchItems.maxEntriesBytes(payloads.length))
     this.#items.addEntries(regionId, firstIndex, payloads, this.#entriesBytes)
     let at = this.#begin + batchHeaderBytes + this.#entriesBytes
     for (const payload of payloads) {
@@ -146,14 +146,14 @@ export class LogBatchWriter {
   addCompact(regionId: RegionId, index: LogIndex): void {
     this.#assertOpen(regionId)
     assert(isIndex(index), 'indexes are safe integers')
-    this.#reserve(this.#entriesBytes, BatchItems.entriesBytesMax(0))
+    this.#reserve(this.#entriesBytes, BatchItems.maxEntriesBytes(0))
     this.#items.addCompact(regionId, index)
   }
 
   /** Adds a command that drops a region with its entries and values. @throws RaftLogBatchTooLargeError */
   addClean(regionId: RegionId): void {
     this.#assertOpen(regionId)
-    this.#reserve(this.#entriesBytes, BatchItems.entriesBytesMax(0))
+    this.#reserve(this.#entriesBytes, BatchItems.maxEntriesBytes(0))
     this.#items.addClean(regionId)
   }
 
@@ -230,7 +230,7 @@ export class LogBatchWriter {
 
   #addKeyValue(regionId: RegionId, key: Uint8Array, value: Uint8Array | undefined): void {
     this.#assertOpen(regionId)
-    this.#reserve(this.#entriesBytes, BatchItems.keyValueBytesMax(key, value))
+    this.#reserve(this.#entriesBytes, BatchItems.maxKeyValueBytes(key, value))
     this.#items.addKeyValue(regionId, key, value)
   }
 
@@ -241,7 +241,7 @@ export class LogBatchWriter {
 
   /** Makes room for the whole batch with `entriesBytes` of entries and `itemBytes` more of items, so that `seal` needs no more memory. */
   #reserve(entriesBytes: number, itemBytes: number): Uint8Array {
-    const items = varintBytesMax + this.#items.lengthBytes + itemBytes
+    const items = maxVarintBytes + this.#items.lengthBytes + itemBytes
     const end = this.#begin + batchHeaderBytes + entriesBytes + items + 2 * batchChecksumBytes
     const memory = this.#kernels.view()
     if (end <= memory.length) return memory
@@ -249,7 +249,7 @@ export class LogBatchWriter {
       this.#grow(end)
     } catch (error) {
       if (!(error instanceof KernelMemoryError)) throw error
-      throw new RaftLogBatchTooLargeError(error.memoryBytes, error.memoryBytesMax)
+      throw new RaftLogBatchTooLargeError(error.memoryBytes, error.maxMemoryBytes)
     }
     return this.#kernels.view()
   }
@@ -273,7 +273,7 @@ export class LogBatchWriter {
   #compress(source: number, lengthBytes: number): number {
     const { compressionThresholdBytes, compressionAcceleration } = this.#options
     if (compressionThresholdBytes === 0 || lengthBytes < compressionThresholdBytes) return 0
-    if (lengthBytes > compressorRawBytesMax) return 0
+    if (lengthBytes > maxCompressorRawBytes) return 0
     const target = source + lengthBytes
     try {
       this.#grow(target + lz4CompressBound(lengthBytes))
@@ -290,7 +290,7 @@ export class LogBatchWriter {
   }
 
   #crc32(pointer: number, lengthBytes: number): number {
-    if (lengthBytes < nativeChecksumBytesMin) return this.#kernels.crc32At(pointer, lengthBytes)
+    if (lengthBytes < minNativeChecksumBytes) return this.#kernels.crc32At(pointer, lengthBytes)
     return this.#deps.checksum.crc32(this.#kernels.view().subarray(pointer, pointer + lengthBytes))
   }
 }

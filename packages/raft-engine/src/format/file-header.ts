@@ -28,7 +28,7 @@ const magic = new TextEncoder().encode('RAFT-LOG-FILE-HEADER-9986AB3E47F320B394C
 const lengthBytes = { 1: magic.length + 8, 2: magic.length + 16 } as const
 
 /** Size of the longest header. Reading this many bytes from the start of a file is always enough. */
-export const fileHeaderBytesMax = lengthBytes[2]
+export const maxFileHeaderBytes = lengthBytes[2]
 
 export function fileHeaderBytes(version: FormatVersion): number {
   return lengthBytes[version]
@@ -45,7 +45,7 @@ export function encodeFileHeader(version: FormatVersion): Uint8Array {
   return header
 }
 
-/** Decodes the first {@link fileHeaderBytesMax} bytes of a file, or all of it if it is shorter. Bytes after the header are ignored. */
+/** Decodes the first {@link maxFileHeaderBytes} bytes of a file, or all of it if it is shorter. Bytes after the header are ignored. */
 export function decodeFileHeader(bytes: Uint8Array): FileHeader | HeaderFault {
   checkBytes('bytes', bytes)
   for (let at = 0; at < Math.min(bytes.length, magic.length); at++) {

@@ -32,7 +32,7 @@ export function reservedFileName(seq: number): string {
 }
 
 /**
- * Reads the name of a file in a log folder. Returns `undefined` if it is not a log file: its suffix is another, it does not have
+ * Reads the name of a file in a log directory. Returns `undefined` if it is not a log file: its suffix is another, it does not have
  * 16 digits, or its sequence is 0 or above 2^53 - 1. (The Rust engine checks only the first 16 characters and the suffix. Here
  * the whole name must fit.)
  */

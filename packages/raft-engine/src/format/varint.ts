@@ -1,7 +1,7 @@
 import { emptyBytes } from '@stratakv/core'
 
 /** Size of the longest varint, which has 64 bits of data. */
-export const varintBytesMax = 10
+export const maxVarintBytes = 10
 
 /** {@link VarintCursor.next} returns this when the bytes end within the number. */
 export const varintTruncated = -1
@@ -84,7 +84,7 @@ export class VarintCursor {
     for (let at = from, position = 5; ; position++) {
       if (at >= end) return varintTruncated
       const byte = bytes[at++]!
-      if (position === varintBytesMax && byte > 1) return varintOverflow
+      if (position === maxVarintBytes && byte > 1) return varintOverflow
       high += (byte & 0x7f) * weight
       weight *= 0x80
       if (byte >= 0x80) continue

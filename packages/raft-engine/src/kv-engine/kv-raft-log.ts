@@ -36,12 +36,12 @@ import { entryCountOf, type RegionLog } from './region-log.ts'
 import { WritePlan } from './write-plan.ts'
 
 /** A group of writes that has this many bytes takes no further write. */
-const groupBytesMax = MiB(4)
+const maxGroupBytes = MiB(4)
 
 /**
  * Limits for the entries of one read of the engine. If the caller limits the bytes, the first read is small and further ones are larger.
  */
-const readCountMax = 1024
+const maxReadCount = 1024
 const limitedReadCount = 16
 
 export interface KvRaftLogDeps {
@@ -52,7 +52,7 @@ export interface KvRaftLogDeps {
 }
 
 export interface KvRaftLogOptions {
-  /** Name of the store in errors, such as its folder. Default `Raft log`. */
+  /** Name of the store in errors, such as its directory. Default `Raft log`. */
   readonly name?: string
   /**
    * A compaction of up to this many entries deletes them within its own write, one by one, as TiKV did. A larger one writes only
@@ -61,11 +61,11 @@ export interface KvRaftLogOptions {
    * A delete takes about 2 us on the event loop. For 1,000 entries, single deletes take half the time of a range on LevelDB. On
    * RocksDB the range needs two thirds of the time and one third of the CPU, so set 100 there.
    */
-  readonly inlineDropCountMax?: number
+  readonly maxInlineDropCount?: number
 }
 
 const kvRaftLogDepsCheck = is.object<KvRaftLogDeps>({ engine: is.kvEngine })
-const kvRaftLogOptionsCheck = is.options<KvRaftLogOptions>({ name: is.string, inlineDropCountMax: is.nonNegative })
+const kvRaftLogOptionsCheck = is.options<KvRaftLogOptions>({ name: is.string, maxInlineDropCount: is.nonNegative })
 const changesCheck = is.arrayOf(raftLogChangeCheck)
 
 /**
@@ -78,10 +78,10 @@ export async function openKvRaftLog(deps: KvRaftLogDeps, options: KvRaftLogOptio
   checkArgument('deps', deps, kvRaftLogDepsCheck)
   checkArgument('options', options, kvRaftLogOptionsCheck)
   const { engine } = deps
-  const { name = 'Raft log', inlineDropCountMax = 4096 } = options
+  const { name = 'Raft log', maxInlineDropCount = 4096 } = options
   const regions = await recoverRegions(engine, name)
   const usedBytes = await engine.approximateSizeBytes('raft', raftKeysStart, raftKeysEnd)
-  return new KvRaftLog(engine, { name, inlineDropCountMax }, regions, usedBytes)
+  return new KvRaftLog(engine, { name, maxInlineDropCount }, regions, usedBytes)
 }
 
 interface WaitingWrite {
@@ -180,17 +180,17 @@ class KvRaftLog implements RaftLogEngine {
     checkArgument('from', from, is.anyNumber)
     checkArgument('to', to, is.anyNumber)
     checkArgument('options', options, raftLogReadOptionsCheck)
-    const { bytesMax } = options
+    const { maxBytes } = options
     this.#checkOpen()
     if (from >= to) return []
     const log = this.#regions.get(regionId)
     if (log === undefined || entryCountOf(log) === 0) throw new RaftLogUnavailableError(regionId, from, undefined)
     if (from < log.firstIndex) throw new RaftLogCompactedError(regionId, from, log.firstIndex)
     if (to > log.endIndex) throw new RaftLogUnavailableError(regionId, log.endIndex, log.endIndex - 1)
-    const readCount = bytesMax === undefined ? readCountMax : limitedReadCount
-    if (to - from > readCount) return this.#readParts(regionId, from, to, readCount, bytesMax)
+    const readCount = maxBytes === undefined ? maxReadCount : limitedReadCount
+    if (to - from > readCount) return this.#readParts(regionId, from, to, readCount, maxBytes)
     const payloads = this.#read(this.#past?.reader ?? this.#engine, regionId, from, to - from)
-    return bytesMax === undefined ? payloads : chain(payloads, (all) => all.slice(0, fittingCount(all, bytesMax)))
+    return maxBytes === undefined ? payloads : chain(payloads, (all) => all.slice(0, fittingCount(all, maxBytes)))
   }
 
   firstIndex(regionId: RegionId): LogIndex | undefined {
@@ -220,7 +220,7 @@ class KvRaftLog implements RaftLogEngine {
     try {
       const sizeBytes = await this.#engine.approximateSizeBytes('raft', raftKeysStart, raftKeysEnd)
       // The engine may not count the latest writes yet.
-      this.#usedBytes = Math.max(sizeBytes, this.#liveBytesMin())
+      this.#usedBytes = Math.max(sizeBytes, this.#minLiveBytes())
     } catch (error) {
       // If the log was closed in the meantime, the caller gets a ClosedError as from any other call.
       this.#checkOpen()
@@ -232,7 +232,7 @@ class KvRaftLog implements RaftLogEngine {
   }
 
   /** Size of all keys, and of the values. The sizes of entries are not in memory. */
-  #liveBytesMin(): number {
+  #minLiveBytes(): number {
     let total = 0
     for (const log of this.#regions.values()) {
       total += entryCountOf(log) * entryKeyBytes
@@ -267,9 +267,9 @@ class KvRaftLog implements RaftLogEngine {
   }
 
   async #writeGroup(): Promise<void> {
-    const plan = new WritePlan(this.#regions, this.#options.inlineDropCountMax)
+    const plan = new WritePlan(this.#regions, this.#options.maxInlineDropCount)
     const group: (WaitingWrite & { readonly writtenBytes: number })[] = []
-    while (this.#waiting.length > 0 && plan.byteCount < groupBytesMax) {
+    while (this.#waiting.length > 0 && plan.byteCount < maxGroupBytes) {
       const write = this.#waiting.shift()!
       try {
         if (this.#poison !== undefined) throw new RaftLogPoisonedError({ cause: this.#poison })
@@ -312,14 +312,14 @@ class KvRaftLog implements RaftLogEngine {
     from: LogIndex,
     to: LogIndex,
     firstCount: number,
-    bytesMax = Number.POSITIVE_INFINITY,
+    maxBytes = Number.POSITIVE_INFINITY,
   ): Promise<readonly Uint8Array[]> {
     const shared = this.#past ?? new SharedSnapshot(this.#engine)
     if (shared === this.#past) shared.acquire()
     try {
       const payloads: Uint8Array[] = []
-      let leftBytes = bytesMax
-      for (let at = from, count = firstCount; at < to; count = Math.min(count * 4, readCountMax)) {
+      let leftBytes = maxBytes
+      for (let at = from, count = firstCount; at < to; count = Math.min(count * 4, maxReadCount)) {
         const part = await this.#read(shared.reader, regionId, at, Math.min(count, to - at))
         const fitting = fittingCount(part, leftBytes, { takesFirst: at === from })
         for (let index = 0; index < fitting; index++) {
@@ -392,16 +392,16 @@ class SharedSnapshot {
   }
 }
 
-/** How many payloads from the start fit into `bytesMax` together. With `takesFirst` the first one counts even if it is larger. */
+/** How many payloads from the start fit into `maxBytes` together. With `takesFirst` the first one counts even if it is larger. */
 function fittingCount(
   payloads: readonly Uint8Array[],
-  bytesMax: number,
+  maxBytes: number,
   { takesFirst }: { readonly takesFirst: boolean } = { takesFirst: true },
 ): number {
   let takenBytes = 0
   const stop = payloads.findIndex((payload, at) => {
     takenBytes += payload.length
-    return takenBytes > bytesMax && !(takesFirst && at === 0)
+    return takenBytes > maxBytes && !(takesFirst && at === 0)
   })
   return stop < 0 ? payloads.length : stop
 }

@@ -14,7 +14,7 @@ import { encodeFloor, entryKey, floorKey, valueKey } from './raft-keys.ts'
 import { emptyRegionLog, entryCountOf, type RegionLog } from './region-log.ts'
 
 /** Limit for one write. LevelDB and RocksDB hold a batch in memory twice. */
-export const writeBytesMax: number = MiB(512)
+export const maxWriteBytes: number = MiB(512)
 
 /** Entries `[from, to)` of a region that are dropped but still in the engine. */
 export interface PendingDrop {
@@ -35,13 +35,13 @@ export class WritePlan {
   disturbsReaders = false
   byteCount = 0
   readonly #present: ReadonlyMap<RegionId, RegionLog>
-  readonly #inlineDropCountMax: number
+  readonly #maxInlineDropCount: number
   readonly #planned = new Map<RegionId, PlannedRegion>()
 
-  /** A compaction of more than `inlineDropCountMax` entries deletes them after the batch, not within it. */
-  constructor(present: ReadonlyMap<RegionId, RegionLog>, inlineDropCountMax: number) {
+  /** A compaction of more than `maxInlineDropCount` entries deletes them after the batch, not within it. */
+  constructor(present: ReadonlyMap<RegionId, RegionLog>, maxInlineDropCount: number) {
     this.#present = present
-    this.#inlineDropCountMax = inlineDropCountMax
+    this.#maxInlineDropCount = maxInlineDropCount
   }
 
   /** The regions that the batch changes, as they are after it. `undefined` for a region that is gone. */
@@ -60,9 +60,9 @@ export class WritePlan {
    * @throws RaftLogGapError, RaftLogCompactedError, RaftLogBatchTooLargeError
    */
   add(changes: readonly RaftLogChange[]): number {
-    const write = new PlannedWrite((regionId) => this.#look(regionId), this.#inlineDropCountMax)
+    const write = new PlannedWrite((regionId) => this.#look(regionId), this.#maxInlineDropCount)
     for (const change of changes) write.add(change)
-    if (write.byteCount > writeBytesMax) throw new RaftLogBatchTooLargeError(write.byteCount, writeBytesMax)
+    if (write.byteCount > maxWriteBytes) throw new RaftLogBatchTooLargeError(write.byteCount, maxWriteBytes)
     for (const [regionId, region] of write.planned) this.#planned.set(regionId, region)
     for (const change of write.changes) this.changes.push(change)
     this.disturbsReaders ||= write.disturbsReaders
@@ -82,11 +82,11 @@ class PlannedWrite {
   disturbsReaders = false
   byteCount = 0
   readonly #before: (regionId: RegionId) => PlannedRegion
-  readonly #inlineDropCountMax: number
+  readonly #maxInlineDropCount: number
 
-  constructor(before: (regionId: RegionId) => PlannedRegion, inlineDropCountMax: number) {
+  constructor(before: (regionId: RegionId) => PlannedRegion, maxInlineDropCount: number) {
     this.#before = before
-    this.#inlineDropCountMax = inlineDropCountMax
+    this.#maxInlineDropCount = maxInlineDropCount
   }
 
   /** @throws RaftLogGapError, RaftLogCompactedError */
@@ -155,7 +155,7 @@ class PlannedWrite {
     if (log === undefined || index <= log.firstIndex) return region
     this.disturbsReaders = true
     let { drop } = region
-    if (drop !== undefined || index - log.firstIndex > this.#inlineDropCountMax) {
+    if (drop !== undefined || index - log.firstIndex > this.#maxInlineDropCount) {
       drop = this.#putFloor(regionId, drop?.from ?? log.firstIndex, index)
     } else {
       for (let at = log.firstIndex; at < index; at++) this.#delete(entryKey(regionId, at))

@@ -86,13 +86,13 @@ export async function checkLog(deps: LogToolDeps, options: LogToolOptions): Prom
   checkArgument('deps', deps, logToolDepsCheck)
   checkArgument('options', options, logToolOptionsCheck)
   const parts = partsOf(deps)
-  const folder = await listLog(parts.fs, options.paths)
-  const check = new LogCheck(parts, new ToolProgress(options, folder.totalBytes))
-  for (const file of folder.passedOver) check.findPassedOver(file)
-  for (const [place, file] of folder.files.entries()) {
-    await check.file(file, folder.files[place + 1]?.queue !== file.queue)
+  const directory = await listLog(parts.fs, options.paths)
+  const check = new LogCheck(parts, new ToolProgress(options, directory.totalBytes))
+  for (const file of directory.passedOver) check.findPassedOver(file)
+  for (const [place, file] of directory.files.entries()) {
+    await check.file(file, directory.files[place + 1]?.queue !== file.queue)
   }
-  return check.report(folder.files.length, folder.totalBytes)
+  return check.report(directory.files.length, directory.totalBytes)
 }
 
 class LogCheck {

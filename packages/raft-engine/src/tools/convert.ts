@@ -9,13 +9,13 @@ import { groupPartOfItem, ItemList } from './item-list.ts'
 import { LogDigest, rawOrThrow } from './log-digest.ts'
 import { LogFileOutput } from './log-file-output.ts'
 import { LogFileScan } from './log-file-scan.ts'
-import { folderOf, type LogFile, listLog } from './log-folder.ts'
+import { directoryOf, type LogFile, listLog } from './log-folder.ts'
 import { type LogToolDeps, type LogToolOptions, type LogToolParts, logToolDepsCheck, partsOf } from './tool-deps.ts'
 import { RaftLogConversionError } from './tool-errors.ts'
 import { ToolProgress } from './tool-progress.ts'
 
 export interface ConvertOptions extends LogToolOptions {
-  /** Folder for the converted log. It must not exist yet. While the work goes on, its name ends in `.part`. */
+  /** Directory for the converted log. It must not exist yet. While the work goes on, its name ends in `.part`. */
   readonly target: string
   /** Format version of the new files. Choose 1 for TiKV up to 6.1. */
   readonly version: FormatVersion
@@ -38,8 +38,8 @@ const convertOptionsCheck = is.object<ConvertOptions>({
 })
 
 /**
- * Copies a log into another folder with files of the given format version, then reads both and compares all items. No engine may
- * have the log open. The source is not changed. Files of a spill folder are copied too; reserved files and bytes after the last
+ * Copies a log into another directory with files of the given format version, then reads both and compares all items. No engine may
+ * have the log open. The source is not changed. Files of a spill directory are copied too; reserved files and bytes after the last
  * batch are not.
  *
  * Readers of version 1, such as TiKV 6.1, do not know atomic groups and would take their marks for values of a region. So version
@@ -56,10 +56,11 @@ export async function convertLog(deps: LogToolDeps, options: ConvertOptions): Pr
   const locks: FileLock[] = []
   try {
     const { files } = await listLog(parts.fs, options.paths)
-    for (const folder of new Set(files.map(({ path }) => folderOf(path)))) {
+    for (const directory of new Set(files.map(({ path }) => directoryOf(path)))) {
       try {
         // An engine creates the lock file, so a directory without one is not in use.
-        if ((await parts.fs.stat(`${folder}/LOCK`)) !== undefined) locks.push(await parts.fs.lock(`${folder}/LOCK`))
+        if ((await parts.fs.stat(`${directory}/LOCK`)) !== undefined)
+          locks.push(await parts.fs.lock(`${directory}/LOCK`))
       } catch (error) {
         // A backup on a read-only mount cannot be locked.
         if (!(error instanceof FileIoError && error.errno === 'EROFS')) throw error
@@ -96,7 +97,7 @@ async function convertLocked(parts: LogToolParts, options: ConvertOptions): Prom
     await conversion.verify(file, { ...file, path }, verified)
   }
   await fs.rename(part, target)
-  await fs.syncDirectory(folderOf(target))
+  await fs.syncDirectory(directoryOf(target))
   return { fileCount: files.length, batchCount, bytes, leftOutCount }
 }
 

@@ -61,7 +61,7 @@ class BatchSearch {
   }
 
   /** True when a batch that belongs to the file's present use begins at `offset`. */
-  async isOwnBatch({ totalBytes, footerOffset, entriesBytesMax }: BatchHeader, offset: number): Promise<boolean> {
+  async isOwnBatch({ totalBytes, footerOffset, maxEntriesBytes }: BatchHeader, offset: number): Promise<boolean> {
     const { sizeBytes, signature: own, header } = this.#scan
     const footerBytes = totalBytes - footerOffset
     if (totalBytes > sizeBytes - offset) return false
@@ -75,7 +75,7 @@ class BatchSearch {
     const signature = (stored ^ this.#deps.checksum.crc32(footer.subarray(0, end))) >>> 0
     const isFormer = header.version === 2 && signature > 0 && signature < own
     if (signature !== own && !isFormer) return false
-    if (this.#reader.readItems(footer, signature, entriesBytesMax, nothingVisitor) !== undefined) return false
+    if (this.#reader.readItems(footer, signature, maxEntriesBytes, nothingVisitor) !== undefined) return false
     if (signature === own) return true
     this.hasFormerBatch = true
     return false

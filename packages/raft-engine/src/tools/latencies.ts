@@ -3,7 +3,7 @@ import { assert } from '@stratakv/core'
 /** Number of buckets for each doubling of the duration. */
 const stepsPerDoubling = 64
 /** The buckets reach from 2^-4 to 2^36 microseconds, which is most of a day. */
-const doublingMin = -4
+const minDoubling = -4
 const doublingCount = 40
 
 /** Statistics of many durations, in microseconds. Minimum, maximum and average are exact; percentiles are at most 1.6% too high. */
@@ -63,14 +63,14 @@ export class Latencies {
 }
 
 function bucketOf(us: number): number {
-  if (us < 2 ** doublingMin) return 0
+  if (us < 2 ** minDoubling) return 0
   const doubling = Math.floor(Math.log2(us))
   const within = Math.floor((us / 2 ** doubling - 1) * stepsPerDoubling)
-  const bucket = (doubling - doublingMin) * stepsPerDoubling + Math.min(Math.max(within, 0), stepsPerDoubling - 1)
+  const bucket = (doubling - minDoubling) * stepsPerDoubling + Math.min(Math.max(within, 0), stepsPerDoubling - 1)
   return Math.min(Math.max(bucket, 0), stepsPerDoubling * doublingCount - 1)
 }
 
 function upperEnd(bucket: number): number {
-  const doubling = Math.floor(bucket / stepsPerDoubling) + doublingMin
+  const doubling = Math.floor(bucket / stepsPerDoubling) + minDoubling
   return 2 ** doubling * (1 + ((bucket % stepsPerDoubling) + 1) / stepsPerDoubling)
 }

@@ -36,7 +36,7 @@ export class LogFileOutput {
     if (this.#pendingBytes >= flushBytes) await this.#flush()
   }
 
-  /** Makes the file durable and closes it. Its name is not durable until the folder is synced. */
+  /** Makes the file durable and closes it. Its name is not durable until the directory is synced. */
   async finish(): Promise<void> {
     await this.#flush()
     await this.#handle.sync('all')

@@ -3,7 +3,7 @@ import type { BatchFault } from '../format/batch-fault.ts'
 import { type BatchHeader, batchHeaderBytes, decodeBatchHeader } from '../format/batch-header.ts'
 import { BatchReader, readEntriesBlock } from '../format/batch-reader.ts'
 import { batchSignature } from '../format/batch-writer.ts'
-import { decodeFileHeader, type FileHeader, fileHeaderBytesMax, type HeaderFault } from '../format/file-header.ts'
+import { decodeFileHeader, type FileHeader, type HeaderFault, maxFileHeaderBytes } from '../format/file-header.ts'
 import type { LogItemVisitor } from '../format/log-items.ts'
 import { isPadding, paddingEnd } from '../format/padding.ts'
 import type { LogFile } from './log-folder.ts'
@@ -60,7 +60,7 @@ export class LogFileScan {
   static async open(deps: LogToolParts, file: LogFile): Promise<LogFileScan> {
     const handle = await deps.fs.open(file.path, 'read')
     try {
-      const start = new Uint8Array(fileHeaderBytesMax)
+      const start = new Uint8Array(maxFileHeaderBytes)
       const length = await handle.readAt(start, 0)
       return new LogFileScan(deps, file, handle, await handle.sizeBytes(), start.subarray(0, length))
     } catch (error) {
@@ -97,7 +97,7 @@ export class LogFileScan {
     }
     const bytes = await this.read(this.#offset, header.totalBytes)
     const footer = bytes.subarray(header.footerOffset)
-    const itemFault = this.#reader.readItems(footer, this.signature, header.entriesBytesMax, visitor)
+    const itemFault = this.#reader.readItems(footer, this.signature, header.maxEntriesBytes, visitor)
     if (itemFault !== undefined) return this.#end({ ...itemFault, offset: header.footerOffset + itemFault.offset })
     const batch = { offset: this.#offset, header, bytes }
     this.#offset += header.totalBytes

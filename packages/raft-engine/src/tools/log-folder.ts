@@ -10,7 +10,7 @@ export interface LogFile {
   readonly sizeBytes: number
 }
 
-export interface LogFolder {
+export interface LogDirectory {
   /** The files that recovery reads: in each queue, those after the last gap. Rewrite files come first; each queue is in order. */
   readonly files: readonly LogFile[]
   /**
@@ -23,7 +23,7 @@ export interface LogFolder {
 }
 
 /** @throws RaftLogNotFoundError, FileNotFoundError */
-export async function listLog(fs: FileSystem, paths: readonly string[]): Promise<LogFolder> {
+export async function listLog(fs: FileSystem, paths: readonly string[]): Promise<LogDirectory> {
   const found = (await Promise.all(paths.map((path) => logFilesAt(fs, path)))).flat()
   if (found.length === 0) throw new RaftLogNotFoundError(paths)
   const queues = (['rewrite', 'append'] as const).map((queue) =>
@@ -52,13 +52,13 @@ async function logFilesAt(fs: FileSystem, path: string): Promise<LogFile[]> {
   return files
 }
 
-/** The name of a file without its folder. */
+/** The name of a file without its directory. */
 export function nameOf(path: string): string {
   return path.slice(path.lastIndexOf('/') + 1)
 }
 
-/** The folder that holds a file. */
-export function folderOf(path: string): string {
+/** The directory that holds a file. */
+export function directoryOf(path: string): string {
   const end = path.lastIndexOf('/')
   return end < 0 ? '.' : path.slice(0, Math.max(end, 1))
 }

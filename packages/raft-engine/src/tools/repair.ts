@@ -5,7 +5,7 @@ import { ItemList, type LogItem } from './item-list.ts'
 import { rawOrThrow } from './log-digest.ts'
 import { LogFileOutput } from './log-file-output.ts'
 import { LogFileScan, type ScannedBatch } from './log-file-scan.ts'
-import { folderOf } from './log-folder.ts'
+import { directoryOf } from './log-folder.ts'
 import { type FileRepair, type RepairAction, type RepairPlan, repairPlanCheck } from './repair-plan.ts'
 import { type LogToolDeps, type LogToolOptions, type LogToolParts, logToolDepsCheck, partsOf } from './tool-deps.ts'
 import { RaftLogChangedError, RaftLogRepairUnresolvedError } from './tool-errors.ts'
@@ -22,7 +22,7 @@ export interface RepairReport {
 const optionsCheck = is.having({ signal: is.optional(is.abortSignal), onProgress: is.optional(is.function) })
 
 /**
- * Applies a repair plan. Holds the engine's lock on the log's folders meanwhile.
+ * Applies a repair plan. Holds the engine's lock on the log's directories meanwhile.
  *
  * First a new version of every changed file is written next to the old one and made durable. Then, in the order of recovery, each
  * old file gets a second name that ends in `.bak`, and the new file replaces it in one step. So each file of the log exists at
@@ -49,17 +49,17 @@ export async function applyRepair(
   const parts = partsOf(deps)
   const { fs } = parts
   const touched = [...plan.files.map(({ file }) => file), ...plan.setAside]
-  const folders = [...new Set(touched.map(({ path }) => folderOf(path)))]
+  const directories = [...new Set(touched.map(({ path }) => directoryOf(path)))]
   const locks: FileLock[] = []
   try {
-    for (const folder of folders) locks.push(await fs.lock(`${folder}/LOCK`))
+    for (const directory of directories) locks.push(await fs.lock(`${directory}/LOCK`))
     for (const file of touched) {
       const status = await fs.stat(file.path)
       if (status?.sizeBytes !== file.sizeBytes) throw new RaftLogChangedError(file.path)
     }
     try {
       await writeRepaired(parts, plan, options)
-      for (const folder of folders) await fs.syncDirectory(folder)
+      for (const directory of directories) await fs.syncDirectory(directory)
       return { changed: await exchange(fs, plan) }
     } catch (error) {
       await removeDrafts(fs, plan.files)
@@ -177,22 +177,22 @@ async function exchange(fs: FileSystem, { files, setAside }: RepairPlan): Promis
       const { path } = file
       const backup = await freeName(fs, `${path}.bak`)
       await keep(fs, path, backup)
-      await fs.syncDirectory(folderOf(path))
+      await fs.syncDirectory(directoryOf(path))
       await fs.rename(draftOf(path), path)
       changed.push({ path, backup })
-      await fs.syncDirectory(folderOf(path))
+      await fs.syncDirectory(directoryOf(path))
     }
     for (const { path } of setAside) {
       const backup = await freeName(fs, `${path}.bak`)
       await fs.rename(path, backup)
       changed.push({ path, backup })
-      await fs.syncDirectory(folderOf(path))
+      await fs.syncDirectory(directoryOf(path))
     }
     return changed
   } catch (error) {
     for (const { path, backup } of changed.toReversed()) {
       await fs.rename(backup, path)
-      await fs.syncDirectory(folderOf(path))
+      await fs.syncDirectory(directoryOf(path))
     }
     throw error
   }

@@ -3,7 +3,7 @@ import { below, is, type Random } from '@stratakv/core'
 export type StressPayloads = 'unique' | 'repeated'
 
 /** Size of the random bytes from which entries are cut. It is much more than LZ4 looks back, and than a batch holds. */
-const poolBytesMin = 4 * 1024 * 1024
+const minPoolBytes = 4 * 1024 * 1024
 
 /** Returns a function that makes the entries for one region of a batch. The entries are never changed. */
 export function stressPayloads(
@@ -13,7 +13,7 @@ export function stressPayloads(
   const { payloads, entryBytes, entryCount } = options
   const bytes = entryBytes * entryCount
   const isRepeated = payloads === 'repeated'
-  const pool = noise(random, isRepeated ? bytes : Math.max(poolBytesMin, 4 * bytes))
+  const pool = noise(random, isRepeated ? bytes : Math.max(minPoolBytes, 4 * bytes))
   let at = 0
   return () => {
     // Take one piece after another. After the end, start again at a random offset, so that batches close to each other share no bytes.

@@ -20,7 +20,7 @@ export interface StressOptions {
   /** Duration of the test. Default: 60 s. */
   readonly timeMs?: number
   /** The test ends earlier when this many batches have been written. Default: no limit. */
-  readonly batchCountMax?: number
+  readonly maxBatchCount?: number
   /** Number of regions. Default: 5. */
   readonly regionCount?: number
   /** Number of writers. Each has its own regions and writes one batch at a time. Default: 1. */
@@ -104,7 +104,7 @@ type Settled = Required<Omit<StressOptions, 'signal' | 'onProgress' | 'compactCo
 
 const defaults = {
   timeMs: 60_000,
-  batchCountMax: Number.POSITIVE_INFINITY,
+  maxBatchCount: Number.POSITIVE_INFINITY,
   regionCount: 5,
   writerCount: 1,
   writeRate: 0,
@@ -120,13 +120,13 @@ const defaults = {
 } as const
 
 /** A reader without a rate, whose entries are all in memory, gives up the event loop after this time. */
-const busyMsMax = 1
+const maxBusyMs = 1
 /** Time between two progress reports. */
 const progressIntervalMs = 100
 
 const stressOptionsCheck = is.options<StressOptions>({
   timeMs: is.numeric,
-  batchCountMax: is.numeric,
+  maxBatchCount: is.numeric,
   regionCount: is.numeric,
   writerCount: is.numeric,
   writeRate: is.numeric,
@@ -247,7 +247,7 @@ class Stress {
     const payloads = stressPayloads(this.#random, this.#options)
     const own = Math.floor((regionCount - writer - 1) / writerCount) + 1
     const pace = this.#pace(writeRate)
-    while (!this.#hasEnded() && this.#batchCount < this.#options.batchCountMax) {
+    while (!this.#hasEnded() && this.#batchCount < this.#options.maxBatchCount) {
       this.#batchCount++
       const first = below(this.#random, own)
       const changes: RaftLogChange[] = []
@@ -336,7 +336,7 @@ class Stress {
       if (perSecond > 0) {
         due = Math.max(due + 1000 / perSecond, now - 1000)
         if (due > now) await sleep(this.#clock, Math.min(due - now, Math.max(this.#options.timeMs - now, 1)))
-      } else if (now - yieldedAt >= busyMsMax) {
+      } else if (now - yieldedAt >= maxBusyMs) {
         await sleep(this.#clock, 0)
         yieldedAt = this.#elapsedMs()
       }
@@ -367,7 +367,7 @@ function assertOptions(options: Settled): void {
       throw new StressOptionsError(name, `${value} is not a whole number of at least ${min}`)
     }
   }
-  for (const name of ['timeMs', 'writeRate', 'readRate', 'purgeIntervalMs', 'batchCountMax'] as const) {
+  for (const name of ['timeMs', 'writeRate', 'readRate', 'purgeIntervalMs', 'maxBatchCount'] as const) {
     if (!(options[name] >= 0)) throw new StressOptionsError(name, `${options[name]} is less than 0`)
   }
   const { regionCount, writerCount, readerCount, batchRegionCount, compactFactor } = options
@@ -377,11 +377,11 @@ function assertOptions(options: Settled): void {
   if (writerCount > regionCount || readerCount > regionCount) {
     throw new StressOptionsError('regionCount', `there are more writers or readers than regions (${regionCount})`)
   }
-  const ownMin = Math.floor(regionCount / writerCount)
-  if (batchRegionCount > ownMin) {
+  const minOwn = Math.floor(regionCount / writerCount)
+  if (batchRegionCount > minOwn) {
     throw new StressOptionsError(
       'batchRegionCount',
-      `${batchRegionCount} regions in a batch, but a writer may have only ${ownMin}`,
+      `${batchRegionCount} regions in a batch, but a writer may have only ${minOwn}`,
     )
   }
 }

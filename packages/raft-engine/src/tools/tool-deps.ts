@@ -17,7 +17,7 @@ export interface LogToolProgress {
 /** Options that all tools have. */
 export interface LogToolOptions {
   /**
-   * The folders of one log, with its spill folder if there is one, or single files. If an engine has the log open, a tool may see
+   * The directories of one log, with its spill directory if there is one, or single files. If an engine has the log open, a tool may see
    * a state that never existed.
    */
   readonly paths: readonly string[]
@@ -27,7 +27,7 @@ export interface LogToolOptions {
 }
 
 /** Limit for the memory in which a batch is assembled again: as much as 32-bit pointers reach, which is enough for any batch of a log. */
-const rewriteBytesMax = 2 ** 32 - 65536
+const maxRewriteBytes = 2 ** 32 - 65536
 
 /** What all tools use internally. */
 export interface LogToolParts {
@@ -42,7 +42,7 @@ export function partsOf({ fileSystem }: LogToolDeps): LogToolParts {
     fs: fileSystem,
     checksum: createChecksum({ kernels: createKernels(), native: findNativeChecksum() }),
     compressor: createCompressor(),
-    createKernels: () => createKernels({ memoryBytesMax: rewriteBytesMax }),
+    createKernels: () => createKernels({ maxMemoryBytes: maxRewriteBytes }),
   }
 }
 

@@ -83,7 +83,7 @@ describe('a batch header', () => {
         totalBytes: Number(totalBytes),
         compression: type === 0 ? 'none' : 'lz4',
         footerOffset: Number(footerOffset),
-        entriesBytesMax: max,
+        maxEntriesBytes: max,
       })
     },
   )
@@ -114,9 +114,9 @@ describe('items that pass the checksum', () => {
     put: (regionId: number, key: Uint8Array, value: Uint8Array) => void calls.push(`put ${regionId} ${key} ${value}`),
     delete: (regionId: number, key: Uint8Array) => void calls.push(`delete ${regionId} ${key}`),
   }
-  const read = (footer: Uint8Array, entriesBytesMax = 1000) => {
+  const read = (footer: Uint8Array, maxEntriesBytes = 1000) => {
     calls.length = 0
-    return new BatchReader(checksum).readItems(footer, 0, entriesBytesMax, visitor)
+    return new BatchReader(checksum).readItems(footer, 0, maxEntriesBytes, visitor)
   }
   const clean = [5, 2, 1]
 

@@ -72,7 +72,7 @@ export function readBatch(batch: Uint8Array, signature = 0): Item[] | BatchFault
   }
   const footer = batch.subarray(header.footerOffset, header.totalBytes)
   const collector = new Collector()
-  const fault = new BatchReader(checksum).readItems(footer, signature, header.entriesBytesMax, collector)
+  const fault = new BatchReader(checksum).readItems(footer, signature, header.maxEntriesBytes, collector)
   if (fault !== undefined) {
     if (collector.items.length > 0) throw new Error(`half applied before ${fault.detail}`)
     return fault

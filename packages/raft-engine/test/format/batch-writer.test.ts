@@ -8,12 +8,12 @@ import { naiveBatch } from './naive-batch.ts'
 const KiB = 1024
 const MiB = 1024 * KiB
 
-function writerOf(memoryBytesMax: number, compressionThresholdBytes = 0) {
+function writerOf(maxMemoryBytes: number, compressionThresholdBytes = 0) {
   const made: Kernels[] = []
   const writer = new LogBatchWriter(
     {
       createKernels: () => {
-        made.push(createKernels({ memoryBytesMax }))
+        made.push(createKernels({ maxMemoryBytes }))
         return made.at(-1)!
       },
       checksum,

@@ -97,7 +97,7 @@ describe('any batch', () => {
           totalBytes: sealed.totalBytes,
           footerOffset: sealed.footerOffset,
           compression: 'none',
-          entriesBytesMax: sealed.entriesBytes,
+          maxEntriesBytes: sealed.entriesBytes,
         })
         expect(sealed.itemCount).toBe(items.filter(isItem).length)
       }),

@@ -4,7 +4,7 @@ import {
   encodeFileHeader,
   type FormatVersion,
   fileHeaderBytes,
-  fileHeaderBytesMax,
+  maxFileHeaderBytes,
 } from '../../src/format/file-header.ts'
 import { fromHex } from './hex.ts'
 
@@ -50,7 +50,7 @@ describe.each(versions)('version %d', (version) => {
 })
 
 it('needs the longest header to tell', () => {
-  expect(fileHeaderBytesMax).toBe(69)
+  expect(maxFileHeaderBytes).toBe(69)
 })
 
 it.each([0n, 3n, 256n, 2n ** 32n + 1n, 2n ** 64n - 1n])('knows no version %d', (version) => {

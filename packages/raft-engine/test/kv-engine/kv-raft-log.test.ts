@@ -52,7 +52,7 @@ async function caught(call: () => unknown): Promise<unknown> {
 
 it('writes the bytes that FORMAT.md shows', async () => {
   const engine = createMemoryEngine()
-  const log = await openKvRaftLog({ engine }, { inlineDropCountMax: 1 })
+  const log = await openKvRaftLog({ engine }, { maxInlineDropCount: 1 })
   await log.write([append(2, 7, 'e'), put(2, 'R', 's'), put(2, 'RR', 't'), append(2 ** 40, 1, 'x')], unsynced)
   expect(await keysOf(engine)).toEqual([
     '01020000000000000002010000000000000007 65',
@@ -111,9 +111,9 @@ describe('long logs', () => {
     await log.write([many(1, 1, 5000)], unsynced)
     const all = await log.entries(1, 1, 5001)
     expect([all.length, all[4999]]).toEqual([5000, bytes('5000')])
-    const limited = await log.entries(1, 1000, 5001, { bytesMax: 4001 })
+    const limited = await log.entries(1, 1000, 5001, { maxBytes: 4001 })
     expect([limited.length, limited.at(-1)]).toEqual([1000, bytes('1999')])
-    expect((await log.entries(1, 1, 5001, { bytesMax: 0 })).length).toBe(1)
+    expect((await log.entries(1, 1, 5001, { maxBytes: 0 })).length).toBe(1)
     expect(engine.openSnapshots.size).toBe(0)
     await log.close()
   })
@@ -132,7 +132,7 @@ describe('long logs', () => {
 
   it('that were dropped may begin anew below, in the same write', async () => {
     const engine = recordingEngine()
-    const log = await openKvRaftLog({ engine }, { inlineDropCountMax: 3 })
+    const log = await openKvRaftLog({ engine }, { maxInlineDropCount: 3 })
     await log.write([many(1, 10, 20)], unsynced)
     await log.write([{ type: 'clean', regionId: 1 }, append(1, 5, 'a', 'b', 'c', 'd', 'e', 'f', 'g')], unsynced)
     expect([log.firstIndex(1), log.lastIndex(1), await log.entry(1, 11)]).toEqual([5, 11, bytes('g')])
@@ -172,13 +172,13 @@ describe('opening', () => {
     await log.close()
   })
 
-  for (const inlineDropCountMax of [2, 4096]) {
-    it(`finds, wherever the engine's operations end, the state of a whole write (drops of ${inlineDropCountMax})`, async () => {
+  for (const maxInlineDropCount of [2, 4096]) {
+    it(`finds, wherever the engine's operations end, the state of a whole write (drops of ${maxInlineDropCount})`, async () => {
       for (const seed of [3, 7, 31, 127]) {
         const dice = new RaftLogDice(seed)
         const twin = new NaiveRaftLog()
         const engine = recordingEngine()
-        const log = await openKvRaftLog({ engine }, { inlineDropCountMax })
+        const log = await openKvRaftLog({ engine }, { maxInlineDropCount })
         /** The state of the log, by the number of engine operations after which it must be found. */
         const states: { readonly operationCount: number; readonly state: string[] }[] = []
         for (let step = 0; step < 60; step++) {
@@ -198,7 +198,7 @@ describe('opening', () => {
           const expected = states.findLast(({ operationCount }) => operationCount <= count)?.state ?? []
           for (const part of ['all', 'half'] as const) {
             const crashed = await replayed(engine.operations.slice(0, count), part)
-            const after = await openKvRaftLog({ engine: crashed }, { inlineDropCountMax })
+            const after = await openKvRaftLog({ engine: crashed }, { maxInlineDropCount })
             const where = `seed ${seed}, after ${count} operations, ${part} of the last`
             expect([where, ...(await describeRaftLog(after))]).toEqual([where, ...expected])
             // What opening finished is finished, and nothing of what was dropped is left.
@@ -250,7 +250,7 @@ describe('faults', () => {
     const engine = recordingEngine((operation) => {
       if (operation.type === 'deleteRange') throw new NoSpaceError('/disk')
     })
-    const log = await openKvRaftLog({ engine }, { inlineDropCountMax: 2 })
+    const log = await openKvRaftLog({ engine }, { maxInlineDropCount: 2 })
     await log.write([many(1, 1, 10)], unsynced)
     await log.write([{ type: 'compact', regionId: 1, index: 9 }], unsynced)
     expect([log.firstIndex(1), await log.entry(1, 9)]).toEqual([9, bytes('9')])

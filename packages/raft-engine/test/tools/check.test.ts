@@ -7,11 +7,11 @@ import {
   batchOffsets,
   contentsOf,
   damage,
+  directory,
   diskWith,
   entries,
   type FixtureFile,
   fileBytes,
-  folder,
   pathOf,
   put,
   writeFile,
@@ -23,7 +23,7 @@ const second: FixtureFile = { seq: 2, batches: [[entries(1, 4, 5)], [entries(2, 
 async function check(disk: Awaited<ReturnType<typeof diskWith>>) {
   const before = await contentsOf(disk)
   const watched = countingFileSystem(disk)
-  const report = await checkLog({ fileSystem: watched }, { paths: [folder] })
+  const report = await checkLog({ fileSystem: watched }, { paths: [directory] })
   // Whatever is wrong with a log, looking at it changes nothing.
   expect(await contentsOf(disk)).toEqual(before)
   const { counts } = watched
@@ -62,7 +62,7 @@ describe('a check', () => {
     const disk = await diskWith(first, second)
     const { totalBytes } = await checkLog(
       { fileSystem: disk },
-      { paths: [folder], onProgress: ({ doneBytes }) => void seen.push(doneBytes) },
+      { paths: [directory], onProgress: ({ doneBytes }) => void seen.push(doneBytes) },
     )
     expect(seen.at(-1)).toBe(totalBytes)
     expect(seen).toEqual(seen.toSorted((left, right) => left - right))
@@ -71,7 +71,7 @@ describe('a check', () => {
   it('can be called off', async () => {
     const disk = await diskWith(first, second)
     const reason = new Error('enough')
-    const work = checkLog({ fileSystem: disk }, { paths: [folder], signal: AbortSignal.abort(reason) })
+    const work = checkLog({ fileSystem: disk }, { paths: [directory], signal: AbortSignal.abort(reason) })
     await expect(work).rejects.toBe(reason)
   })
 
@@ -212,7 +212,7 @@ describe('a check', () => {
     const disk = await diskWith(first)
     await writeFile(disk, pathOf(second), Uint8Array.from([...fileBytes(second), ...tail]))
     const counting = countingFileSystem(disk)
-    const { findings } = await checkLog({ fileSystem: counting }, { paths: [folder] })
+    const { findings } = await checkLog({ fileSystem: counting }, { paths: [directory] })
     expect(findings).toMatchObject([{ severity: 'warning', code: 'tail' }])
     expect(counting.readBytes).toBeLessThan(2 * tail.length)
     expect(counting.counts.read).toBeLessThan(4000)
@@ -220,7 +220,7 @@ describe('a check', () => {
 
   it('has nothing to say of a folder without a log', async () => {
     const disk = await diskWith()
-    await expect(checkLog({ fileSystem: disk }, { paths: [folder] })).rejects.toThrow(RaftLogNotFoundError)
+    await expect(checkLog({ fileSystem: disk }, { paths: [directory] })).rejects.toThrow(RaftLogNotFoundError)
     await expect(checkLog({ fileSystem: disk }, { paths: ['/nowhere'] })).rejects.toMatchObject({
       code: 'FS_NOT_FOUND',
     })

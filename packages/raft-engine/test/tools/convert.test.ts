@@ -8,11 +8,11 @@ import { naiveBatch } from '../format/naive-batch.ts'
 import {
   contentsOf,
   damage,
+  directory,
   diskWith,
   entries,
   type FixtureFile,
   fileBytes,
-  folder,
   groupMark,
   pathOf,
   put,
@@ -29,19 +29,19 @@ const log: readonly FixtureFile[] = [
 const inVersion = (version: 1 | 2, files = log) => files.map((file): FixtureFile => ({ ...file, version }))
 
 async function convert(fileSystem: FileSystem, version: 1 | 2) {
-  return convertLog({ fileSystem }, { paths: [folder], target, version })
+  return convertLog({ fileSystem }, { paths: [directory], target, version })
 }
 
 describe('a conversion', () => {
   it('is refused while the source is locked', async () => {
     const disk = await diskWith(...log)
-    await writeFile(disk, `${folder}/LOCK`, new Uint8Array(0))
-    const lock = await disk.lock(`${folder}/LOCK`)
+    await writeFile(disk, `${directory}/LOCK`, new Uint8Array(0))
+    const lock = await disk.lock(`${directory}/LOCK`)
     await expect(convert(disk, 1)).rejects.toMatchObject({ code: 'FS_LOCKED' })
     expect(await disk.stat(`${target}.part`)).toBeUndefined()
     await lock.release()
     await convert(disk, 1)
-    await disk.lock(`${folder}/LOCK`)
+    await disk.lock(`${directory}/LOCK`)
   })
 
   it.each([
@@ -53,7 +53,7 @@ describe('a conversion', () => {
     const disk = await diskWith(...inVersion(from))
     const before = await contentsOf(disk)
     const report = await convert(disk, to)
-    const wanted = new Map(inVersion(to).map((file) => [pathOf(file).slice(folder.length + 1), fileBytes(file)]))
+    const wanted = new Map(inVersion(to).map((file) => [pathOf(file).slice(directory.length + 1), fileBytes(file)]))
     expect(await contentsOf(disk, target)).toEqual(wanted)
     expect(await contentsOf(disk)).toEqual(before)
     expect(report).toEqual({
@@ -69,7 +69,7 @@ describe('a conversion', () => {
   it('brings together files of both versions', async () => {
     const disk = await diskWith(...log.map((file, place): FixtureFile => ({ ...file, version: place === 1 ? 1 : 2 })))
     await convert(disk, 1)
-    const wanted = new Map(inVersion(1).map((file) => [pathOf(file).slice(folder.length + 1), fileBytes(file)]))
+    const wanted = new Map(inVersion(1).map((file) => [pathOf(file).slice(directory.length + 1), fileBytes(file)]))
     expect(await contentsOf(disk, target)).toEqual(wanted)
   })
 

@@ -3,10 +3,10 @@ import { type DumpOptions, type DumpRecord, dumpLog } from '../../src/tools/inde
 import {
   batchOffsets,
   damage,
+  directory,
   diskWith,
   entries,
   type FixtureFile,
-  folder,
   groupMark,
   pathOf,
   payload,
@@ -33,7 +33,7 @@ const rewrite: FixtureFile = {
 
 async function dump(disk: Awaited<ReturnType<typeof diskWith>>, options: Partial<DumpOptions> = {}) {
   const records: DumpRecord[] = []
-  for await (const record of dumpLog({ fileSystem: disk }, { paths: [folder], ...options })) records.push(record)
+  for await (const record of dumpLog({ fileSystem: disk }, { paths: [directory], ...options })) records.push(record)
   return records
 }
 

@@ -16,7 +16,7 @@ export interface FixtureFile {
   readonly tail?: Uint8Array
 }
 
-export const folder = '/log'
+export const directory = '/log'
 
 export function payload(regionId: number, index: number): Uint8Array {
   return new TextEncoder().encode(`entry ${index} of region ${regionId}`)
@@ -54,13 +54,13 @@ export function fileBytes({ seq, version = 2, batches, tail }: FixtureFile): Uin
 }
 
 export function pathOf({ queue = 'append', seq }: FixtureFile): string {
-  return `${folder}/${logFileName(queue, seq)}`
+  return `${directory}/${logFileName(queue, seq)}`
 }
 
 /** A disk with these files. All of them are durable. */
 export async function diskWith(...files: readonly FixtureFile[]): Promise<MemoryDisk> {
   const disk = createMemoryDisk({ random: seededRandom(1) })
-  await disk.createDirectory(folder)
+  await disk.createDirectory(directory)
   await disk.syncDirectory('/')
   for (const file of files) await writeFile(disk, pathOf(file), fileBytes(file))
   return disk
@@ -86,8 +86,8 @@ export async function readFile(fs: FileSystem, path: string): Promise<Uint8Array
   }
 }
 
-/** Names and contents of the files in a folder, without the lock file. */
-export async function contentsOf(fs: FileSystem, path = folder): Promise<Map<string, Uint8Array>> {
+/** Names and contents of the files in a directory, without the lock file. */
+export async function contentsOf(fs: FileSystem, path = directory): Promise<Map<string, Uint8Array>> {
   const contents = new Map<string, Uint8Array>()
   for (const { name } of await fs.list(path)) {
     if (name !== 'LOCK') contents.set(name, await readFile(fs, `${path}/${name}`))

@@ -17,11 +17,11 @@ import {
   batchOffsets,
   contentsOf,
   damage,
+  directory,
   diskWith,
   entries,
   type FixtureFile,
   fileBytes,
-  folder,
   pathOf,
   put,
   readFile,
@@ -35,7 +35,7 @@ const dropAll: Item = { type: 'compact', regionId: 1, index: Number.MAX_SAFE_INT
 
 async function plan(fileSystem: FileSystem, options: Partial<RepairPlanOptions> = {}) {
   const before = await contentsOf(fileSystem)
-  const planned = await planRepair({ fileSystem }, { paths: [folder], ...options })
+  const planned = await planRepair({ fileSystem }, { paths: [directory], ...options })
   expect(await contentsOf(fileSystem)).toEqual(before)
   return planned
 }
@@ -46,7 +46,7 @@ async function repair(fileSystem: FileSystem, options: Partial<RepairPlanOptions
 
 /** True when there is nothing wrong with the log but the normal traces of a crash. */
 async function isHealthy(fileSystem: FileSystem): Promise<boolean> {
-  const { findings } = await checkLog({ fileSystem }, { paths: [folder] })
+  const { findings } = await checkLog({ fileSystem }, { paths: [directory] })
   return findings.every(({ severity }) => severity === 'info')
 }
 
@@ -208,7 +208,7 @@ describe('a repair', () => {
     const disk = await diskWith(first)
     await writeFile(disk, pathOf(second), fileBytes(second).subarray(0, 150))
     const planned = await plan(disk)
-    const lock = await disk.lock(`${folder}/LOCK`)
+    const lock = await disk.lock(`${directory}/LOCK`)
     await expect(applyRepair({ fileSystem: disk }, planned)).rejects.toMatchObject({ code: 'FS_LOCKED' })
     await lock.release()
     await writeFile(disk, pathOf(second), fileBytes(second))
@@ -220,10 +220,7 @@ describe('a repair', () => {
     const disk = await diskWith(first, { ...second, seq: 3 })
     expect((await plan(disk)).setAside).toMatchObject([{ path: pathOf(first), seq: 1 }])
     const open = () =>
-      openRaftEngine(
-        { fileSystem: disk, clock: systemClock() },
-        { directory: folder, recoveryMode: 'absolute-consistency' },
-      )
+      openRaftEngine({ fileSystem: disk, clock: systemClock() }, { directory, recoveryMode: 'absolute-consistency' })
     await expect(open()).rejects.toThrow(RaftLogCorruptionError)
     expect(await repair(disk)).toEqual({ changed: [{ path: pathOf(first), backup: `${pathOf(first)}.bak` }] })
     expect(await readFile(disk, `${pathOf(first)}.bak`)).toEqual(fileBytes(first))
@@ -263,7 +260,7 @@ describe('a repair that is cut off', () => {
   it('leaves every file old or new, wherever the power goes, and is finished by the next', async () => {
     const mended = await whole()
     const counting = countingFileSystem((await tornLog()).disk)
-    const planned = await planRepair({ fileSystem: counting }, { paths: [folder] })
+    const planned = await planRepair({ fileSystem: counting }, { paths: [directory] })
     counting.reset()
     await applyRepair({ fileSystem: counting }, planned)
     const callCount = fileOperations.reduce((sum, operation) => sum + counting.counts[operation], 0)
@@ -275,7 +272,7 @@ describe('a repair that is cut off', () => {
           random: seededRandom(seed),
           rules: [{ on: fileOperations, nth, fault: { type: 'error', errno: 'EIO' } }],
         })
-        const plannedHere = await planRepair({ fileSystem: disk }, { paths: [folder] })
+        const plannedHere = await planRepair({ fileSystem: disk }, { paths: [directory] })
         await applyRepair({ fileSystem: broken }, plannedHere).catch(() => {})
         const after = disk.clonePowerCut(seededRandom(seed + nth))
         const contents = await contentsOf(after)

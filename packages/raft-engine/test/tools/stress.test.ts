@@ -20,7 +20,7 @@ describe('a stress', () => {
     const report = await stressRaftLog(
       { engine, clock, random },
       {
-        batchCountMax: 200,
+        maxBatchCount: 200,
         regionCount: 12,
         writerCount: 4,
         batchRegionCount: 3,
@@ -120,7 +120,7 @@ describe('a stress', () => {
     let writtenCount = 0
     const work = stressRaftLog(
       { engine: counting, clock, random: seededRandom(1) },
-      { writerCount: 4, regionCount: 8, batchRegionCount: 2, batchCountMax: 100 },
+      { writerCount: 4, regionCount: 8, batchRegionCount: 2, maxBatchCount: 100 },
     )
     const report = await clock.settle(work, 10_000)
     expect(writtenCount).toBe(100)

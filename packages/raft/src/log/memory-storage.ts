@@ -48,13 +48,13 @@ export class MemoryRaftStorage implements RaftStorage {
     return entry.term
   }
 
-  entries(from: LogIndex, to: LogIndex, bytesMax: number): readonly Entry[] {
+  entries(from: LogIndex, to: LogIndex, maxBytes: number): readonly Entry[] {
     checkArgument('from', from, is.anyNumber)
     checkArgument('to', to, is.anyNumber)
-    checkArgument('bytesMax', bytesMax, is.anyNumber)
+    checkArgument('maxBytes', maxBytes, is.anyNumber)
     if (from <= this.#prevIndex) throw new RaftCompactedError(from, this.firstIndex())
     if (to > this.lastIndex() + 1) throw new RaftUnavailableError(to - 1, this.lastIndex())
-    return limitEntries(this.#entries.slice(from - this.#prevIndex - 1, to - this.#prevIndex - 1), bytesMax)
+    return limitEntries(this.#entries.slice(from - this.#prevIndex - 1, to - this.#prevIndex - 1), maxBytes)
   }
 
   snapshot(): Snapshot {

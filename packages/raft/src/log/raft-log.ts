@@ -17,7 +17,7 @@ export interface RaftLogOptions {
   readonly storage: RaftStorage
   readonly logger: RaftLogger
   /** Limit of encoded bytes that are handed out to be applied and not applied yet. A single entry may be larger. */
-  readonly applyingBytesMax: number
+  readonly maxApplyingBytes: number
 }
 
 /**
@@ -28,18 +28,18 @@ export class RaftLog {
   readonly unstable: UnstableLog
   readonly #storage: RaftStorage
   readonly #logger: RaftLogger
-  readonly #applyingBytesMax: number
+  readonly #maxApplyingBytes: number
   #committed: LogIndex
   #applying: LogIndex
   #applied: LogIndex
   #applyingBytes = 0
   #isApplyingPaused = false
 
-  constructor({ storage, logger, applyingBytesMax }: RaftLogOptions) {
+  constructor({ storage, logger, maxApplyingBytes }: RaftLogOptions) {
     const before = storage.firstIndex() - 1
     this.#storage = storage
     this.#logger = logger
-    this.#applyingBytesMax = applyingBytesMax
+    this.#maxApplyingBytes = maxApplyingBytes
     this.#committed = before
     this.#applying = before
     this.#applied = before
@@ -107,28 +107,28 @@ export class RaftLog {
    * Entries from `index` to the end of the log, limited as in `slice`. Empty when `index` is beyond the end.
    * @throws RaftCompactedError
    */
-  entriesFrom(index: LogIndex, bytesMax: number): readonly Entry[] {
+  entriesFrom(index: LogIndex, maxBytes: number): readonly Entry[] {
     const { lastIndex } = this
-    return index > lastIndex ? [] : this.slice(index, lastIndex + 1, bytesMax)
+    return index > lastIndex ? [] : this.slice(index, lastIndex + 1, maxBytes)
   }
 
   /**
-   * The entries of `[from, to)` that fit into `bytesMax` together; the first is always included.
+   * The entries of `[from, to)` that fit into `maxBytes` together; the first is always included.
    * @throws RaftCompactedError, RaftUnavailableError
    */
-  slice(from: LogIndex, to: LogIndex, bytesMax: number): readonly Entry[] {
+  slice(from: LogIndex, to: LogIndex, maxBytes: number): readonly Entry[] {
     if (from >= to) return []
     if (from < this.firstIndex) throw new RaftCompactedError(from, this.firstIndex)
     assert(to <= this.lastIndex + 1, 'only entries that are in the log are read')
     const { offset } = this.unstable
-    if (from >= offset) return limitEntries(this.unstable.slice(from, to), bytesMax)
+    if (from >= offset) return limitEntries(this.unstable.slice(from, to), maxBytes)
     const stableTo = Math.min(to, offset)
-    const stable = this.#storage.entries(from, stableTo, bytesMax)
+    const stable = this.#storage.entries(from, stableTo, maxBytes)
     if (to <= offset || stable.length < stableTo - from) return stable
     const stableBytes = entriesBytes(stable)
-    if (stableBytes >= bytesMax) return stable
-    const unstable = limitEntries(this.unstable.slice(offset, to), bytesMax - stableBytes)
-    if (unstable.length === 1 && stableBytes + entriesBytes(unstable) > bytesMax) return stable
+    if (stableBytes >= maxBytes) return stable
+    const unstable = limitEntries(this.unstable.slice(offset, to), maxBytes - stableBytes)
+    if (unstable.length === 1 && stableBytes + entriesBytes(unstable) > maxBytes) return stable
     return [...stable, ...unstable]
   }
 
@@ -203,7 +203,7 @@ export class RaftLog {
     this.#applied = index
     this.#applying = Math.max(this.#applying, index)
     this.#applyingBytes = Math.max(0, this.#applyingBytes - bytes)
-    this.#isApplyingPaused = this.#applyingBytes >= this.#applyingBytesMax
+    this.#isApplyingPaused = this.#applyingBytes >= this.#maxApplyingBytes
   }
 
   /** Entries up to `index`, of `bytes` encoded bytes, have been handed out to be applied. */
@@ -212,7 +212,7 @@ export class RaftLog {
     this.#applying = index
     this.#applyingBytes += bytes
     // Pause also when only a part was handed out: the next entry did not fit into the room that is left.
-    this.#isApplyingPaused = this.#applyingBytes >= this.#applyingBytesMax || index < this.#maxAppliable(mayBeUnstable)
+    this.#isApplyingPaused = this.#applyingBytes >= this.#maxApplyingBytes || index < this.#maxAppliable(mayBeUnstable)
   }
 
   hasNextCommitted(mayBeUnstable: boolean): boolean {
@@ -223,8 +223,8 @@ export class RaftLog {
   /** Committed entries to apply next. `mayBeUnstable` includes entries that are not durable on this node yet. */
   nextCommitted(mayBeUnstable: boolean): readonly Entry[] {
     if (!this.hasNextCommitted(mayBeUnstable)) return []
-    const bytesMax = this.#applyingBytesMax - this.#applyingBytes
-    return this.slice(this.#applying + 1, this.#maxAppliable(mayBeUnstable) + 1, bytesMax)
+    const maxBytes = this.#maxApplyingBytes - this.#applyingBytes
+    return this.slice(this.#applying + 1, this.#maxAppliable(mayBeUnstable) + 1, maxBytes)
   }
 
   /** Replaces the whole log by a snapshot, which counts as committed. */

@@ -14,14 +14,14 @@ export class RaftMembershipError extends StrataError {
 export interface ChangerOptions {
   /** Last index of the log. A new member is first probed there. */
   readonly lastIndex: LogIndex
-  readonly inflightCountMax: number
-  readonly inflightBytesMax: number
+  readonly maxInflightCount: number
+  readonly maxInflightBytes: number
 }
 
 const changerOptionsCheck = is.object<ChangerOptions>({
   lastIndex: is.nonNegative,
-  inflightCountMax: is.nonNegative,
-  inflightBytesMax: is.nonNegative,
+  maxInflightCount: is.nonNegative,
+  maxInflightBytes: is.nonNegative,
 })
 const changesCheck = is.arrayOf(confChangeSingleCheck)
 
@@ -195,7 +195,7 @@ class Draft {
   }
 
   #addNew(id: NodeId, isLearner: boolean): void {
-    const { lastIndex, inflightCountMax, inflightBytesMax } = this.#options
+    const { lastIndex, maxInflightCount, maxInflightBytes } = this.#options
     this.#progress.set(
       id,
       new Progress({
@@ -204,7 +204,7 @@ class Draft {
         isLearner,
         // Gives a new member until the next quorum check to be heard from.
         isRecentlyActive: true,
-        inflights: new Inflights(inflightCountMax, inflightBytesMax),
+        inflights: new Inflights(maxInflightCount, maxInflightBytes),
       }),
     )
   }

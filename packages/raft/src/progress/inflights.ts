@@ -3,22 +3,22 @@ import { assert, checkArgument, is, type LogIndex } from '@stratakv/core'
 export const inflightsCheck = is.implementing('Inflights', 'add', 'freeTo')
 
 /**
- * The window of appends to a follower that are sent and not acknowledged, oldest first. It is full at `countMax` appends or once
- * they carry `bytesMax` bytes of payload. It allocates nothing before the first append.
+ * The window of appends to a follower that are sent and not acknowledged, oldest first. It is full at `maxCount` appends or once
+ * they carry `maxBytes` bytes of payload. It allocates nothing before the first append.
  */
 export class Inflights {
-  readonly #countMax: number
-  readonly #bytesMax: number
+  readonly #maxCount: number
+  readonly #maxBytes: number
   /** Two numbers for each append: its last index and its payload bytes. The first `#begin` numbers belong to acknowledged appends. */
   #items: number[] = []
   #begin = 0
   #bytes = 0
 
-  constructor(countMax: number, bytesMax: number = Number.POSITIVE_INFINITY) {
-    checkArgument('countMax', countMax, is.anyNumber)
-    checkArgument('bytesMax', bytesMax, is.anyNumber)
-    this.#countMax = countMax
-    this.#bytesMax = bytesMax
+  constructor(maxCount: number, maxBytes: number = Number.POSITIVE_INFINITY) {
+    checkArgument('maxCount', maxCount, is.anyNumber)
+    checkArgument('maxBytes', maxBytes, is.anyNumber)
+    this.#maxCount = maxCount
+    this.#maxBytes = maxBytes
   }
 
   get count(): number {
@@ -26,7 +26,7 @@ export class Inflights {
   }
 
   get isFull(): boolean {
-    return this.count >= this.#countMax || this.#bytes >= this.#bytesMax
+    return this.count >= this.#maxCount || this.#bytes >= this.#maxBytes
   }
 
   /** The window must not be full. `lastIndex` must not be lower than that of the append before. */
@@ -56,7 +56,7 @@ export class Inflights {
   }
 
   copy(): Inflights {
-    const copy = new Inflights(this.#countMax, this.#bytesMax)
+    const copy = new Inflights(this.#maxCount, this.#maxBytes)
     copy.#items = this.#items.slice(this.#begin)
     copy.#bytes = this.#bytes
     return copy

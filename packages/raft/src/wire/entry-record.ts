@@ -25,7 +25,7 @@ export function entryFromMessage(entry: eraftpb.Entry): Entry {
 const tags = { term: 0x10, index: 0x18, data: 0x22 } as const
 
 /** Size limit of `headOf`: three tags, two numbers of 8 bytes and a length of 5. */
-export const entryHeadBytesMax = 24
+export const maxEntryHeadBytes = 24
 
 /**
  * Encodes an entry for the log engine: eraftpb.Entry. The data of most entries already lies behind its head, because the entry was proposed
@@ -36,7 +36,7 @@ export function encodeEntry(entry: Entry): Uint8Array {
   return recordAround(entry) ?? eraftpb.Entry.encode(entryToMessage(entry))
 }
 
-/** Writes the head of a normal entry in front of its data. {@link entryHeadBytesMax} bytes there must be free for this. */
+/** Writes the head of a normal entry in front of its data. {@link maxEntryHeadBytes} bytes there must be free for this. */
 export function putEntryHead(data: Uint8Array, term: Term, index: LogIndex): void {
   checkBytes('data', data)
   checkArgument('term', term, is.anyNumber)

@@ -9,8 +9,8 @@ export {
   decodeEntry,
   encodeEntry,
   entryFromMessage,
-  entryHeadBytesMax,
   entryToMessage,
+  maxEntryHeadBytes,
   putEntryHead,
 } from './entry-record.ts'
 export { decodeMessage, encodeMessage, messageFromRecord, messageToRecord } from './message-record.ts'

@@ -145,7 +145,7 @@ export class Disk implements RaftStorage {
     return term
   }
 
-  entries(from: LogIndex, to: LogIndex, bytesMax: number): readonly Entry[] {
+  entries(from: LogIndex, to: LogIndex, maxBytes: number): readonly Entry[] {
     const { base, entries } = this.image
     if (from <= base.index) throw new RaftCompactedError(from, this.firstIndex())
     if (to > this.lastIndex() + 1) throw new RaftUnavailableError(to - 1, this.lastIndex())
@@ -154,7 +154,7 @@ export class Disk implements RaftStorage {
     for (let index = from; index < to; index++) {
       const entry = entries[index - base.index - 1]!
       bytes += entryBytes(entry)
-      if (taken.length > 0 && bytes > bytesMax) break
+      if (taken.length > 0 && bytes > maxBytes) break
       taken.push(entry)
     }
     return taken

@@ -15,7 +15,7 @@ describe('a group to which everything happens', () => {
         const simulation = new Simulation(kind, random)
         for (let step = 0; step < stepCount; step++) simulation.step()
         simulation.settle()
-        applied += simulation.appliedMax
+        applied += simulation.maxApplied
       })
       // A group that does nothing breaks no promise.
       expect(applied).toBeGreaterThan(0)

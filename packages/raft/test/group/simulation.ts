@@ -46,8 +46,8 @@ export class Simulation {
     for (const id of voters) this.#add(id, machine)
   }
 
-  get appliedMax(): LogIndex {
-    return this.#witness.appliedMax
+  get maxApplied(): LogIndex {
+    return this.#witness.maxApplied
   }
 
   /** Lets one random thing happen. */
@@ -220,7 +220,7 @@ export class Simulation {
 
   #read(host: Host): void {
     const key = `read ${++this.readCount}`
-    this.#reads.set(key, this.#witness.appliedMax)
+    this.#reads.set(key, this.#witness.maxApplied)
     this.#try(host, (node) => node.readIndex(new TextEncoder().encode(key)))
   }
 
@@ -289,11 +289,11 @@ function optionsBy(random: Random): Omit<RaftOptions, 'id'> {
     preVote,
     stepsDownOnRemoval: flag(),
     reportsCommit: flag(),
-    ...(flag() ? { messageBytesMax: limits[below(random, 3)]! } : {}),
-    ...(flag() ? { applyingBytesMax: 1 + below(random, 200) } : {}),
-    ...(flag() ? { uncommittedBytesMax: 1 + below(random, 300) } : {}),
-    ...(flag() ? { inflightCountMax: 1 + below(random, 4) } : {}),
-    ...(flag() ? { inflightBytesMax: 1 + below(random, 300) } : {}),
+    ...(flag() ? { maxMessageBytes: limits[below(random, 3)]! } : {}),
+    ...(flag() ? { maxApplyingBytes: 1 + below(random, 200) } : {}),
+    ...(flag() ? { maxUncommittedBytes: 1 + below(random, 300) } : {}),
+    ...(flag() ? { maxInflightCount: 1 + below(random, 4) } : {}),
+    ...(flag() ? { maxInflightBytes: 1 + below(random, 300) } : {}),
     tellsCommitLater: flag(),
     avoidsSplitVotes: preVote && flag(),
   }

@@ -25,8 +25,8 @@ export class Witness {
   readonly #commitOf = new Map<NodeId, LogIndex>()
   readonly #nodes: () => Iterable<Seen>
   /** Highest index that any node has applied. The client may have been told that this write took place. */
-  appliedMax: LogIndex = 0
-  commitMax: LogIndex = 0
+  maxApplied: LogIndex = 0
+  maxCommit: LogIndex = 0
 
   constructor(nodes: () => Iterable<Seen>) {
     this.#nodes = nodes
@@ -36,8 +36,8 @@ export class Witness {
   began(index: LogIndex, term: Term, digest: number): void {
     this.#commits.set(index, { entryTerm: term, leaderTerm: term })
     this.#applied.set(index, digest)
-    this.commitMax = index
-    this.appliedMax = index
+    this.maxCommit = index
+    this.maxApplied = index
   }
 
   /** To be called after each call to a node. */
@@ -76,7 +76,7 @@ export class Witness {
 
   /** Checks a node's new commit index against what leaders have committed. */
   learnt({ status: { id }, log }: Seen, commit: LogIndex): void {
-    assert(commit <= this.commitMax, `node ${id}: ${commit} is committed, which no leader has counted`)
+    assert(commit <= this.maxCommit, `node ${id}: ${commit} is committed, which no leader has counted`)
     for (let index = commit; index > log.base.index; index--) {
       const known = this.#commits.get(index)
       if (known === undefined) continue
@@ -89,9 +89,9 @@ export class Witness {
   applied(id: NodeId, index: LogIndex, digest: number): void {
     const known = this.#applied.get(index)
     assert(known === undefined || known === digest, `node ${id}: state machines differ at ${index}`)
-    assert(index <= this.commitMax, `node ${id}: applied ${index}, which is not committed`)
+    assert(index <= this.maxCommit, `node ${id}: applied ${index}, which is not committed`)
     this.#applied.set(index, digest)
-    this.appliedMax = Math.max(this.appliedMax, index)
+    this.maxApplied = Math.max(this.maxApplied, index)
   }
 
   /** Checks a message that leaves a node. What the message promises must be durable there. */
@@ -116,7 +116,7 @@ export class Witness {
   #counted(seen: Seen): void {
     const { status, log } = seen
     const { committed, term, membership, id } = status
-    if (committed <= this.commitMax) return
+    if (committed <= this.maxCommit) return
     // The host does not have these entries yet, so nobody can have been told of the commit.
     if (lastIndexOf(log) < committed) return
     const entryTerm = termAt(log, committed)!
@@ -129,11 +129,11 @@ export class Witness {
       voters.size === 0 || [...voters].filter((voter) => holders.has(voter)).length >= majorityOf(voters.size)
     const { incoming, outgoing } = membership.voters
     assert(has(incoming) && has(outgoing), `node ${id}: ${committed} is committed, and on no majority's disks`)
-    for (let index = this.commitMax + 1; index <= committed; index++) {
+    for (let index = this.maxCommit + 1; index <= committed; index++) {
       const at = termAt(log, index)
       if (at !== undefined) this.#commits.set(index, { entryTerm: at, leaderTerm: term })
     }
-    this.commitMax = committed
+    this.maxCommit = committed
     for (const other of this.#nodes()) {
       if (other.status.role !== 'leader' || other.status.term <= term) continue
       this.#hasCommitted(other, committed, { entryTerm, leaderTerm: term })

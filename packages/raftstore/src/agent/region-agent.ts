@@ -62,12 +62,12 @@ export interface RegionAgentOptions {
 }
 
 /** The reports of all regions are spread over the heartbeat's interval: in at most so many slices, of at least so many regions. */
-const heartbeatSlicesMax = 100
-const heartbeatSliceMin = 50
+const maxHeartbeatSlices = 100
+const minHeartbeatSlice = 50
 /** A new leader of the placement driver has the reports of all regions after this time, and not after a whole heartbeat interval. */
 const renewedHeartbeatMs = 1000
 /** Longest wait until a member can lead. The placement driver sends an order again after two seconds. */
-const catchUpMsMax = 1500
+const maxCatchUpMs = 1500
 /** How often to look whether it can. */
 const catchUpLookMs = 10
 /** A voter counts for the quorum after a conf change if it has responded within this time. */
@@ -160,7 +160,7 @@ export class RegionAgent {
     const { replicas } = this.#deps.store
     const ids = [...replicas.values()].map(({ regionId }) => regionId)
     // A few regions at a time, because all at once would block the event loop.
-    const sliceCount = Math.min(heartbeatSlicesMax, Math.max(1, Math.ceil(ids.length / heartbeatSliceMin)))
+    const sliceCount = Math.min(maxHeartbeatSlices, Math.max(1, Math.ceil(ids.length / minHeartbeatSlice)))
     const tellSlice = (slice: number): void => {
       this.#heartbeatTimer = this.#deps.clock.after(roundMs / sliceCount, () => {
         for (let at = slice; at < ids.length; at += sliceCount) {
@@ -273,7 +273,7 @@ export class RegionAgent {
       isMajority(after, ({ id }) => isExempt(id) || members.isHealthy(id, startedAt - responsiveMs))
     if (!hasQuorum()) for (const { id } of members.others) replica.sleep.rouseMember(id)
     while (!hasQuorum()) {
-      if (this.#isClosed || clock.now() >= startedAt + catchUpMsMax) {
+      if (this.#isClosed || clock.now() >= startedAt + maxCatchUpMs) {
         throw new PeerChangeError(region, 'the responsive voters would not be a quorum after the change')
       }
       await sleep(clock, catchUpLookMs)
@@ -284,7 +284,7 @@ export class RegionAgent {
   /** Transfers the leadership as soon as the member can take it. Gives up when that takes long: the order then comes again. */
   async #transferLeader(replica: Replica, to: PeerId): Promise<void> {
     const { clock } = this.#deps
-    const deadline = clock.now() + catchUpMsMax
+    const deadline = clock.now() + maxCatchUpMs
     // The leader may not have noticed yet that the member is back, because it sleeps, or its last message was lost.
     if (!isCloseBehind(replica, to)) replica.sleep.rouseMember(to)
     while (!isCloseBehind(replica, to)) {

@@ -11,7 +11,7 @@ export interface SplitScanOptions {
   readonly splitKeys: number
   readonly maxKeys: number
   /** `coprocessor.batch-split-limit`: a region is split at so many keys at most. */
-  readonly keysMax: number
+  readonly maxSplitKeyCount: number
 }
 
 export interface SplitScan {
@@ -81,9 +81,9 @@ function chosen(
     keyCount,
   }: { readonly cuts: readonly Cut[]; readonly sizeBytes: number; readonly keyCount: number },
   startKey: Uint8Array,
-  { maxBytes, splitBytes, maxKeys, splitKeys, keysMax }: SplitScanOptions,
+  { maxBytes, splitBytes, maxKeys, splitKeys, maxSplitKeyCount }: SplitScanOptions,
 ): Uint8Array[] {
-  const kept = cuts.slice(0, keysMax)
+  const kept = cuts.slice(0, maxSplitKeyCount)
   const last = kept.at(-1)
   // A short last piece stays with the piece before it.
   const isShort = (tail: number, size: number, max: number): boolean => tail + size < max
@@ -115,9 +115,9 @@ export async function middleKey(
   rest: () => Promise<void>,
 ): Promise<Uint8Array | undefined> {
   const none = Number.POSITIVE_INFINITY
-  const unlimited = { splitBytes: none, maxBytes: none, splitKeys: none, maxKeys: none, keysMax: 0 }
+  const unlimited = { splitBytes: none, maxBytes: none, splitKeys: none, maxKeys: none, maxSplitKeyCount: 0 }
   const { sizeBytes } = await scanForSplit(engine, region, unlimited, rest)
-  const halves = { ...unlimited, splitBytes: Math.max(1, Math.ceil(sizeBytes / 2)), maxBytes: 0, keysMax: 1 }
+  const halves = { ...unlimited, splitBytes: Math.max(1, Math.ceil(sizeBytes / 2)), maxBytes: 0, maxSplitKeyCount: 1 }
   return (await scanForSplit(engine, region, halves, rest)).splitKeys[0]
 }
 
@@ -141,5 +141,5 @@ export const splitScanOptionsCheck = is.object<SplitScanOptions>({
   maxBytes: is.nonNegative,
   splitKeys: is.nonNegative,
   maxKeys: is.nonNegative,
-  keysMax: is.nonNegative,
+  maxSplitKeyCount: is.nonNegative,
 })

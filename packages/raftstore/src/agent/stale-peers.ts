@@ -12,7 +12,7 @@ export interface StalePeersOptions {
   /** `raftstore.peer-stale-state-check-interval`. */
   readonly checkMs: number
   /** `raftstore.max-leader-missing-duration`: a replica without a leader for so long asks whether its peer is still a member. */
-  readonly leaderMissingMsMax: number
+  readonly maxLeaderMissingMs: number
 }
 
 /**
@@ -56,7 +56,7 @@ export class StalePeers {
     this.#leaderless = new Map(leaderless.map(({ regionId }) => [regionId, this.#leaderless.get(regionId) ?? now]))
     for (const replica of leaderless) replica.members.ask()
     for (const [regionId, since] of this.#leaderless) {
-      if (this.#isClosed || now - since < this.#options.leaderMissingMsMax) continue
+      if (this.#isClosed || now - since < this.#options.maxLeaderMissingMs) continue
       try {
         await this.#ask(regionId)
       } catch (error) {
@@ -75,5 +75,5 @@ export class StalePeers {
 
 export const stalePeersOptionsCheck = is.object<StalePeersOptions>({
   checkMs: is.nonNegative,
-  leaderMissingMsMax: is.nonNegative,
+  maxLeaderMissingMs: is.nonNegative,
 })

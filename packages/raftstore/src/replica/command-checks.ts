@@ -9,7 +9,7 @@ import { decodeCommand, encodeCommand } from '../wire/command-record.ts'
 
 export interface CommandLimits {
   /** `raftstore.raft-entry-max-size`. */
-  readonly entryBytesMax: number
+  readonly maxEntryBytes: number
   /** True when this store has a replica or a tombstone of the region. */
   readonly isKnownRegion: (id: RegionId) => boolean
 }
@@ -33,7 +33,7 @@ export function checkCommand(region: Region, command: RegionCommand, limits: Com
     if (limits.isKnownRegion(id)) throw new SplitError(region, `region ${id} exists already; check PD's id allocator`)
   }
   const { length } = encodeCommand(command)
-  if (length > limits.entryBytesMax) {
+  if (length > limits.maxEntryBytes) {
     throw new SplitError(region, `a split of ${length} bytes exceeds raftstore.raft-entry-max-size; use fewer keys`)
   }
 }

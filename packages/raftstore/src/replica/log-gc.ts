@@ -7,11 +7,11 @@ export interface LogGcOptions {
   /** `raftstore.raft-log-gc-threshold`: with fewer entries to drop, a leader does not propose to drop them. */
   readonly threshold: number
   /** `raftstore.raft-log-gc-count-limit`: half of a longer log is dropped, even if a follower lacks it. That follower gets a snapshot. */
-  readonly countMax: number
+  readonly maxCount: number
   /** `raftstore.raft-log-gc-size-limit`: the same limit in bytes. Only entries in memory count. */
-  readonly bytesMax: number
+  readonly maxBytes: number
   /** `raftstore.raft-log-reserve-max-ticks`: after this many rounds below `threshold` the entries are dropped anyway. */
-  readonly reserveRoundsMax: number
+  readonly maxReserveRounds: number
 }
 
 export interface LogGcState {
@@ -32,11 +32,11 @@ export interface LogGcState {
  */
 export function logGcIndex(state: LogGcState, options: LogGcOptions): LogIndex | undefined {
   const { firstIndex, lastIndex, applied, replicated } = state
-  const isTooLong = applied - firstIndex + 1 > options.countMax || state.cachedBytes > options.bytesMax
+  const isTooLong = applied - firstIndex + 1 > options.maxCount || state.cachedBytes > options.maxBytes
   let keepFrom: LogIndex
   if (isTooLong) keepFrom = Math.max(firstIndex + Math.floor((lastIndex - firstIndex) / 2), replicated)
   else if (replicated < firstIndex || lastIndex - firstIndex < 3) return undefined
-  else if (replicated - firstIndex < options.threshold && state.reservedRounds < options.reserveRoundsMax)
+  else if (replicated - firstIndex < options.threshold && state.reservedRounds < options.maxReserveRounds)
     return undefined
   else keepFrom = replicated
   // The last entry that all members have stays, because Raft asks for its term.
@@ -57,7 +57,7 @@ export function evictableIndex(applied: LogIndex, members: Iterable<Member>): Lo
 }
 
 /** With more entries in memory, applied ones are evicted at once, and not in the next round. */
-const cachedCountMax = 128
+const maxCachedCount = 128
 
 /** What the collector needs to know about its replica, as it is now. */
 export interface LogOwner {
@@ -87,7 +87,7 @@ export class LogCollector {
 
   /** To be called when entries are applied. Evicts early, because the garbage collector moves objects that live longer, which takes long. */
   applied(): void {
-    if (this.#replica.log.cachedCount > cachedCountMax) this.evict()
+    if (this.#replica.log.cachedCount > maxCachedCount) this.evict()
   }
 
   /** For a leader: the last entry to drop; `undefined` when it is not worth a command. */

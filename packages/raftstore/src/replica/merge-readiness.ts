@@ -9,9 +9,9 @@ import type { ReplicaLog } from './replica-log.ts'
 
 export interface MergeLimits {
   /** `raftstore.merge-max-log-gap`: how many entries a replica of the source may lack. */
-  readonly logGapMax: number
+  readonly maxLogGap: number
   /** `raftstore.raft-entry-max-size`: the entries that some replicas lack have to fit into one entry of the target. */
-  readonly entryBytesMax: number
+  readonly maxEntryBytes: number
 }
 
 export interface MergeFacts {
@@ -47,12 +47,12 @@ export function mergeMinIndex(facts: MergeFacts, limits: MergeLimits): LogIndex 
   // Such a snapshot could replace the source's data and log while the target takes them over.
   if (matched < facts.sentSnapshotIndex) refuse('a snapshot may be in flight')
   if (Math.min(allCommitted, matched) + 1 < log.firstIndex()) refuse('a replica is behind the start of the log')
-  if (lastIndex - matched > limits.logGapMax) refuse('a replica is too far behind')
-  if (lastIndex - allCommitted > 2 * limits.logGapMax) refuse('a replica is too far behind in what it has applied')
+  if (lastIndex - matched > limits.maxLogGap) refuse('a replica is too far behind')
+  if (lastIndex - allCommitted > 2 * limits.maxLogGap) refuse('a replica is too far behind in what it has applied')
   const entries = entriesBehind(log, Math.min(allCommitted, matched), lastIndex) ?? refuse('its log is being read')
   if (entries.some(changesRegion)) refuse('a command is under way')
   const bytes = entries.filter(({ index }) => index > matched).reduce((sum, entry) => sum + entryBytes(entry), 0)
-  if (bytes > limits.entryBytesMax * 0.9) refuse('the entries that a replica lacks are too large for one entry')
+  if (bytes > limits.maxEntryBytes * 0.9) refuse('the entries that a replica lacks are too large for one entry')
   return matched + 1
 }
 

@@ -11,7 +11,7 @@ export function newNode(
   { confChanges, random }: ReplicaDeps,
   options: ReplicaOptions,
 ): ReadyNumbersNode {
-  const { electionTicks, heartbeatTicks, messageBytesMax, inflightCountMax, applyingBytesMax } = options
+  const { electionTicks, heartbeatTicks, maxMessageBytes, maxInflightCount, maxApplyingBytes } = options
   return new ReadyNumbersNode(
     { storage, confChanges, random },
     {
@@ -20,9 +20,9 @@ export function newNode(
       needsSnapshot,
       electionTicks,
       heartbeatTicks,
-      messageBytesMax,
-      inflightCountMax,
-      applyingBytesMax,
+      maxMessageBytes,
+      maxInflightCount,
+      maxApplyingBytes,
       checkQuorum: true,
       preVote: true,
       stepsDownOnRemoval: true,

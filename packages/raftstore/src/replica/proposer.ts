@@ -35,8 +35,8 @@ export interface CommandRun {
   readonly known: readonly (RegionCommand | undefined)[]
 }
 
-/** Groups commands into runs, in their order. A run of several writes has no more than `bytesMax` bytes. */
-export function* runsOf(waiting: readonly WaitingCommand[], bytesMax: number): Iterable<CommandRun> {
+/** Groups commands into runs, in their order. A run of several writes has no more than `maxBytes` bytes. */
+export function* runsOf(waiting: readonly WaitingCommand[], maxBytes: number): Iterable<CommandRun> {
   const newRun = () => ({
     waiting: [] as WaitingCommand[],
     data: [] as Uint8Array[],
@@ -50,7 +50,7 @@ export function* runsOf(waiting: readonly WaitingCommand[], bytesMax: number): I
     const isWrite = body.type === 'write'
     const encoded = isWrite ? encodeWrite(epoch, body.changes) : undefined
     const data = encoded?.data ?? encodeCommand(one.command)
-    const fits = isWrite && isWrites && bytes + data.length <= bytesMax
+    const fits = isWrite && isWrites && bytes + data.length <= maxBytes
     if (run.data.length > 0 && !fits) {
       yield run
       run = newRun()
@@ -98,7 +98,7 @@ export interface ProposerDeps {
 
 export interface ProposerOptions {
   /** Size limit of the entries in one message, and so of the writes that are proposed together. */
-  readonly messageBytesMax: number
+  readonly maxMessageBytes: number
 }
 
 /**
@@ -107,7 +107,7 @@ export interface ProposerOptions {
  */
 export class Proposer {
   readonly #deps: ProposerDeps
-  readonly #messageBytesMax: number
+  readonly #maxMessageBytes: number
   /** Writes that wait for the next turn. */
   #waiting: WaitingCommand[] = []
   readonly #proposals = new Proposals()
@@ -115,9 +115,9 @@ export class Proposer {
   #prepareMergeIndex: LogIndex = 0
   #answeredIndex: LogIndex = 0
 
-  constructor(deps: ProposerDeps, { messageBytesMax }: ProposerOptions) {
+  constructor(deps: ProposerDeps, { maxMessageBytes }: ProposerOptions) {
     this.#deps = deps
-    this.#messageBytesMax = messageBytesMax
+    this.#maxMessageBytes = maxMessageBytes
   }
 
   /** Number of commands that are not applied yet. */
@@ -153,7 +153,7 @@ export class Proposer {
     this.#waiting = []
     let goneCount = 0
     try {
-      for (const run of runsOf(waiting, this.#messageBytesMax)) {
+      for (const run of runsOf(waiting, this.#maxMessageBytes)) {
         goneCount += run.waiting.length
         this.#propose(run)
       }
@@ -168,7 +168,7 @@ export class Proposer {
 
   /** Proposes a command whose outcome nobody waits for. The Raft of a follower forwards it to the leader. */
   suggest(command: RegionCommand): void {
-    const [run] = runsOf([{ command, settle() {} }], this.#messageBytesMax)
+    const [run] = runsOf([{ command, settle() {} }], this.#maxMessageBytes)
     this.#isTaken(run!)
   }
 

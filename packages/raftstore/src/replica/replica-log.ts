@@ -43,8 +43,8 @@ export class TermRuns {
   }
 }
 
-/** Reads entries `[from, to)` from the log engine, as many as `bytesMax` allows. */
-export type ReadEntries = (from: LogIndex, to: LogIndex, bytesMax: number) => MaybePromise<readonly Entry[]>
+/** Reads entries `[from, to)` from the log engine, as many as `maxBytes` allows. */
+export type ReadEntries = (from: LogIndex, to: LogIndex, maxBytes: number) => MaybePromise<readonly Entry[]>
 
 export interface ReplicaLogState {
   readonly hardState: HardState
@@ -121,16 +121,16 @@ export class ReplicaLog implements RaftStorage {
     return this.#terms.at(index)
   }
 
-  entries(from: LogIndex, to: LogIndex, bytesMax: number): readonly Entry[] {
+  entries(from: LogIndex, to: LogIndex, maxBytes: number): readonly Entry[] {
     if (from <= this.#truncated) throw new RaftCompactedError(from, this.firstIndex())
     if (to > this.#lastIndex + 1) throw new RaftUnavailableError(to - 1, this.#lastIndex)
     if (from >= this.#cacheFrom)
-      return limitEntries(this.#cache.slice(from - this.#cacheFrom, to - this.#cacheFrom), bytesMax)
+      return limitEntries(this.#cache.slice(from - this.#cacheFrom, to - this.#cacheFrom), maxBytes)
     const at = from - (this.#fetched[0]?.index ?? Number.POSITIVE_INFINITY)
     if (at >= 0 && at < this.#fetched.length) {
-      return limitEntries(this.#fetched.slice(at, at + to - from), bytesMax)
+      return limitEntries(this.#fetched.slice(at, at + to - from), maxBytes)
     }
-    return this.#fetch(from, Math.min(to, this.#cacheFrom), bytesMax)
+    return this.#fetch(from, Math.min(to, this.#cacheFrom), maxBytes)
   }
 
   snapshot(): Snapshot {
@@ -195,9 +195,9 @@ export class ReplicaLog implements RaftStorage {
     this.#terms.set(index, this.#terms.at(index - 1))
   }
 
-  #fetch(from: LogIndex, to: LogIndex, bytesMax: number): readonly Entry[] {
+  #fetch(from: LogIndex, to: LogIndex, maxBytes: number): readonly Entry[] {
     if (!this.#isFetching) {
-      const found = this.#deps.read(from, to, bytesMax)
+      const found = this.#deps.read(from, to, maxBytes)
       if (!isPromise(found)) return found
       this.#isFetching = true
       found.then(

@@ -83,11 +83,11 @@ export class ReplicaMembers {
    * True when the replica has heard from its leader lately. To know a leader is not enough: a learner never campaigns, and goes on to
    * believe in a leader that is gone. Leaders and sleeping replicas always answer true.
    */
-  hearsLeader(silenceMsMax: number): boolean {
+  hearsLeader(maxSilenceMs: number): boolean {
     const { isLeader, isAsleep, node } = this.#replica
     if (isLeader || isAsleep) return true
     const leader = this.byId(node.leader)
-    return leader !== undefined && this.#deps.clock.now() - this.#heard.lastAt(leader.id) <= silenceMsMax
+    return leader !== undefined && this.#deps.clock.now() - this.#heard.lastAt(leader.id) <= maxSilenceMs
   }
 
   /** Since when a member has been there without a break, as far as this replica has heard. */

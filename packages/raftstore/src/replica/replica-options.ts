@@ -73,11 +73,11 @@ export interface ReplicaOptions {
   /** `raftstore.raft-store-max-leader-lease`. Must be shorter than an election timeout by one tick or more. */
   readonly leaseMs: number
   /** `raftstore.raft-max-size-per-msg`. */
-  readonly messageBytesMax: number
+  readonly maxMessageBytes: number
   /** `raftstore.raft-max-inflight-msgs`. */
-  readonly inflightCountMax: number
+  readonly maxInflightCount: number
   /** Size limit of a region's committed entries that are being applied. */
-  readonly applyingBytesMax: number
+  readonly maxApplyingBytes: number
   readonly hibernation: HibernationOptions
 }
 

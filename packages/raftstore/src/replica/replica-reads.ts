@@ -49,7 +49,7 @@ export class ReplicaReads {
   readonly #deps: ReadDeps
   readonly #lease: Lease
   readonly #repeatTicks: number
-  readonly #followerWaitMsMax: number
+  readonly #maxFollowerWaitMs: number
   readonly #pending: PendingReads
   #ticks = 0
   /** Until when followers may serve reads that they have asked this leader about. */
@@ -68,7 +68,7 @@ export class ReplicaReads {
     this.#pending = new PendingReads(deps.random)
     this.#repeatTicks = heartbeatTicks
     // A follower that hears nothing for longer than this starts an election.
-    this.#followerWaitMsMax = leaseMs
+    this.#maxFollowerWaitMs = leaseMs
   }
 
   /** True when no read waits. */
@@ -191,7 +191,7 @@ export class ReplicaReads {
     const entries = [{ ...entry!, data: encodeReadAnswer({ id: question.id, refused }) }]
     const now = this.#deps.clock.now()
     // Twice the time after which followers give up, because they notice it only with a tick.
-    this.#followersReadUntil = now + 2 * this.#followerWaitMsMax
+    this.#followersReadUntil = now + 2 * this.#maxFollowerWaitMs
     const isLocal = this.isLocal(now)
     if (!isLocal || this.#lease.isEnding(now)) this.#askForLease()
     if (!isLocal) return { ...message, entries }
@@ -211,7 +211,7 @@ export class ReplicaReads {
     const { leadingTerm, regionId } = this.#replica
     // Reads of a leader that was deposed in this turn are left to `roleChanged`.
     if (leadingTerm !== undefined || this.#pending.isEmpty) return
-    this.#pending.failOlder(this.#deps.clock.now() - this.#followerWaitMsMax, () => {
+    this.#pending.failOlder(this.#deps.clock.now() - this.#maxFollowerWaitMs, () => {
       return new ReadIndexNotReadyError(regionId, 'the leader does not answer, or its entries do not arrive')
     })
     if (++this.#ticks % this.#repeatTicks !== 0) return

@@ -52,7 +52,7 @@ export function mayFollowerSleep(facts: FollowerFacts): boolean {
 export class Hibernation {
   readonly #options: HibernationOptions
   /** A leader asks the others to sleep after this many quiet ticks, which is an election timeout. */
-  readonly #quietTicksMin: number
+  readonly #minQuietTicks: number
   #quietTicks = 0
   #sleptTicks = 0
   #isAsleep = false
@@ -62,7 +62,7 @@ export class Hibernation {
 
   constructor(options: HibernationOptions, electionTicks: number) {
     this.#options = options
-    this.#quietTicksMin = electionTicks
+    this.#minQuietTicks = electionTicks
   }
 
   get isAsleep(): boolean {
@@ -89,7 +89,7 @@ export class Hibernation {
    */
   beQuiet(isSpeaking: boolean, mayAsk: () => boolean): boolean {
     if (!this.#options.isOn) return false
-    if (++this.#quietTicks < this.#quietTicksMin || isSpeaking) return false
+    if (++this.#quietTicks < this.#minQuietTicks || isSpeaking) return false
     this.#quietTicks = 0
     this.#agreed.clear()
     this.#isAsking = mayAsk()

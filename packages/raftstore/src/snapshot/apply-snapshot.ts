@@ -36,7 +36,7 @@ export interface ReplacedRegion {
 }
 
 /** Approximate size limit of one batch written to the engine. */
-const batchBytesMax = 1024 * 1024
+const maxBatchBytes = 1024 * 1024
 
 /**
  * Replaces the data and the log of a replica by a Raft snapshot. `before` is the region as this store knew it, if it did. Other stores have
@@ -132,7 +132,7 @@ async function writeData({ engine, spool }: ApplySnapshotDeps, name: SnapshotNam
       batch.push({ type: 'put', cf, key: dataKey(pair.key), value: pair.value })
       bytes += pairBytes(pair)
     }
-    if (bytes < batchBytesMax) continue
+    if (bytes < maxBatchBytes) continue
     await engine.write(batch, { sync: false })
     batch = []
     bytes = 0

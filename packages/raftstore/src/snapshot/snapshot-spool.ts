@@ -39,10 +39,10 @@ export class SnapshotSpool {
     this.#checksum = checksum
   }
 
-  /** Creates the folder, and removes files that were not complete when the store stopped. */
+  /** Creates the directory, and removes files that were not complete when the store stopped. */
   static async open(fileSystem: FileSystem, directory: string, checksum: Checksum): Promise<SnapshotSpool> {
     await fileSystem.createDirectory(directory)
-    // The folder's own name has to survive a power cut, or the files in it are lost.
+    // The directory's own name has to survive a power cut, or the files in it are lost.
     await fileSystem.syncDirectory(parentDirectory(directory))
     for (const { name } of await fileSystem.list(directory)) {
       if (name.endsWith('.incoming')) await fileSystem.remove(`${directory}/${name}`)

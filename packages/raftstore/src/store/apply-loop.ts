@@ -65,7 +65,7 @@ export interface ApplyLoopDeps {
 
 export interface ApplyLoopOptions {
   /** Approximate size limit of one batch written to the engine. */
-  readonly batchBytesMax: number
+  readonly maxBatchBytes: number
 }
 
 /**
@@ -83,7 +83,7 @@ export class ApplyLoop {
   readonly #targetOf: (regionId: RegionId) => MergeCandidate | undefined
   readonly #answersEarly: () => boolean
   readonly #onDeleted: ApplyLoopDeps['onDeleted']
-  readonly #batchBytesMax: number
+  readonly #maxBatchBytes: number
   readonly #onFailed: (error: Error) => void
   #queue: NumberedTask[] = []
   #decided: DecidedTask[] = []
@@ -101,7 +101,7 @@ export class ApplyLoop {
   #isRunning = false
   #batch: Promise<void> = Promise.resolve()
 
-  constructor(deps: ApplyLoopDeps, { batchBytesMax }: ApplyLoopOptions) {
+  constructor(deps: ApplyLoopDeps, { maxBatchBytes }: ApplyLoopOptions) {
     const { engine, confChanges, onFailed, onDeleted, targetOf, answersEarly } = deps
     this.#engine = engine
     this.#answersEarly = answersEarly
@@ -113,7 +113,7 @@ export class ApplyLoop {
     }
     this.#context = { confChanges, sourceOf, reserveSplit: deps.reserveSplit }
     this.#onFailed = onFailed
-    this.#batchBytesMax = batchBytesMax
+    this.#maxBatchBytes = maxBatchBytes
   }
 
   /**
@@ -133,7 +133,7 @@ export class ApplyLoop {
 
   /** True when the next batch should be written now: it is full, or somebody waits for one of its entries. */
   get isUrgent(): boolean {
-    return this.#isUrgent || this.#decidedBytes >= this.#batchBytesMax
+    return this.#isUrgent || this.#decidedBytes >= this.#maxBatchBytes
   }
 
   /** Gives the engine what is decided by now. */
@@ -202,7 +202,7 @@ export class ApplyLoop {
   /** Decides tasks until the next batch is full. */
   #decide(): void {
     try {
-      while (this.#queue.length > 0 && this.#decidedBytes < this.#batchBytesMax) this.#decideNext()
+      while (this.#queue.length > 0 && this.#decidedBytes < this.#maxBatchBytes) this.#decideNext()
     } catch (error) {
       this.#fail(error as Error)
     }
@@ -219,7 +219,7 @@ export class ApplyLoop {
       this.#decidedBytes += entry.data.length
       this.#isUrgent ||= !isEarly || !isPlainWrite(result)
       decided.push(result)
-      if (isLastOfBatch(result) || this.#decidedBytes >= this.#batchBytesMax) break
+      if (isLastOfBatch(result) || this.#decidedBytes >= this.#maxBatchBytes) break
     }
     if (target.isMerged || decided.length === entries.length) this.#queue.shift()
     else this.#queue[0] = { target, number, entries: entries.slice(decided.length) }

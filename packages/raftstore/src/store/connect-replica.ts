@@ -72,11 +72,11 @@ export function connectReplica(
       confChanges: eraftConfChanges,
       proposeWaits,
       limits: {
-        entryBytesMax: options.merge.entryBytesMax,
+        maxEntryBytes: options.merge.maxEntryBytes,
         isKnownRegion: (regionId) => (replicas.occupant(regionId) ?? replicas.tombstone(regionId)) !== undefined,
       },
-      readEntries: (from, to, bytesMax) =>
-        chain(logEngine.entries(id, from, to, { bytesMax }), (records) => records.map(decodeEntry)),
+      readEntries: (from, to, maxBytes) =>
+        chain(logEngine.entries(id, from, to, { maxBytes }), (records) => records.map(decodeEntry)),
       onFailed,
       onWork: () => turns.mark(replica),
       onApplied: (entries) => onApplied(replica, entries),
@@ -91,7 +91,7 @@ export function connectReplica(
         else observers.tell((observer) => observer.onEndLeading?.(region))
       },
       beforeHandOver: () =>
-        observers.beforeHandOver(replica.region, (changes) => writeTo(replica, changes, options.merge.entryBytesMax)),
+        observers.beforeHandOver(replica.region, (changes) => writeTo(replica, changes, options.merge.maxEntryBytes)),
       onHandOverEnd: () => observers.tell((observer) => observer.onHandOverEnd?.(replica.region)),
       wantSnapshot: (atLeast) => snapshots.want(replica.region, atLeast),
     },
@@ -101,9 +101,9 @@ export function connectReplica(
 }
 
 /** For observers, which also write when the disk is nearly full: a region that they hold back could not leave the store. */
-async function writeTo(replica: Replica, changes: readonly Modify[], writeBytesMax: number): Promise<void> {
+async function writeTo(replica: Replica, changes: readonly Modify[], maxWriteBytes: number): Promise<void> {
   const { epoch, id } = replica.region
   const writeBytes = changesBytes(changes)
-  if (writeBytes > writeBytesMax) throw new RaftEntryTooLargeError(id, writeBytes, writeBytesMax)
+  if (writeBytes > maxWriteBytes) throw new RaftEntryTooLargeError(id, writeBytes, maxWriteBytes)
   await replica.propose({ epoch, body: { type: 'write', changes } })
 }

@@ -10,9 +10,9 @@ export interface ReadSource {
 
 // Less is no news in the 10 s between two heartbeats, and 1000 regions are enough to find out what makes a store busy. The numbers are TiKV's
 // (tikv v6.1.0 components/raftstore/src/store/worker/pd.rs).
-const bytesMin = 80 * 1024
-const keysMin = 1280
-const regionsMax = 1000
+const minBytes = 80 * 1024
+const minKeys = 1280
+const maxRegions = 1000
 
 /** Finds the regions that a store reads most, whether it leads them or not. */
 export class HotReads {
@@ -27,8 +27,8 @@ export class HotReads {
       if (before.keysRead === keysRead) continue
       this.#before.set(replica, { bytesRead, keysRead })
       const reads = { regionId, bytesRead: bytesRead - before.bytesRead, keysRead: keysRead - before.keysRead }
-      if (reads.bytesRead >= bytesMin || reads.keysRead >= keysMin) hot.push(reads)
+      if (reads.bytesRead >= minBytes || reads.keysRead >= minKeys) hot.push(reads)
     }
-    return hot.sort((left, right) => right.bytesRead - left.bytesRead).slice(0, regionsMax)
+    return hot.sort((left, right) => right.bytesRead - left.bytesRead).slice(0, maxRegions)
   }
 }

@@ -7,7 +7,7 @@ const lookMs = 10
 /** Clients have found a store again when it has been back for this long, ms. */
 const steadyMs = 10_000
 /** A successor that lacks no more entries than this can lead soon: they go to it in a message or two. */
-const closeCountMax = 1000
+const maxCloseCount = 1000
 
 /**
  * Offers the leadership of each region that is led here to a voter on another store. Resolves when no region is left that could be offered, or
@@ -52,7 +52,7 @@ function successorOf(replica: Replica, now: Instant, turn: number): PeerId | und
   const voters = region.peers
     .filter(({ id, role }) => role === 'voter' && id !== meta.id && follows(replica, id))
     .map(({ id }) => ({ id, since: replica.members.heardSince(id), match: node.progress.get(id)!.match }))
-  const close = voters.filter(({ match }) => node.lastIndex - match <= closeCountMax)
+  const close = voters.filter(({ match }) => node.lastIndex - match <= maxCloseCount)
   const steady = close.filter(({ since }) => now - since >= steadyMs)
   if (steady.length > 0) return steady[turn % steady.length]!.id
   if (close.length > 0) return close.sort((left, right) => left.since - right.since)[0]!.id
@@ -65,7 +65,7 @@ function successorOf(replica: Replica, now: Instant, turn: number): PeerId | und
  */
 export function isCloseBehind(replica: Replica, id: PeerId): boolean {
   const { node } = replica
-  return follows(replica, id) && node.lastIndex - node.progress.get(id)!.match <= closeCountMax
+  return follows(replica, id) && node.lastIndex - node.progress.get(id)!.match <= maxCloseCount
 }
 
 /**

@@ -19,7 +19,7 @@ export interface LogWriterEvents {
 }
 
 /** Log engines reject writes above 1 GiB, and that much can pile up behind a slow disk. */
-const writeBytesMax = 256 * 1024 * 1024
+const maxWriteBytes = 256 * 1024 * 1024
 
 interface Batch {
   readonly changes: RaftLogChange[]
@@ -77,7 +77,7 @@ export class LogWriter {
   add(changes: readonly RaftLogChange[], durable: () => void): void {
     const batch = this.#next
     // Only here can a write be cut: the entries of a region and its Raft state must be written atomically.
-    if (batch.bytes >= writeBytesMax) {
+    if (batch.bytes >= maxWriteBytes) {
       batch.cuts.push(batch.changes.length)
       batch.bytes = 0
     }

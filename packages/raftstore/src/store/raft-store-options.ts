@@ -24,7 +24,7 @@ export interface RaftStoreDeps {
   readonly clock: Clock
   readonly random: Random
   readonly checksum: Checksum
-  /** Keeps received Raft snapshots, in the folder `snapshotDirectory`. */
+  /** Keeps received Raft snapshots, in the directory `snapshotDirectory`. */
   readonly fileSystem: FileSystem
   /**
    * True when writes may be answered before the engine has them. Default: always. If the engine then fails to take a write, the region
@@ -58,7 +58,7 @@ export interface RaftStoreOptions extends ReplicaOptions {
   /** `raftstore.store-io-pool-size`: how many writes of the log may be under way at once. With 0 the store takes no turn during a write. */
   readonly storeIoPoolSize: number
   /** Approximate size limit of one batch that the apply loop writes to the engine. */
-  readonly applyBatchBytesMax: number
+  readonly maxApplyBatchBytes: number
   /** How long answered writes gather before the engine gets them, while no read waits for them. */
   readonly applyDelayMs: number
   /** `raftstore.consistency-check-interval`: how often the replicas of one region that is led here are compared; 0 = never. */
@@ -67,7 +67,7 @@ export interface RaftStoreOptions extends ReplicaOptions {
   readonly logCompactSyncMs: number
   /** `raftstore.raft-engine-purge-interval`: how often the log engine frees disk space. */
   readonly logPurgeMs: number
-  /** A folder that only this store uses. It is created when it is missing. */
+  /** A directory that only this store uses. It is created when it is missing. */
   readonly snapshotDirectory: string
   /** Approximate size limit of a chunk of a Raft snapshot. */
   readonly snapshotChunkBytes: number
@@ -81,19 +81,19 @@ export const defaultRaftStoreOptions: Omit<RaftStoreOptions, 'storeId' | 'snapsh
   electionTicks: 10,
   heartbeatTicks: 2,
   leaseMs: 9000,
-  messageBytesMax: MiB(1),
-  inflightCountMax: 256,
-  applyingBytesMax: MiB(16),
+  maxMessageBytes: MiB(1),
+  maxInflightCount: 256,
+  maxApplyingBytes: MiB(16),
   hibernation: { isOn: true, staleCheckTicks: 300 },
   storeIoPoolSize: 1,
-  applyBatchBytesMax: MiB(1),
+  maxApplyBatchBytes: MiB(1),
   // So the engine gets at most a few hundred batches a second, and not one for each write of the log.
   applyDelayMs: 5,
   consistencyCheckMs: 0,
   logCompactSyncMs: 2000,
   logPurgeMs: 10_000,
-  logGc: { intervalMs: 3000, threshold: 50, countMax: 73_728, bytesMax: MiB(72), reserveRoundsMax: 6 },
-  merge: { checkMs: 2000, logGapMax: 10, entryBytesMax: MiB(8) },
+  logGc: { intervalMs: 3000, threshold: 50, maxCount: 73_728, maxBytes: MiB(72), maxReserveRounds: 6 },
+  merge: { checkMs: 2000, maxLogGap: 10, maxEntryBytes: MiB(8) },
   snapshotChunkBytes: KiB(512),
 }
 
@@ -112,16 +112,16 @@ export const raftStoreDepsCheck = is.object<RaftStoreDeps>({
 export const raftStoreOptionsCheck = is.object<RaftStoreOptions>({
   logGc: is.object({
     threshold: is.nonNegative,
-    countMax: is.nonNegative,
-    bytesMax: is.nonNegative,
-    reserveRoundsMax: is.nonNegative,
+    maxCount: is.nonNegative,
+    maxBytes: is.nonNegative,
+    maxReserveRounds: is.nonNegative,
     intervalMs: is.nonNegative,
   }),
-  merge: is.object({ logGapMax: is.nonNegative, entryBytesMax: is.nonNegative, checkMs: is.nonNegative }),
+  merge: is.object({ maxLogGap: is.nonNegative, maxEntryBytes: is.nonNegative, checkMs: is.nonNegative }),
   storeId: is.nonNegative,
   baseTickMs: is.number(1),
   storeIoPoolSize: is.nonNegative,
-  applyBatchBytesMax: is.number(1),
+  maxApplyBatchBytes: is.number(1),
   applyDelayMs: is.nonNegative,
   consistencyCheckMs: is.nonNegative,
   logCompactSyncMs: is.nonNegative,
@@ -131,8 +131,8 @@ export const raftStoreOptionsCheck = is.object<RaftStoreOptions>({
   electionTicks: is.nonNegative,
   heartbeatTicks: is.nonNegative,
   leaseMs: is.nonNegative,
-  messageBytesMax: is.nonNegative,
-  inflightCountMax: is.nonNegative,
-  applyingBytesMax: is.nonNegative,
+  maxMessageBytes: is.nonNegative,
+  maxInflightCount: is.nonNegative,
+  maxApplyingBytes: is.nonNegative,
   hibernation: hibernationOptionsCheck,
 })

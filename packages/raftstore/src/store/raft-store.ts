@@ -135,7 +135,7 @@ export class RaftStore {
         onDeleted: (region, keyCount) => this.#space.deleted(region, keyCount),
         answersEarly: () => !this.#applyPace.hasReaders && (deps.mayAnswerEarly?.() ?? true),
       },
-      { batchBytesMax: options.applyBatchBytesMax },
+      { maxBatchBytes: options.maxApplyBatchBytes },
     )
     const soon = deps.schedule ?? queueMicrotask
     const schedule = (run: () => void) => soon(() => this.#orFail(run))

@@ -17,7 +17,7 @@ export interface Tombstone {
  * Votes are kept for this many regions, some hundred bytes each. The leaders of further ones are elected later. One split can make hundreds of
  * regions: tools that load data and TiDB cut a table into as many in advance.
  */
-const earlyVoteCountMax = 4096
+const maxEarlyVoteCount = 4096
 
 /**
  * Everything that a store knows about its replicas: the live ones, those that are being created or removed, and the tombstones of those
@@ -55,16 +55,16 @@ export class ReplicaTable {
   }
 
   /**
-   * Up to `countMax` regions before `region`, the nearest first. A client that asks with an old epoch needs them: a region that is split
+   * Up to `maxCount` regions before `region`, the nearest first. A client that asks with an old epoch needs them: a region that is split
    * keeps its last piece, and the other pieces lie before it.
    */
-  before({ startKey }: Pick<Region, 'startKey'>, countMax: number): Region[] {
+  before({ startKey }: Pick<Region, 'startKey'>, maxCount: number): Region[] {
     const ordered = this.#inOrder()
     const upTo = countUpTo(ordered, startKey)
     const last = ordered[upTo - 1]
     const end = last !== undefined && compareBytes(last.region.startKey, startKey) === 0 ? upTo - 1 : upTo
     return ordered
-      .slice(Math.max(0, end - countMax), end)
+      .slice(Math.max(0, end - maxCount), end)
       .reverse()
       .map(({ region }) => region)
   }
@@ -150,7 +150,7 @@ export class ReplicaTable {
     if (type !== 'vote' && type !== 'pre-vote') return
     this.#earlyVotes.delete(message.regionId)
     this.#earlyVotes.set(message.regionId, message)
-    if (this.#earlyVotes.size > earlyVoteCountMax) this.#earlyVotes.delete(this.#earlyVotes.keys().next().value!)
+    if (this.#earlyVotes.size > maxEarlyVoteCount) this.#earlyVotes.delete(this.#earlyVotes.keys().next().value!)
   }
 
   takeEarlyVote(regionId: RegionId): PeerMessage | undefined {

@@ -3,7 +3,7 @@ import type { Instant, RegionId } from '@stratakv/core'
 /** Replicas that may have their ticks in the same moment. Heartbeats to a hundred regions take a few milliseconds of the event loop. */
 const replicasPerSlot = 100
 /** With more slots, the timer would cost more than it evens out. */
-const slotCountMax = 16
+const maxSlotCount = 16
 
 /**
  * Spreads the ticks of many replicas over the time between two ticks. If all of them had their ticks at once, a store with thousands of regions
@@ -48,7 +48,7 @@ export class TickSlots {
    */
   spread(replicaCount: number, now: Instant): void {
     let slotCount = 1
-    while (slotCount < slotCountMax && replicaCount >= 2 * slotCount * replicasPerSlot) slotCount *= 2
+    while (slotCount < maxSlotCount && replicaCount >= 2 * slotCount * replicasPerSlot) slotCount *= 2
     if (slotCount <= this.#tickedAt.length) return
     this.#tickedAt = Array.from({ length: slotCount }, (_, slot) => now + (slot * this.#tickMs) / slotCount)
   }

@@ -1,6 +1,6 @@
 import type { KeyChange, Modify, RegionEpoch } from '@stratakv/core'
 import { encodeWith } from '@stratakv/proto'
-import { entryHeadBytesMax } from '@stratakv/raft/wire'
+import { maxEntryHeadBytes } from '@stratakv/raft/wire'
 import type { RegionCommand } from '../command/region-command.ts'
 
 /** Tags of raft_cmdpb and metapb: the field number times 8, and the kind of its value. Each is a single byte. */
@@ -14,7 +14,7 @@ const tags = {
 
 const cmdTypes = { put: 3, delete: 4 } as const
 
-const entryHeadRoom = new Uint8Array(entryHeadBytesMax)
+const entryHeadRoom = new Uint8Array(maxEntryHeadBytes)
 
 /** A command with the bytes that stand for it in the log. */
 export interface EncodedCommand {

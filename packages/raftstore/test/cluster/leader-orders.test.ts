@@ -25,8 +25,8 @@ it('an order to give the leadership to a store that is just back is carried out 
           peerDownMs: far,
           splitCheckMs: far,
           splitCheckDiffBytes: far,
-          stalePeers: { checkMs: far, leaderMissingMsMax: far },
-          split: { splitBytes: far, maxBytes: far, splitKeys: far, maxKeys: far, keysMax: 1 },
+          stalePeers: { checkMs: far, maxLeaderMissingMs: far },
+          split: { splitBytes: far, maxBytes: far, splitKeys: far, maxKeys: far, maxSplitKeyCount: 1 },
         },
       ),
   )

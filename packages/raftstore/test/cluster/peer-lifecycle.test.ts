@@ -8,7 +8,7 @@ import { decodeApplyState, decodeRegionRecord, encodeRaftState, raftStateKey } f
 import { electionMs, learner, Scenario } from './scenario.ts'
 
 /** Log GC would turn the appends that these tests wait for into snapshots. */
-const options = { logGc: { intervalMs: 1e9, threshold: 50, countMax: 1e4, bytesMax: 1e6, reserveRoundsMax: 6 } }
+const options = { logGc: { intervalMs: 1e9, threshold: 50, maxCount: 1e4, maxBytes: 1e6, maxReserveRounds: 6 } }
 
 async function stateOn4(s: Scenario, regionId = 1) {
   const record = await s.on(4).engines.engine.get('raft', regionStateKey(regionId))
@@ -408,7 +408,7 @@ describe('a removed peer', () => {
     await s.end()
   })
 
-  async function checkStalePeers(s: Scenario, leaderMissingMsMax: number) {
+  async function checkStalePeers(s: Scenario, maxLeaderMissingMs: number) {
     const placementDriver = { regionById: async () => undefined }
     const stalePeers = new StalePeers(
       {
@@ -417,7 +417,7 @@ describe('a removed peer', () => {
         clock: s.cluster.clock,
         onError: (error) => expect.unreachable(error.message),
       },
-      { checkMs: electionMs, leaderMissingMsMax },
+      { checkMs: electionMs, maxLeaderMissingMs },
     )
     expect(s.replica(4)).toBeDefined()
     s.heal()
@@ -464,7 +464,7 @@ describe('a removed peer', () => {
     await s.run()
     await s.merge()
     await s.run()
-    await s.cluster.startStore(4, { merge: { checkMs: 1e9, logGapMax: 10, entryBytesMax: 65_536 } })
+    await s.cluster.startStore(4, { merge: { checkMs: 1e9, maxLogGap: 10, maxEntryBytes: 65_536 } })
     s.replica(4)!.members.ask()
     const held = s.holdSnapshots(4, 2)
     await s.add(learner(204), 2)

@@ -33,8 +33,8 @@ beforeEach(async () => {
           peerDownMs,
           splitCheckMs: far,
           splitCheckDiffBytes: far,
-          stalePeers: { checkMs: far, leaderMissingMsMax: far },
-          split: { splitBytes: far, maxBytes: far, splitKeys: far, maxKeys: far, keysMax: 1 },
+          stalePeers: { checkMs: far, maxLeaderMissingMs: far },
+          split: { splitBytes: far, maxBytes: far, splitKeys: far, maxKeys: far, maxSplitKeyCount: 1 },
         },
       ),
   )

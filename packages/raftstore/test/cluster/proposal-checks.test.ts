@@ -83,8 +83,8 @@ function connectPd(s: Scenario) {
       peerDownMs: far,
       splitCheckMs: far,
       splitCheckDiffBytes: far,
-      stalePeers: { checkMs: far, leaderMissingMsMax: far },
-      split: { splitBytes: far, maxBytes: far, splitKeys: far, maxKeys: far, keysMax: 1 },
+      stalePeers: { checkMs: far, maxLeaderMissingMs: far },
+      split: { splitBytes: far, maxBytes: far, splitKeys: far, maxKeys: far, maxSplitKeyCount: 1 },
     },
   )
   async function isApplied(...changes: PeerChange[]): Promise<boolean> {
@@ -148,7 +148,7 @@ it('the first heartbeat after a split reports a peer that does not exist yet as 
 })
 
 describe('a merge', () => {
-  const options = { logGc: { intervalMs: far, threshold: 50, countMax: far, bytesMax: far, reserveRoundsMax: 6 } }
+  const options = { logGc: { intervalMs: far, threshold: 50, maxCount: far, maxBytes: far, maxReserveRounds: 6 } }
 
   it('is rejected while a snapshot that is ahead of a follower is in flight', async () => {
     const s = await Scenario.start({ options })

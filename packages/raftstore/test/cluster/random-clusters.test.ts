@@ -24,15 +24,15 @@ describe('clusters in which everything goes wrong', () => {
         options: {
           storeIoPoolSize: below(dice, 3),
           // Replicas that lag far behind are what merges have to mind.
-          merge: { checkMs: 100, logGapMax: 500, entryBytesMax: 1024 * 1024 },
+          merge: { checkMs: 100, maxLogGap: 500, maxEntryBytes: 1024 * 1024 },
           hibernation: { isOn: below(dice, 2) === 0, staleCheckTicks: 2 * electionTicks },
           logGc: {
             intervalMs: 200,
             threshold: 10,
             // Who was away gets a snapshot, or the log.
-            countMax: below(dice, 2) === 0 ? 60 : 5_000,
-            bytesMax: 1024 * 1024,
-            reserveRoundsMax: 3,
+            maxCount: below(dice, 2) === 0 ? 60 : 5_000,
+            maxBytes: 1024 * 1024,
+            maxReserveRounds: 3,
           },
         },
       })

@@ -59,8 +59,8 @@ async function startCluster(placement: Partial<PlacementConfig> = {}, { heartbea
           peerDownMs: 600_000,
           splitCheckMs: 1_000,
           splitCheckDiffBytes: 1024,
-          stalePeers: { checkMs: 5_000, leaderMissingMsMax: 20_000 },
-          split: { splitBytes: 8_192, maxBytes: 12_288, splitKeys: 1_000, maxKeys: 1_500, keysMax: 10 },
+          stalePeers: { checkMs: 5_000, maxLeaderMissingMs: 20_000 },
+          split: { splitBytes: 8_192, maxBytes: 12_288, splitKeys: 1_000, maxKeys: 1_500, maxSplitKeyCount: 10 },
         },
       ),
     )

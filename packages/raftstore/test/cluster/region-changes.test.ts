@@ -177,7 +177,7 @@ describe('a follower that was away for longer than the log reaches back', () => 
   it('is brought up by a snapshot, whatever of it is cut off', async () => {
     const cluster = await SimulatedCluster.start(seededRandom(1), {
       storeCount: 3,
-      options: { logGc: { intervalMs: 100, threshold: 5, countMax: 20, bytesMax: 1024 * 1024, reserveRoundsMax: 2 } },
+      options: { logGc: { intervalMs: 100, threshold: 5, maxCount: 20, maxBytes: 1024 * 1024, maxReserveRounds: 2 } },
     })
     await cluster.clock.advance(2 * electionMs)
     const away = [1, 2, 3].find((id) => id !== cluster.leaderOf(1)!.store.id)!

@@ -272,7 +272,7 @@ describe('two neighbouring regions', () => {
     const { clock } = cluster
     const stalePeers = new StalePeers(
       { store, placementDriver, clock, onError: (error) => errors.push(error) },
-      { checkMs: electionMs, leaderMissingMsMax: 3 * electionMs },
+      { checkMs: electionMs, maxLeaderMissingMs: 3 * electionMs },
     )
     await clock.advance(8 * electionMs)
     expect(regionOn(cluster, 4, source)).toBeUndefined()
@@ -286,7 +286,7 @@ describe('two neighbouring regions', () => {
     const cluster = await startMergedWithout4()
     await cluster.crashStore(4)
     // It hears that its region was merged, and does not come to ending it.
-    await cluster.startStore(4, { merge: { checkMs: 1e9, logGapMax: 10, entryBytesMax: 64 * 1024 } })
+    await cluster.startStore(4, { merge: { checkMs: 1e9, maxLogGap: 10, maxEntryBytes: 64 * 1024 } })
     const { store } = cluster.leaderOf(target)!
     await cluster.clock.advance(4 * electionMs)
     expect(cluster.store(4)!.store.replicas.get(source)?.knownMergedInto).toMatchObject({ id: target })

@@ -29,8 +29,8 @@ it('reads the data of a region only when much was written to it, however new its
       peerDownMs: far,
       splitCheckMs: checkMs,
       splitCheckDiffBytes: KiB(16),
-      stalePeers: { checkMs: far, leaderMissingMsMax: far },
-      split: { splitBytes: far, maxBytes: far, splitKeys: far, maxKeys: far, keysMax: 1 },
+      stalePeers: { checkMs: far, maxLeaderMissingMs: far },
+      split: { splitBytes: far, maxBytes: far, splitKeys: far, maxKeys: far, maxSplitKeyCount: 1 },
     },
   )
   const reads = vi.spyOn(store.engine, 'snapshot')

@@ -10,7 +10,7 @@ const tokenWordCount = 4
 const freshMs = 5000
 
 /** While no placement driver answers, requests wait this long at most. Then the last known token counts. */
-const answerMsMax = 1000
+const maxAnswerMs = 1000
 
 /** A wrong token is answered after this time, so that a connection can try only one a second. Right ones never wait for it. */
 const wrongMs = 1000
@@ -75,7 +75,7 @@ export class ClusterToken {
     const { clock } = this.#deps
     if (clock.now() - this.#askedAt >= freshMs) {
       await new Promise<void>((resolve) => {
-        const late = clock.after(answerMsMax, resolve)
+        const late = clock.after(maxAnswerMs, resolve)
         const done = () => {
           late.cancel()
           resolve()

@@ -14,7 +14,7 @@ const namePrefix = 'stratakv-session-'
  */
 export function sessionCookie(token: string, unixMs: number, isEncrypted: boolean): string {
   const endsAt = Math.floor(unixMs / 1000) + sessionSeconds
-  // Without a path the cookie is only for /dashboard/, also behind a proxy that adds a folder in front of it.
+  // Without a path the cookie is only for /dashboard/, also behind a proxy that adds a directory in front of it.
   const limits = `Max-Age=${sessionSeconds}; HttpOnly; SameSite=Strict${isEncrypted ? '; Secure' : ''}`
   return `${nameFor(token)}=${endsAt}.${signature(token, endsAt)}; ${limits}`
 }

@@ -54,8 +54,8 @@ export interface ApiMoveDeps extends CopyFenceDeps {
 }
 
 /** Callers of API V1 that a report names. */
-const reportedCallerCountMax = 10
-const reportedObstacleCountMax = 5
+const maxReportedCallerCount = 10
+const maxReportedObstacleCount = 5
 
 /** What exists during one move only. */
 interface Copying {
@@ -151,7 +151,7 @@ export class ApiMove implements MovingStore {
   report(): Omit<StoreReport, 'step' | 'done'> {
     const { book, copier } = this.#copying ?? {}
     return {
-      v1Callers: this.callers.latest(reportedCallerCountMax),
+      v1Callers: this.callers.latest(maxReportedCallerCount),
       watchedSeconds: this.callers.watchedSeconds,
       comparedCount: copier?.comparedCount ?? 0,
       copiedCount: copier?.copiedCount ?? 0,
@@ -180,7 +180,7 @@ export class ApiMove implements MovingStore {
   async #prepare(region: Region, gap: RequestRange): Promise<RequestRange | undefined> {
     if (await this.#chores.splitAroundCopies(region)) return undefined
     const { keys, end } = await this.#chores.findObstacles(region, gap)
-    this.#obstacles = keys.slice(0, reportedObstacleCountMax).map((key) => toHex(key))
+    this.#obstacles = keys.slice(0, maxReportedObstacleCount).map((key) => toHex(key))
     return keys.length === 0 ? { start: gap.start, end } : undefined
   }
 

@@ -13,7 +13,7 @@ import {
 const nothing: RequestRange = { start: Uint8Array.of(0), end: Uint8Array.of(0) }
 
 /** Most keys that wait to be copied again. If there are more, their region is compared anew. */
-const changedCountMax = 200_000
+const maxChangedCount = 200_000
 
 /**
  * Knows which raw keys of API V1 have to be compared with their copies, and which have changed since. It knows this for the regions that this
@@ -52,7 +52,7 @@ export class CopyBook implements RegionObserver {
       if (change.type === 'delete-range') this.forget(change)
       else if (this.#isCompared(change.key)) this.#changed.add(Buffer.from(change.key).toString('latin1'))
     }
-    if (this.#changed.size > changedCountMax) this.forget(rangeOf(region))
+    if (this.#changed.size > maxChangedCount) this.forget(rangeOf(region))
   }
 
   /** Number of keys that have changed and wait to be copied. */
@@ -65,11 +65,11 @@ export class CopyBook implements RegionObserver {
     return this.#compared.ranges
   }
 
-  /** Takes up to `countMax` changed keys. They must be copied, or put back. */
-  takeChanged(countMax: number): readonly Uint8Array[] {
+  /** Takes up to `maxCount` changed keys. They must be copied, or put back. */
+  takeChanged(maxCount: number): readonly Uint8Array[] {
     const taken: Uint8Array[] = []
     for (const text of this.#changed) {
-      if (taken.length >= countMax) break
+      if (taken.length >= maxCount) break
       this.#changed.delete(text)
       taken.push(Buffer.from(text, 'latin1'))
     }

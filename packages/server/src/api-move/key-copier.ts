@@ -32,7 +32,7 @@ export interface KeyCopierDeps {
 }
 
 /** Changed keys that are copied at once. */
-const changedCountMax = 1000
+const maxChangedCount = 1000
 /** Copies that a scan fetches at once. More than keys in a page, because keys that were written lately have several. */
 const copiesPageCount = 2048
 
@@ -58,7 +58,7 @@ export class KeyCopier {
   /** Copies some keys. Resolves to false if there was nothing to do. Calls must not overlap. */
   async work(): Promise<boolean> {
     const { book, ledRegions } = this.#deps
-    const hasCopied = await this.#copyChanged(book.takeChanged(changedCountMax))
+    const hasCopied = await this.#copyChanged(book.takeChanged(maxChangedCount))
     for (const region of ledRegions()) {
       const range = book.nextToCompare(region)
       if (range === undefined) continue

@@ -64,7 +64,7 @@ export interface MoveFollowerOptions {
   /** How often it is read while raw requests wait. */
   readonly hurriedMs: number
   /** A commit that takes longer is given up. Must be less than the time for which requests wait. */
-  readonly commitMsMax: number
+  readonly maxCommitMs: number
   /** Pause after a failure. */
   readonly retryMs: number
 }
@@ -73,14 +73,14 @@ export const defaultMoveFollowerOptions: MoveFollowerOptions = {
   idleMs: 2000,
   activeMs: 200,
   hurriedMs: 30,
-  commitMsMax: 4000,
+  maxCommitMs: 4000,
   retryMs: 200,
 }
 
 /** Rest after work, as a multiple of the time that the work has taken. Two thirds of the time are left to clients. */
 const restShare = 2
 
-const closeWaitMsMax = 500
+const maxCloseWaitMs = 500
 
 /** A report is written at most this often, unless the step has changed or requests are waiting. */
 const reportMs = 1000
@@ -131,7 +131,7 @@ export class MoveFollower {
     this.#timer?.cancel()
     this.#endRest()
     if (this.#working === undefined) return
-    await Promise.race([this.#working, this.#rest(closeWaitMsMax)])
+    await Promise.race([this.#working, this.#rest(maxCloseWaitMs)])
     this.#endRest()
   }
 
@@ -271,7 +271,7 @@ export class MoveFollower {
   #givenUp(view: MoveView): MoveState | undefined {
     const { state } = view
     if (state.phase !== 'stopping' || state.step !== this.#state.step) return undefined
-    if (this.#deps.clock.now() - this.#enteredAt < this.#options.commitMsMax) return undefined
+    if (this.#deps.clock.now() - this.#enteredAt < this.#options.maxCommitMs) return undefined
     const late = lateStores(view)
     const reason = late.length > 0 ? `no answer from store ${late.join(', ')}` : 'the last changes could not be copied'
     return enter(state, 'copying', `the last commit was given up: ${reason}`)

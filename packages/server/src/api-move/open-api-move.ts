@@ -21,7 +21,7 @@ export interface OpenApiMoveDeps extends Pick<ApiMoveDeps, 'kv' | 'clock' | 'che
 }
 
 /** A copy batch of this size is one write to the Raft log. */
-const copyBatchBytesMax = KiB(256)
+const maxCopyBatchBytes = KiB(256)
 
 /** A store's part in the move from API V1 to API V2, as the rest of the node sees it. */
 export interface OpenApiMove extends RawAccess {
@@ -71,7 +71,7 @@ export function openApiMove(deps: OpenApiMoveDeps): OpenApiMove {
         .map(({ region }) => region),
     observe: (observer) => raftStore.observe(observer),
     makeClient(requestSource) {
-      const client = deps.makeClient({ requestSource, raw: { batchBytesMax: copyBatchBytesMax } })
+      const client = deps.makeClient({ requestSource, raw: { maxBatchBytes: maxCopyBatchBytes } })
       return { raw: client.get().raw, close: () => client.close() }
     },
   })

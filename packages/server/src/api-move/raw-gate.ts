@@ -30,9 +30,9 @@ interface Running {
 }
 
 /** Most requests that wait for the next phase. Further ones are refused as busy. */
-const waitingCountMax = 20_000
+const maxWaitingCount = 20_000
 /** Longest time for which a request waits. */
-const waitMsMax = 15_000
+const maxWaitMs = 15_000
 
 /** Sends each raw request to the data that is the truth at the present phase. */
 export class RawGate implements RawRequests {
@@ -123,13 +123,13 @@ export class RawGate implements RawRequests {
   }
 
   #awaitNextPhase(): Promise<void> {
-    if (this.#waiting.size >= waitingCountMax) return Promise.reject(new ServerIsBusyError(refusal))
+    if (this.#waiting.size >= maxWaitingCount) return Promise.reject(new ServerIsBusyError(refusal))
     return new Promise((resolve, reject) => {
       const goOn = () => {
         late.cancel()
         resolve()
       }
-      const late: Timer = this.#deps.clock.after(waitMsMax, () => {
+      const late: Timer = this.#deps.clock.after(maxWaitMs, () => {
         this.#waiting.delete(goOn)
         reject(new ServerIsBusyError(refusal))
       })

@@ -13,8 +13,8 @@ export interface StoredPage {
 }
 
 /** A page costs five requests, so small pages are slow. Clients wait while the event loop works on one, so large pages are no better. */
-const pageCountMax = 1000
-const pageBytesMax = KiB(256)
+const maxPageSize = 1000
+const maxPageBytes = KiB(256)
 
 /** Reads the first pairs of a range from one column family. */
 export async function readPage(
@@ -26,7 +26,7 @@ export async function readPage(
   const cursor = snapshot.iterate(cf, {
     lowerBound: start,
     upperBound: end,
-    expectedCount: pageCountMax,
+    expectedCount: maxPageSize,
     keysOnly,
   })
   const pairs: StoredPair[] = []
@@ -37,7 +37,7 @@ export async function readPage(
       const { key, value } = cursor
       pairs.push({ key, value: keysOnly ? emptyBytes : value })
       pageBytes += key.length + value.length
-      if (pairs.length >= pageCountMax || pageBytes >= pageBytesMax) {
+      if (pairs.length >= maxPageSize || pageBytes >= maxPageBytes) {
         const next = new Uint8Array(key.length + 1)
         next.set(key)
         return { pairs, end: next }

@@ -2,7 +2,7 @@ import type { V1Caller } from '@stratakv/api-v2'
 import type { Clock, Instant } from '@stratakv/core'
 
 /** Addresses that are remembered. When there are more, the one that has been silent for longest is forgotten. */
-const callerCountMax = 100
+const maxCallerCount = 100
 /** The time of a caller's last request is exact to this. Every raw request of API V1 passes here, so most of them should cost nothing. */
 const precisionMs = 100
 
@@ -24,7 +24,7 @@ export class V1Callers {
     if (last !== undefined && now - last < precisionMs) return
     this.#lastCalls.delete(address)
     this.#lastCalls.set(address, now)
-    if (this.#lastCalls.size <= callerCountMax) return
+    if (this.#lastCalls.size <= maxCallerCount) return
     for (const [oldest] of this.#lastCalls) {
       this.#lastCalls.delete(oldest)
       break
@@ -36,8 +36,8 @@ export class V1Callers {
   }
 
   /** Those who called last come first. */
-  latest(countMax: number): readonly V1Caller[] {
-    const latest = [...this.#lastCalls].reverse().slice(0, countMax)
+  latest(maxCount: number): readonly V1Caller[] {
+    const latest = [...this.#lastCalls].reverse().slice(0, maxCount)
     return latest.map(([address, at]) => ({ address, silentSeconds: this.#secondsSince(at) }))
   }
 

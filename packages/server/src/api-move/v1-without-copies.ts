@@ -37,7 +37,7 @@ export function v1WithoutCopies({ v1, kv, regionById }: V1WithoutCopiesDeps): Ra
   }
 
   const scan = (request: RawScanRequest): MaybePromise<readonly RawPair[]> => {
-    const { startKey, endKey, reverse = false, limitCount, context } = request
+    const { startKey, endKey, reverse = false, limit, context } = request
     const range = reverse ? { start: endKey, end: startKey } : { start: startKey, end: endKey }
     return inParts(
       context,
@@ -47,8 +47,8 @@ export function v1WithoutCopies({ v1, kv, regionById }: V1WithoutCopiesDeps): Ra
         const found: RawPair[] = []
         for (const { start, end } of reverse ? parts.toReversed() : parts) {
           const bounds = reverse ? { startKey: end, endKey: start } : { startKey: start, endKey: end }
-          found.push(...(await v1.scan({ ...request, ...bounds, limitCount: limitCount - found.length })))
-          if (found.length >= limitCount) break
+          found.push(...(await v1.scan({ ...request, ...bounds, limit: limit - found.length })))
+          if (found.length >= limit) break
         }
         return found
       },
@@ -86,14 +86,14 @@ export function v1WithoutCopies({ v1, kv, regionById }: V1WithoutCopiesDeps): Ra
     },
 
     async batchScan(request) {
-      const { ranges, reverse = false, eachLimitCount: limitCount, ...rest } = request
+      const { ranges, reverse = false, eachLimitCount: limit, ...rest } = request
       const known = regionById(request.context.kv.regionId)
       if (known === undefined || !hasCopies(known)) return v1.batchScan(request)
       const found: RawPair[] = []
       for (const [index, { start, end }] of ranges.entries()) {
         // A range without an end reaches to the start of the next one.
         const last = end.length === 0 ? (ranges[index + 1]?.start ?? end) : end
-        found.push(...(await scan({ ...rest, reverse, limitCount, startKey: start, endKey: last })))
+        found.push(...(await scan({ ...rest, reverse, limit, startKey: start, endKey: last })))
       }
       return found
     },

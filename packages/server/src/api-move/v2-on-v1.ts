@@ -64,15 +64,15 @@ export function v2OnV1({ kv, checksum, client }: V2OnV1Deps): RawRequests {
   }
 
   const scan = async (command: string, request: Omit<RawScanRequest, 'cf'>): Promise<readonly RawPair[]> => {
-    const { context, startKey, endKey, limitCount, keyOnly = false, reverse = false } = request
+    const { context, startKey, endKey, limit, keyOnly = false, reverse = false } = request
     const range = reverse ? { start: endKey, end: startKey } : { start: startKey, end: endKey }
     const part = await inRegion(command, context, range)
-    if (part === undefined || limitCount <= 0) return []
-    const options = { keyOnly, pageCount: Math.min(limitCount, pageCountMax) }
+    if (part === undefined || limit <= 0) return []
+    const options = { keyOnly, pageSize: Math.min(limit, maxPageSize) }
     const found: RawPair[] = []
     for await (const pair of moving(reverse ? client().reverseScan(part, options) : client().scan(part, options))) {
       found.push({ key: movedKey(pair.key), value: pair.value })
-      if (found.length >= limitCount) break
+      if (found.length >= limit) break
     }
     return found
   }
@@ -132,12 +132,12 @@ export function v2OnV1({ kv, checksum, client }: V2OnV1Deps): RawRequests {
 
     batchScan: (request) => {
       version.rawColumnFamily(request.cf ?? '')
-      const { context, ranges, eachLimitCount: limitCount, keyOnly = false, reverse = false } = request
+      const { context, ranges, eachLimitCount: limit, keyOnly = false, reverse = false } = request
       version.checkRanges(context.apiVersion ?? 0, kind, 'raw_batch_scan', ranges)
       return asStorage(context, async () => {
         const found: RawPair[] = []
         for (const { start: startKey, end: endKey } of ranges) {
-          const pairs = await scan('raw_batch_scan', { context, startKey, endKey, limitCount, keyOnly, reverse })
+          const pairs = await scan('raw_batch_scan', { context, startKey, endKey, limit, keyOnly, reverse })
           found.push(...pairs)
         }
         return found
@@ -154,7 +154,7 @@ export function v2OnV1({ kv, checksum, client }: V2OnV1Deps): RawRequests {
         let keys: Uint8Array[] = []
         for await (const { key } of moving(client().scan(part, { keyOnly: true }))) {
           keys.push(key)
-          if (keys.length < deletedCountMax) continue
+          if (keys.length < maxDeletedCount) continue
           await client().batchDelete(keys)
           keys = []
         }
@@ -200,9 +200,9 @@ export function v2OnV1({ kv, checksum, client }: V2OnV1Deps): RawRequests {
 }
 
 /** Pairs that a scan fetches at once. */
-const pageCountMax = 1024
+const maxPageSize = 1024
 /** Keys that are deleted at once by a request for a range. */
-const deletedCountMax = 512
+const maxDeletedCount = 512
 
 /** @throws OtherKeyspaceError */
 function v1Key(key: Uint8Array): Uint8Array {

@@ -13,7 +13,7 @@ import {
 import { changeProfiling, profilingReport } from './profiling-settings.ts'
 
 /** NgMonitoring takes no longer time either. */
-const secondsMax = 2 * 3600
+const maxSeconds = 2 * 3600
 const daySeconds = 24 * 3600
 
 type Answer = (cluster: NodeClusterAccess, request: HttpRequest, clock: Clock) => Promise<HttpAnswer>
@@ -134,7 +134,7 @@ async function answerConfig(cluster: NodeClusterAccess, { method, body, signal }
 
 function rangeIn(query: URLSearchParams): SecondsRange {
   const range = { begin: wholeIn(query, 'begin_time'), end: wholeIn(query, 'end_time') }
-  if (range.end - range.begin > secondsMax) throw new Error('the time is too large: at most 2 hours can be asked for')
+  if (range.end - range.begin > maxSeconds) throw new Error('the time is too large: at most 2 hours can be asked for')
   return range
 }
 

@@ -22,7 +22,7 @@ const names = Object.keys(configKeys) as ConfigKeyName[]
 /** Keys that only older versions of TiKV had. They have no effect, and cause no warning. */
 const legacyKeys: ReadonlySet<string> = new Set(['pessimistic-txn.enabled'])
 /** Largest number of edits between an unknown key and the existing key that is suggested for it. */
-const nearestDistanceMax = 6
+const maxNearestDistance = 6
 
 function keyOf(name: ConfigKeyName): ConfigKey<unknown> {
   return configKeys[name] as ConfigKey<unknown>
@@ -171,7 +171,7 @@ function flatten(table: object, prefix: string, into: Map<string, unknown>): voi
 
 function nearestKey(key: string): ConfigKeyName | undefined {
   let best: ConfigKeyName | undefined
-  let bestDistance = nearestDistanceMax + 1
+  let bestDistance = maxNearestDistance + 1
   for (const name of names) {
     const edits = distance(key, name)
     if (edits < bestDistance) {

@@ -2,7 +2,7 @@ import { ConfigValueError } from './errors.ts'
 import { type ConfigKey, duration, flag, hostNames, oneOf } from './key-kinds.ts'
 
 /** A shorter token could be guessed. */
-const tokenLengthMin = 16
+const minTokenLength = 16
 
 const token: ConfigKey<string> = {
   default: '',
@@ -11,8 +11,8 @@ const token: ConfigKey<string> = {
   parse(key, value) {
     if (value === '') return value
     // The error must not repeat a secret.
-    if (typeof value !== 'string' || !/^[\w-]+$/.test(value) || value.length < tokenLengthMin) {
-      throw new ConfigValueError(key, '...', `at least ${tokenLengthMin} letters, digits and the characters - and _`)
+    if (typeof value !== 'string' || !/^[\w-]+$/.test(value) || value.length < minTokenLength) {
+      throw new ConfigValueError(key, '...', `at least ${minTokenLength} letters, digits and the characters - and _`)
     }
     return value
   },

@@ -31,7 +31,7 @@ import {
 import { upgradeDirectory } from './upgrade.ts'
 
 /*
- * <data-dir>/STRATAKV     the marker: says what this folder is
+ * <data-dir>/STRATAKV     the marker: says what this directory is
  * <data-dir>/LOCK         locked while a node runs
  * <data-dir>/kv/          the key-value engine
  * <data-dir>/pd/          the embedded placement driver
@@ -42,19 +42,19 @@ import { upgradeDirectory } from './upgrade.ts'
  * <data-dir>/history      key figures of the last 3 days
  */
 export const lockName = 'LOCK'
-export const engineFolder = 'kv'
-export const placementDriverFolder = 'pd'
-export const raftEngineFolder = 'raft-engine'
-export const levelLogFolder = 'raft'
-const snapshotFolder = 'snap'
-const profilesFolder = 'profiles'
+export const engineDirectory = 'kv'
+export const placementDriverDirectory = 'pd'
+export const raftEngineDirectory = 'raft-engine'
+export const levelLogDirectory = 'raft'
+const snapshotDirectory = 'snap'
+const profilesDirectory = 'profiles'
 const historyName = 'history'
 
-export type RaftLogFolder = typeof raftEngineFolder | typeof levelLogFolder
+export type RaftLogDirectory = typeof raftEngineDirectory | typeof levelLogDirectory
 
-/** The folder of the Raft log, which depends on `raft-engine.enable`. */
-export function raftLogFolder(config: Config): RaftLogFolder {
-  return config['raft-engine.enable'] ? raftEngineFolder : levelLogFolder
+/** The directory of the Raft log, which depends on `raft-engine.enable`. */
+export function raftLogDirectory(config: Config): RaftLogDirectory {
+  return config['raft-engine.enable'] ? raftEngineDirectory : levelLogDirectory
 }
 
 export interface DataDirectoryDeps {
@@ -71,10 +71,10 @@ export interface DataDirectoryOptions {
   readonly version: string
   /** `raft-engine.dir`. Absent or empty: the Raft log is in the data directory. */
   readonly raftEnginePath?: string | undefined
-  /** True when the placement driver runs in another process. A folder `pd/` is then ignored. */
+  /** True when the placement driver runs in another process. A directory `pd/` is then ignored. */
   readonly isPlacementDriverElsewhere?: boolean
   /**
-   * True when the placement driver is one of several. Its folder may then be gone: it gets a copy of everything from the others. Default false.
+   * True when the placement driver is one of several. Its directory may then be gone: it gets a copy of everything from the others. Default false.
    */
   readonly isOneOfSeveral?: boolean
 }
@@ -92,18 +92,18 @@ export interface DataDirectory {
   readonly historyPath: string
   /** The cluster that the data belongs to; `undefined` before the first `claim`. */
   readonly clusterId: ClusterId | undefined
-  /** Folders that must exist, according to the marker. */
+  /** Directories that must exist, according to the marker. */
   readonly parts: readonly string[]
-  /** Writes the folders that must exist from now on into the marker. They must be durable already. Durable on return. */
+  /** Writes the directories that must exist from now on into the marker. They must be durable already. Durable on return. */
   setParts(parts: readonly string[]): Promise<void>
-  /** Writes cluster id, folders and this version into the marker. Call it once the whole node is open. Durable on return. */
+  /** Writes cluster id, directories and this version into the marker. Call it once the whole node is open. Durable on return. */
   claim(clusterId: ClusterId, parts: readonly string[]): Promise<void>
   release(): Promise<void>
 }
 
 /**
  * Opens or creates a data directory, locks it, and upgrades an older format. The lock is taken before anything is written. The marker is
- * written first, so a folder without a marker is either empty or no data directory. On return marker and folder would survive a power cut.
+ * written first, so a directory without a marker is either empty or no data directory. On return marker and directory would survive a power cut.
  * A directory that is refused is not changed.
  *
  * @throws DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError, DamagedMarkerError,
@@ -116,7 +116,7 @@ export async function openDataDirectory(
   const { fs } = deps
   const path = directoryPath(options.path)
   if ((await fs.stat(path))?.kind === 'file') throw new ForeignDataDirectoryError(path, 'it is a file')
-  const missing = await missingFolders(fs, path)
+  const missing = await missingDirectories(fs, path)
   await fs.createDirectory(path)
   const lock = await lockDirectory(fs, path)
   let marker: Marker
@@ -133,12 +133,12 @@ export async function openDataDirectory(
   }
   return {
     path,
-    enginePath: `${path}/${engineFolder}`,
-    placementDriverPath: `${path}/${placementDriverFolder}`,
+    enginePath: `${path}/${engineDirectory}`,
+    placementDriverPath: `${path}/${placementDriverDirectory}`,
     raftEnginePath: raftEnginePath(path, options),
-    levelLogPath: `${path}/${levelLogFolder}`,
-    snapshotPath: `${path}/${snapshotFolder}`,
-    profilesPath: `${path}/${profilesFolder}`,
+    levelLogPath: `${path}/${levelLogDirectory}`,
+    snapshotPath: `${path}/${snapshotDirectory}`,
+    profilesPath: `${path}/${profilesDirectory}`,
     historyPath: `${path}/${historyName}`,
     get clusterId() {
       return marker.clusterId
@@ -156,7 +156,7 @@ export async function openDataDirectory(
 }
 
 function raftEnginePath(path: string, options: DataDirectoryOptions): string {
-  return options.raftEnginePath || `${path}/${raftEngineFolder}`
+  return options.raftEnginePath || `${path}/${raftEngineDirectory}`
 }
 
 /** Removes slashes at the end of `path`. */
@@ -174,7 +174,7 @@ export async function lockDirectory(fs: FileSystem, path: string): Promise<FileL
   }
 }
 
-/** Reads the marker, after creating or upgrading it if necessary. `made` are the folders that were created for `path`. */
+/** Reads the marker, after creating or upgrading it if necessary. `made` are the directories that were created for `path`. */
 async function takeMarker(
   deps: DataDirectoryDeps,
   path: string,
@@ -190,9 +190,9 @@ async function takeMarker(
       throw new ForeignDataDirectoryError(path, `it holds ${others[0]!.name} and no ${markerName} file`)
     const marker = freshMarker(engine, version)
     await writeMarker(fs, path, marker)
-    // A new folder survives a power cut only after its parent has been synced. `path` is synced even if it existed before: an earlier start
+    // A new directory survives a power cut only after its parent has been synced. `path` is synced even if it existed before: an earlier start
     // may have created it and been killed just here.
-    for (const folder of new Set([...made, path])) await fs.syncDirectory(parentDirectory(folder))
+    for (const directory of new Set([...made, path])) await fs.syncDirectory(parentDirectory(directory))
     return marker
   }
   const marker = acceptMarker(path, reading, freshMarker(engine, version))
@@ -202,7 +202,7 @@ async function takeMarker(
 }
 
 /**
- * Checks that all folders exist which the marker names, and that `pd/` belongs to the same cluster. This happens before any of them is
+ * Checks that all directories exist which the marker names, and that `pd/` belongs to the same cluster. This happens before any of them is
  * opened, because opening would create what is missing.
  *
  * @throws DataDirectoryIncompleteError, DataDirectoryClusterError, and what reading the placement driver's file throws
@@ -215,18 +215,19 @@ async function checkParts(
 ): Promise<void> {
   const isPdHere = !options.isPlacementDriverElsewhere
   for (const part of parts) {
-    if (part === placementDriverFolder && !isPdHere) continue
-    const folder = part === raftEngineFolder ? raftEnginePath(path, options) : `${path}/${part}`
-    const isEmpty = await isEmptyOrMissing(fs, folder)
-    if (isEmpty && part === placementDriverFolder && options.isOneOfSeveral) continue
-    // An engine takes a missing or empty folder for a new one and would begin without data.
-    if (isEmpty) throw new DataDirectoryIncompleteError(path, folder, clusterId)
+    if (part === placementDriverDirectory && !isPdHere) continue
+    const directory = part === raftEngineDirectory ? raftEnginePath(path, options) : `${path}/${part}`
+    const isEmpty = await isEmptyOrMissing(fs, directory)
+    if (isEmpty && part === placementDriverDirectory && options.isOneOfSeveral) continue
+    // An engine takes a missing or empty directory for a new one and would begin without data.
+    if (isEmpty) throw new DataDirectoryIncompleteError(path, directory, clusterId)
   }
-  if (!isPdHere || !parts.includes(placementDriverFolder)) return
-  const records = await readPlacementDriverRecords(fs, `${path}/${placementDriverFolder}`)
+  if (!isPdHere || !parts.includes(placementDriverDirectory)) return
+  const records = await readPlacementDriverRecords(fs, `${path}/${placementDriverDirectory}`)
   if (records === undefined && options.isOneOfSeveral) return
-  // The folder exists, but the placement driver's file in it is gone.
-  if (records === undefined) throw new DataDirectoryIncompleteError(path, `${path}/${placementDriverFolder}`, clusterId)
+  // The directory exists, but the placement driver's file in it is gone.
+  if (records === undefined)
+    throw new DataDirectoryIncompleteError(path, `${path}/${placementDriverDirectory}`, clusterId)
   if (records.clusterId !== clusterId) throw new DataDirectoryClusterError(path, clusterId, records.clusterId)
 }
 
@@ -264,15 +265,15 @@ async function isEmptyOrMissing(fs: FileSystem, path: string): Promise<boolean> 
   return (await fs.stat(path)) === undefined || (await fs.list(path)).length === 0
 }
 
-/** The folders that have to be created for `path`, the outermost first. */
-async function missingFolders(fs: FileSystem, path: string): Promise<string[]> {
+/** The directories that have to be created for `path`, the outermost first. */
+async function missingDirectories(fs: FileSystem, path: string): Promise<string[]> {
   const missing: string[] = []
   for (
-    let folder = path;
-    folder !== parentDirectory(folder) && (await fs.stat(folder)) === undefined;
-    folder = parentDirectory(folder)
+    let directory = path;
+    directory !== parentDirectory(directory) && (await fs.stat(directory)) === undefined;
+    directory = parentDirectory(directory)
   ) {
-    missing.push(folder)
+    missing.push(directory)
   }
   return missing.reverse()
 }

@@ -75,11 +75,11 @@ export class EngineMismatchError extends StrataError {
   }
 }
 
-/** A folder with data is missing. A start would create an empty one in its place, so it is refused. */
+/** A directory with data is missing. A start would create an empty one in its place, so it is refused. */
 export class DataDirectoryIncompleteError extends StrataError {
   readonly code = 'SERVER_DATA_DIRECTORY_INCOMPLETE'
   readonly directory: string
-  /** Path of the missing folder. */
+  /** Path of the missing directory. */
   readonly missing: string
   readonly clusterId: ClusterId
   constructor(directory: string, missing: string, clusterId: ClusterId) {

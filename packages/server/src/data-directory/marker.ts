@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib'
 import type { ClusterId, FileSystem } from '@stratakv/core'
 
 /*
- * The marker, <data-dir>/STRATAKV, says what the folder is: one line of JSON, replaced atomically. FORMAT.md has the grammar of all
+ * The marker, <data-dir>/STRATAKV, says what the directory is: one line of JSON, replaced atomically. FORMAT.md has the grammar of all
  * formats. Field names and their meanings never change.
  */
 export const markerName = 'STRATAKV'
@@ -14,20 +14,20 @@ export const formatVersion = 3
 /** From this format on every marker ends in a checksum. Future formats must keep this. */
 const checksummedSince = 2
 /** Longest marker that any version may write. Only this much of the file is read. */
-const markerBytesMax = 4096
+const maxMarkerBytes = 4096
 
 /** Content of the marker file. */
 export interface Marker {
   readonly format: number
-  /** `storage.engine` of the node that created the folder. */
+  /** `storage.engine` of the node that created the directory. */
   readonly engine: string
   /** `undefined` until the first start has created or joined the cluster. */
   readonly clusterId: ClusterId | undefined
-  /** Names of the folders that must exist. Empty until the first start has created or joined the cluster. Stored since format 3. */
+  /** Names of the directories that must exist. Empty until the first start has created or joined the cluster. Stored since format 3. */
   readonly parts: readonly string[]
-  /** Version of the software that created the folder. Stored since format 2. */
+  /** Version of the software that created the directory. Stored since format 2. */
   readonly createdBy: string | undefined
-  /** Version of the software that opened the folder last. Stored since format 2. */
+  /** Version of the software that opened the directory last. Stored since format 2. */
   readonly lastOpenedBy: string | undefined
 }
 
@@ -39,7 +39,7 @@ export type MarkerReading =
   | { readonly kind: 'foreign' }
   | { readonly kind: 'damaged'; readonly reason: string }
 
-/** Folders of a node of format 1 or 2, after its first start. */
+/** Directories of a node of format 1 or 2, after its first start. */
 const partsBefore3 = ['kv', 'pd'] as const
 
 /** Writes a marker of format 2 or later as its line, with the newline. */
@@ -98,13 +98,13 @@ export function decodeMarker(bytes: Uint8Array): MarkerReading {
   }
 }
 
-/** Reads the marker of a folder. `undefined` when there is none. */
+/** Reads the marker of a directory. `undefined` when there is none. */
 export async function readMarker(fs: FileSystem, directory: string): Promise<MarkerReading | undefined> {
   const path = `${directory}/${markerName}`
   if ((await fs.stat(path)) === undefined) return undefined
   const file = await fs.open(path, 'read')
   try {
-    const bytes = new Uint8Array(markerBytesMax)
+    const bytes = new Uint8Array(maxMarkerBytes)
     const length = await file.readAt(bytes, 0)
     return decodeMarker(bytes.subarray(0, length))
   } finally {

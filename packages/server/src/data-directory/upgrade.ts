@@ -30,13 +30,13 @@ export const upgradeSteps: readonly UpgradeStep[] = [
   {
     from: 1,
     name: 'add a checksum, the cluster id and the versions to the marker',
-    // The version that created the folder is not known. The cluster id is written later, as in a new directory, when kv/ and pd/ are open.
+    // The version that created the directory is not known. The cluster id is written later, as in a new directory, when kv/ and pd/ are open.
     run: async (_context, marker) => ({ ...marker, clusterId: undefined, createdBy: undefined, format: 2 }),
   },
   {
     from: 2,
     name: 'add the list of folders that must exist to the marker',
-    // The Raft log is created when the node opens. It begins after the state that kv/ holds. The marker then names its folder too.
+    // The Raft log is created when the node opens. It begins after the state that kv/ holds. The marker then names its directory too.
     run: async (_context, marker) => ({ ...marker, format: 3 }),
   },
 ]

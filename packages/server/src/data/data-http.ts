@@ -31,7 +31,7 @@ export type KeyDetailReport = DataTerms & KeyReport
 const root = '/dashboard/api/data/'
 
 /** A person does not wait longer, and a region without a leader must not keep requests for ever. */
-const answerMsMax = 10_000
+const maxAnswerMs = 10_000
 
 /**
  * Serves keys and values to the page Data, read by the client in this process from all stores. Keys are hexadecimal in requests and answers.
@@ -64,7 +64,7 @@ async function answerData(node: ComposedNode, request: HttpRequest): Promise<Htt
         : await describeKey(calls, about, keyOf(request.query), limit.signal)
     return jsonAnswer(200, { ...termsOf(node), ...found })
   } catch (error) {
-    if (limit.signal.aborted) return textAnswer(504, `the stores have not answered within ${answerMsMax / 1000} s\n`)
+    if (limit.signal.aborted) return textAnswer(504, `the stores have not answered within ${maxAnswerMs / 1000} s\n`)
     if (error instanceof DataRequestError) return textAnswer(400, `${error.message}\n`)
     // The stores refuse the request, or cannot be reached. The page shows why.
     if (error instanceof StrataError && !(error instanceof AssertionError)) return textAnswer(502, `${error.message}\n`)
@@ -117,10 +117,10 @@ function newValue(body: string): Uint8Array {
   }
 }
 
-/** Aborts after `answerMsMax`, or when the client has gone. */
+/** Aborts after `maxAnswerMs`, or when the client has gone. */
 function timeLimit(clock: Clock, gone: AbortSignal | undefined): { readonly signal: AbortSignal; end(): void } {
   const late = new AbortController()
-  const timer = clock.after(answerMsMax, () => late.abort())
+  const timer = clock.after(maxAnswerMs, () => late.abort())
   return {
     signal: gone === undefined ? late.signal : AbortSignal.any([late.signal, gone]),
     end: () => timer.cancel(),

@@ -15,11 +15,11 @@ export interface ListRequest extends DataRequest {
   readonly start: Uint8Array
   /** Exclusive. Empty: the last key. */
   readonly end: Uint8Array
-  readonly limitCount: number
+  readonly limit: number
 }
 
 /** Most keys in one answer. */
-export const listCountMax = 500
+export const maxListCount = 500
 const listCountDefault = 50
 
 /** @throws DataRequestError */
@@ -31,11 +31,11 @@ export function dataRequestOf(query: URLSearchParams): DataRequest {
 
 /** @throws DataRequestError */
 export function listRequestOf(query: URLSearchParams): ListRequest {
-  const limitCount = Number(query.get('limit') ?? listCountDefault)
-  if (!Number.isInteger(limitCount) || limitCount < 1 || limitCount > listCountMax) {
-    throw new DataRequestError(`limit takes a whole number from 1 to ${listCountMax}`)
+  const limit = Number(query.get('limit') ?? listCountDefault)
+  if (!Number.isInteger(limit) || limit < 1 || limit > maxListCount) {
+    throw new DataRequestError(`limit takes a whole number from 1 to ${maxListCount}`)
   }
-  return { ...dataRequestOf(query), start: bytesOf(query, 'start'), end: bytesOf(query, 'end'), limitCount }
+  return { ...dataRequestOf(query), start: bytesOf(query, 'start'), end: bytesOf(query, 'end'), limit }
 }
 
 /** The key of a request that is about one. @throws DataRequestError */

@@ -1,4 +1,4 @@
-import { type KeyVersion, type KeyVersions, scanPageCountMax } from '@stratakv/client'
+import { type KeyVersion, type KeyVersions, maxScanPageSize } from '@stratakv/client'
 import { assert, toHex } from '@stratakv/core'
 import type { EmbeddedCalls } from '../composed-node.ts'
 import type { DataRequest, ListRequest } from './data-request.ts'
@@ -46,36 +46,36 @@ export interface KeyReport {
 }
 
 /** Values in a list are for a glance. */
-const listedBytesMax = 256
+const maxListedBytes = 256
 /** This much of one value can be read by a person. All of it can be downloaded. */
-const shownBytesMax = 64 * 1024
+const maxShownBytes = 64 * 1024
 /** When the values of a list have this size together, the rest is not read. */
-const readBytesMax = 32 * 1024 * 1024
-const versionCountMax = 100
+const maxReadBytes = 32 * 1024 * 1024
+const maxVersionCount = 100
 
 /**
  * Lists keys with the beginning of their values. Values are read one at a time, so that the node never holds more than one of them. Locks of
  * running transactions are ignored: a person who looks at data must not wait for them.
  */
 export async function listKeys(calls: EmbeddedCalls, request: ListRequest, signal: AbortSignal): Promise<KeyList> {
-  const { mode, start, end, limitCount } = request
+  const { mode, start, end, limit } = request
   const reader = mode === 'raw' ? calls.raw : await calls.snapshot({ isolation: 'rc', signal })
-  const pageCount = limitCount + 1
-  assert(pageCount <= scanPageCountMax, 'a list is one page of a scan')
+  const pageSize = limit + 1
+  assert(pageSize <= maxScanPageSize, 'a list is one page of a scan')
   const range = { start, ...(end.length === 0 ? {} : { end }) }
   const found: Uint8Array[] = []
-  for await (const { key } of reader.scan(range, { keyOnly: true, pageCount, signal })) {
+  for await (const { key } of reader.scan(range, { keyOnly: true, pageSize, signal })) {
     found.push(key)
-    if (found.length === pageCount) break
+    if (found.length === pageSize) break
   }
-  const next = found.length > limitCount ? found.pop()! : undefined
+  const next = found.length > limit ? found.pop()! : undefined
   const keys: ListedKey[] = []
   let readBytes = 0
   for (const key of found) {
-    const value = readBytes < readBytesMax ? await reader.get(key, { signal }) : undefined
+    const value = readBytes < maxReadBytes ? await reader.get(key, { signal }) : undefined
     readBytes += value?.length ?? 0
     // A key that was deleted after it was found stays in the list, without a value.
-    keys.push({ key: toHex(key), value: reportOf(value, listedBytesMax) })
+    keys.push({ key: toHex(key), value: reportOf(value, maxListedBytes) })
   }
   return { keys, next: next === undefined ? null : toHex(next) }
 }
@@ -88,18 +88,18 @@ export async function describeKey(
   signal: AbortSignal,
 ): Promise<KeyReport> {
   if (mode === 'raw') {
-    const value = reportOf(await calls.raw.get(key, { signal }), shownBytesMax)
+    const value = reportOf(await calls.raw.get(key, { signal }), maxShownBytes)
     return { value, lock: null, versions: [], version_count: 0 }
   }
   const { lock, versions } = await calls.versions(key, { signal })
   return {
-    value: reportOf(presentValue({ versions }), shownBytesMax),
+    value: reportOf(presentValue({ versions }), maxShownBytes),
     lock: lock === undefined ? null : { kind: lock.kind, start_ts: String(lock.startTs), primary: toHex(lock.primary) },
-    versions: versions.slice(0, versionCountMax).map(({ kind, startTs, commitTs, value }) => ({
+    versions: versions.slice(0, maxVersionCount).map(({ kind, startTs, commitTs, value }) => ({
       kind,
       start_ts: String(startTs),
       commit_ts: String(commitTs),
-      value: reportOf(value, listedBytesMax),
+      value: reportOf(value, maxListedBytes),
     })),
     version_count: versions.length,
   }
@@ -135,6 +135,6 @@ function presentValue({ versions }: Pick<KeyVersions, 'versions'>): Uint8Array |
   return versions.find(({ kind }) => kind === 'put' || kind === 'delete')?.value
 }
 
-function reportOf(value: Uint8Array | undefined, bytesMax: number): ValueReport | null {
-  return value === undefined ? null : { start: toHex(value.subarray(0, bytesMax)), byte_count: value.length }
+function reportOf(value: Uint8Array | undefined, maxBytes: number): ValueReport | null {
+  return value === undefined ? null : { start: toHex(value.subarray(0, maxBytes)), byte_count: value.length }
 }

@@ -2,10 +2,10 @@ import { checkArgument, type FileSystem, is, StrataError } from '@stratakv/core'
 import {
   acceptMarker,
   directoryPath,
-  engineFolder,
+  engineDirectory,
   freshMarker,
   lockDirectory,
-  placementDriverFolder,
+  placementDriverDirectory,
 } from '../data-directory/data-directory.ts'
 import { ForeignDataDirectoryError } from '../data-directory/errors.ts'
 import { markerName, readMarker } from '../data-directory/marker.ts'
@@ -64,7 +64,7 @@ export class NotThereError extends StrataError {
 }
 
 /**
- * Refuses a folder that is not a data directory. Called before the lock is taken, which would leave a file in a stranger's folder. A folder
+ * Refuses a directory that is not a data directory. Called before the lock is taken, which would leave a file in a stranger's directory. A directory
  * whose marker is damaged or missing may still be a data directory.
  */
 async function checkOurs(fs: FileSystem, path: string): Promise<void> {
@@ -75,6 +75,6 @@ async function checkOurs(fs: FileSystem, path: string): Promise<void> {
   if (reading?.kind === 'too-new' || reading?.kind === 'foreign') acceptMarker(path, reading, freshMarker('level', ''))
   if (reading !== undefined) return
   const names = (await fs.list(path)).map(({ name }) => name)
-  if (names.includes(engineFolder) && names.includes(placementDriverFolder)) return
+  if (names.includes(engineDirectory) && names.includes(placementDriverDirectory)) return
   throw new ForeignDataDirectoryError(path, `it holds neither a ${markerName} file nor kv/ and pd/`)
 }

@@ -13,7 +13,12 @@ import {
 } from '@stratakv/core'
 import { inspectLevelFiles, openLevelCopy } from '@stratakv/level-engine'
 import { type PlacementDriverRecords, readPlacementDriverRecords } from '@stratakv/pd-scheduler'
-import { acceptMarker, engineFolder, freshMarker, placementDriverFolder } from '../data-directory/data-directory.ts'
+import {
+  acceptMarker,
+  engineDirectory,
+  freshMarker,
+  placementDriverDirectory,
+} from '../data-directory/data-directory.ts'
 import { DamagedMarkerError } from '../data-directory/errors.ts'
 import { formatVersion, type Marker, markerName, readMarker } from '../data-directory/marker.ts'
 import { type Finding, FindingList } from './finding.ts'
@@ -38,7 +43,7 @@ export interface DoctorProgress {
 }
 
 export interface ExaminationOptions {
-  /** Folder for temporary copies of the engine's log and of the Raft log. Default: the system's folder for temporary files. */
+  /** Directory for temporary copies of the engine's log and of the Raft log. Default: the system's directory for temporary files. */
   readonly scratchParent?: string
   /** Version of this software. */
   readonly version: string
@@ -80,7 +85,7 @@ export class Examination {
   async run(): Promise<DoctorReport> {
     const marker = await this.#checkMarker()
     // Where the marker names no pd/, the store belongs to a placement driver in another process.
-    const isPdExpected = marker?.parts.includes(placementDriverFolder) ?? true
+    const isPdExpected = marker?.parts.includes(placementDriverDirectory) ?? true
     const pd = await this.#checkPlacementDriver(isPdExpected)
     const { store, records } = await this.#checkEngine()
     await checkRaftLog(this.#deps, this.#path, marker?.parts ?? [], this.#findings)
@@ -134,7 +139,7 @@ export class Examination {
   }
 
   async #checkPlacementDriver(isExpected: boolean): Promise<PlacementDriverRecords | undefined> {
-    const place = `${this.#path}/${placementDriverFolder}`
+    const place = `${this.#path}/${placementDriverDirectory}`
     let records: PlacementDriverRecords | undefined
     try {
       records = await readPlacementDriverRecords(this.#deps.fs, place)
@@ -166,7 +171,7 @@ export class Examination {
   }
 
   async #checkEngine(): Promise<{ readonly store?: StoreRecords; readonly records?: RecordCounts }> {
-    const place = `${this.#path}/${engineFolder}`
+    const place = `${this.#path}/${engineDirectory}`
     const { fs, checksum, onProgress } = this.#deps
     if ((await fs.stat(place)) === undefined || (await fs.list(place)).length === 0) {
       const detail = 'the key-value engine is gone'

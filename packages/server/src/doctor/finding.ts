@@ -6,7 +6,7 @@ export interface Finding {
   readonly severity: Severity
   /** Kind of finding, for programs. Codes do not change between versions. */
   readonly code: FindingCode
-  /** The file, folder or record that the finding is about. */
+  /** The file, directory or record that the finding is about. */
   readonly place: string
   readonly detail: string
   /** What an operator can do. */
@@ -42,9 +42,9 @@ export type FindingCode =
   | 'LOCK_WITHOUT_PRIMARY'
 
 /** Number of findings with the same code that are listed. Further ones are only counted. */
-export const listedPerCodeMax = 20
+export const maxListedPerCode = 20
 
-/** Collects findings. Of each code it keeps the first {@link listedPerCodeMax} and counts the rest. */
+/** Collects findings. Of each code it keeps the first {@link maxListedPerCode} and counts the rest. */
 export class FindingList {
   readonly #findings: Finding[] = []
   readonly #counts = new Map<FindingCode, number>()
@@ -52,16 +52,16 @@ export class FindingList {
   add(finding: Finding): void {
     const count = (this.#counts.get(finding.code) ?? 0) + 1
     this.#counts.set(finding.code, count)
-    if (count <= listedPerCodeMax) this.#findings.push(finding)
+    if (count <= maxListedPerCode) this.#findings.push(finding)
   }
 
   /** The findings, the most severe first. One more finding for each code tells how many were left out. */
   get all(): readonly Finding[] {
     const rest: Finding[] = []
     for (const [code, count] of this.#counts) {
-      if (count <= listedPerCodeMax) continue
+      if (count <= maxListedPerCode) continue
       const { severity, advice } = this.#findings.find((finding) => finding.code === code)!
-      rest.push({ severity, code, place: 'more', detail: `and ${count - listedPerCodeMax} more of the same`, advice })
+      rest.push({ severity, code, place: 'more', detail: `and ${count - maxListedPerCode} more of the same`, advice })
     }
     const rank = { error: 0, warning: 1, info: 2 }
     return [...this.#findings, ...rest].sort((left, right) => rank[left.severity] - rank[right.severity])

@@ -11,7 +11,12 @@ import {
 import { keepLevelDatabase, openLevelEngine } from '@stratakv/level-engine'
 import { findLostLogs, leaveLostLog } from '@stratakv/raftstore'
 import { defaultConfig } from '../config/config.ts'
-import { engineFolder, levelLogFolder, type RaftLogFolder, raftEngineFolder } from '../data-directory/data-directory.ts'
+import {
+  engineDirectory,
+  levelLogDirectory,
+  type RaftLogDirectory,
+  raftEngineDirectory,
+} from '../data-directory/data-directory.ts'
 import { openRaftLogAt } from '../open-raft-log.ts'
 import type { FindingList } from './finding.ts'
 import { restoreLogAdvice } from './raft-log-check.ts'
@@ -35,10 +40,10 @@ export async function checkLostLogs(
   scratch: string,
   findings: FindingList,
 ): Promise<void> {
-  const folder = await logFolderIn(deps.fs, directory)
+  const folder = await logDirectoryIn(deps.fs, directory)
   if (folder === undefined) return
   const place = `${directory}/${folder}`
-  await copyFolder(place, scratch)
+  await copyDirectory(place, scratch)
   let logEngine: RaftLogEngine | undefined
   try {
     logEngine = await openLog(deps, scratch, folder)
@@ -70,13 +75,13 @@ const leaveAdvice =
  * contains. Copies data and log before, to names that end in `stamp`. Returns one sentence for each thing done.
  */
 export async function leaveLostLogs(deps: LostLogDeps, directory: string, stamp: string): Promise<readonly string[]> {
-  const folder = await logFolderIn(deps.fs, directory)
+  const folder = await logDirectoryIn(deps.fs, directory)
   if (folder === undefined) return []
-  const [data, log] = [`${directory}/${engineFolder}`, `${directory}/${folder}`]
+  const [data, log] = [`${directory}/${engineDirectory}`, `${directory}/${folder}`]
   const [keptData, keptLog] = [`${data}.before-${stamp}`, `${log}.before-${stamp}`]
   // If the engine was rebuilt in the same repair, a copy from before that exists already.
   if ((await deps.fs.stat(keptData)) === undefined) await keepLevelDatabase(data, keptData)
-  await copyFolder(log, keptLog)
+  await copyDirectory(log, keptLog)
   const engine = await openLevelEngine({ path: data })
   try {
     const logEngine = await openLog(deps, log, folder)
@@ -98,20 +103,20 @@ export async function leaveLostLogs(deps: LostLogDeps, directory: string, stamp:
   }
 }
 
-/** The folder of the Raft log. `undefined` when it is not in the data directory: `raft-engine.dir` can name any other place. */
-async function logFolderIn(fs: FileSystem, directory: string): Promise<RaftLogFolder | undefined> {
-  for (const folder of [raftEngineFolder, levelLogFolder] as const) {
+/** The directory of the Raft log. `undefined` when it is not in the data directory: `raft-engine.dir` can name any other place. */
+async function logDirectoryIn(fs: FileSystem, directory: string): Promise<RaftLogDirectory | undefined> {
+  for (const folder of [raftEngineDirectory, levelLogDirectory] as const) {
     const place = `${directory}/${folder}`
     if ((await fs.stat(place)) !== undefined && (await fs.list(place)).length > 0) return folder
   }
   return undefined
 }
 
-function openLog({ fs, clock }: LostLogDeps, path: string, folder: RaftLogFolder): Promise<RaftLogEngine> {
-  return openRaftLogAt({ fs, clock, telemetry: noTelemetry() }, path, defaultConfig(), folder)
+function openLog({ fs, clock }: LostLogDeps, path: string, directory: RaftLogDirectory): Promise<RaftLogEngine> {
+  return openRaftLogAt({ fs, clock, telemetry: noTelemetry() }, path, defaultConfig(), directory)
 }
 
-/** Copies a folder. Takes no space on file systems that can share blocks between files. */
-function copyFolder(from: string, to: string): Promise<void> {
+/** Copies a directory. Takes no space on file systems that can share blocks between files. */
+function copyDirectory(from: string, to: string): Promise<void> {
   return cp(from, to, { recursive: true, mode: constants.COPYFILE_FICLONE })
 }

@@ -1,7 +1,7 @@
 import type { Checksum, FileSystem } from '@stratakv/core'
 import { inspectLevelFiles } from '@stratakv/level-engine'
 import { checkLog } from '@stratakv/raft-engine/tools'
-import { levelLogFolder, raftEngineFolder } from '../data-directory/data-directory.ts'
+import { levelLogDirectory, raftEngineDirectory } from '../data-directory/data-directory.ts'
 import type { FindingList } from './finding.ts'
 
 export const restoreLogAdvice =
@@ -14,14 +14,14 @@ export async function checkRaftLog(
   parts: readonly string[],
   findings: FindingList,
 ): Promise<void> {
-  for (const folder of [raftEngineFolder, levelLogFolder]) {
+  for (const folder of [raftEngineDirectory, levelLogDirectory]) {
     if (!parts.includes(folder)) continue
     const place = `${directory}/${folder}`
     if ((await deps.fs.stat(place)) === undefined || (await deps.fs.list(place)).length === 0) {
       const detail = 'the Raft log is gone, and with it the last acknowledged writes'
       const advice = `if raft-engine.dir names another folder, nothing. Otherwise ${restoreLogAdvice}`
       findings.add({ severity: 'error', code: 'FOLDER_MISSING', place, detail, advice })
-    } else if (folder === raftEngineFolder) await checkRaftEngine(deps.fs, place, findings)
+    } else if (folder === raftEngineDirectory) await checkRaftEngine(deps.fs, place, findings)
     else await checkLevelLog(deps.checksum, place, findings)
   }
 }

@@ -1,9 +1,9 @@
 import { repairLevelDatabase } from '@stratakv/level-engine'
 import {
-  engineFolder,
-  levelLogFolder,
-  placementDriverFolder,
-  raftEngineFolder,
+  engineDirectory,
+  levelLogDirectory,
+  placementDriverDirectory,
+  raftEngineDirectory,
 } from '../data-directory/data-directory.ts'
 import { formatVersion, type Marker, markerName, readMarker, writeMarker } from '../data-directory/marker.ts'
 import type { DoctorDeps, DoctorReport } from './examination.ts'
@@ -23,7 +23,7 @@ export async function repairDirectory(
   const stamp = new Date(deps.clock.unixMs()).toISOString().replaceAll(':', '-')
   const done: string[] = []
   if (kinds.has('rebuild-engine')) {
-    const [engine, keep] = [`${path}/${engineFolder}`, `${path}/${engineFolder}.before-${stamp}`]
+    const [engine, keep] = [`${path}/${engineDirectory}`, `${path}/${engineDirectory}.before-${stamp}`]
     await repairLevelDatabase(deps, engine, keep)
     done.push(`${engine} was rebuilt from what is readable; the old files are in ${keep}`)
   }
@@ -36,18 +36,18 @@ export async function repairDirectory(
   return done
 }
 
-/** Makes a marker from the content of the folder. The engine is LevelDB, and the cluster id is the one on which `kv/` and `pd/` agree. */
+/** Makes a marker from the content of the directory. The engine is LevelDB, and the cluster id is the one on which `kv/` and `pd/` agree. */
 async function markerFor(deps: DoctorDeps, path: string, report: DoctorReport, version: string): Promise<Marker> {
   const { pd, kv } = report.facts.clusterIds
   const clusterId = pd === kv ? pd : undefined
   const reading = await readMarker(deps.fs, path)
-  // A folder whose marker is lost gets the newest format. That is right as long as upgrades change only the marker, and the Raft log is
-  // recognised by its folder. An upgrade that changes more must also give this function a way to recognise an older folder.
+  // A directory whose marker is lost gets the newest format. That is right as long as upgrades change only the marker, and the Raft log is
+  // recognised by its directory. An upgrade that changes more must also give this function a way to recognise an older directory.
   if (reading?.kind === 'marker') return { ...reading.marker, format: formatVersion, clusterId }
   const parts: string[] = []
-  for (const folder of [engineFolder, placementDriverFolder, raftEngineFolder, levelLogFolder]) {
-    const at = `${path}/${folder}`
-    if ((await deps.fs.stat(at)) !== undefined && (await deps.fs.list(at)).length > 0) parts.push(folder)
+  for (const directory of [engineDirectory, placementDriverDirectory, raftEngineDirectory, levelLogDirectory]) {
+    const at = `${path}/${directory}`
+    if ((await deps.fs.stat(at)) !== undefined && (await deps.fs.list(at)).length > 0) parts.push(directory)
   }
   return { format: formatVersion, engine: 'level', clusterId, parts, createdBy: undefined, lastOpenedBy: version }
 }
@@ -56,7 +56,7 @@ async function markerFor(deps: DoctorDeps, path: string, report: DoctorReport, v
 async function keepMarker({ fs }: DoctorDeps, path: string, stamp: string): Promise<string | undefined> {
   if ((await fs.stat(`${path}/${markerName}`)) === undefined) return undefined
   const kept = `${path}/${markerName}.before-${stamp}`
-  // The marker is copied and not renamed, so that the folder is never without one.
+  // The marker is copied and not renamed, so that the directory is never without one.
   const from = await fs.open(`${path}/${markerName}`, 'read')
   try {
     const bytes = new Uint8Array(await from.sizeBytes())

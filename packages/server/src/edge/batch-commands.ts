@@ -31,11 +31,11 @@ export interface BatchCommandsDeps {
 
 export interface BatchCommandsOptions {
   /** Largest number of unanswered commands of one stream. With more, the stream is not read until some are answered. */
-  readonly inFlightMax: number
+  readonly maxInFlight: number
 }
 
 /** Largest number of answers in one message, as in TiKV. With more, the first answers would wait for the last. */
-const responsesPerMessageMax = 128
+const maxResponsesPerMessage = 128
 
 /**
  * Handles tikvpb.Tikv/BatchCommands, a stream with many commands in each message. Answers come in any order, with the ids that the client
@@ -59,8 +59,8 @@ export function batchCommands(
  */
 const flushBytes = MiB(1)
 
-/** All commands of a message start together, whatever `inFlightMax` is. Clients send 128 by default. */
-const commandsPerMessageMax = 16_384
+/** All commands of a message start together, whatever `maxInFlight` is. Clients send 128 by default. */
+const maxCommandsPerMessage = 16_384
 
 /** Keeps a message counted against the server's request memory until its last command has ended. */
 class RetainedMessage {
@@ -91,7 +91,7 @@ interface Waiting {
 
 class BatchSession {
   readonly #deps: BatchCommandsDeps
-  readonly #inFlightMax: number
+  readonly #maxInFlight: number
   readonly #stream: RpcStream<BatchCommandsRequest, BatchCommandsResponse>
   #responses: BatchCommandsResponse_Response[] = []
   #requestIds: number[] = []
@@ -118,7 +118,7 @@ class BatchSession {
     stream: RpcStream<BatchCommandsRequest, BatchCommandsResponse>,
   ) {
     this.#deps = deps
-    this.#inFlightMax = options.inFlightMax
+    this.#maxInFlight = options.maxInFlight
     this.#stream = stream
     // Every command that waits may listen for the end of the stream. Node would warn of more than ten listeners.
     setMaxListeners(0, stream.signal)
@@ -134,8 +134,8 @@ class BatchSession {
       this.#fail(new RpcStatusError(rpcStatus.invalidArgument, detail))
       return
     }
-    if (requests.length > commandsPerMessageMax) {
-      const detail = `the message has ${requests.length} commands; send at most ${commandsPerMessageMax} in one`
+    if (requests.length > maxCommandsPerMessage) {
+      const detail = `the message has ${requests.length} commands; send at most ${maxCommandsPerMessage} in one`
       this.#fail(new RpcStatusError(rpcStatus.resourceExhausted, detail))
       return
     }
@@ -231,7 +231,7 @@ class BatchSession {
     this.#responses.push(response)
     this.#requestIds.push(requestId)
     this.#heldBytes += replyBytes(response.cmd?.value)
-    if (this.#responses.length >= responsesPerMessageMax || this.#heldBytes >= flushBytes) {
+    if (this.#responses.length >= maxResponsesPerMessage || this.#heldBytes >= flushBytes) {
       this.#flush()
     } else if (!this.#isFlushing) {
       this.#isFlushing = true
@@ -273,7 +273,7 @@ class BatchSession {
    */
   #regulate(): void {
     this.#stream.setBusy?.(this.#inFlight > 0)
-    const shouldPause = this.#isBlocked || this.#inFlight >= this.#inFlightMax
+    const shouldPause = this.#isBlocked || this.#inFlight >= this.#maxInFlight
     if (shouldPause === this.#isPaused) return
     this.#isPaused = shouldPause
     if (shouldPause) this.#stream.pause()

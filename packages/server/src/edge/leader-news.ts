@@ -14,9 +14,9 @@ export interface LeaderNewsDeps {
 }
 
 /** How long a store may take to answer, as in TiKV. It hears from the leaders again with their next step. */
-const answerMsMax = 5_000
+const maxAnswerMs = 5_000
 /** A very short interval must still leave time for a round trip. */
-const timeoutMsMin = 1_000
+const minTimeoutMs = 1_000
 
 /**
  * What the leaders of this store tell the other stores and ask them, with one call of `tikvpb.Tikv/CheckLeader` to each store for all regions.
@@ -86,7 +86,7 @@ export class LeaderNews {
   /** Returns the regions of which the store knows the same leader. A store that cannot be reached knows none. */
   async #call(storeId: StoreId, regions: LeaderInfo[]): Promise<readonly RegionId[]> {
     const { rpc, advanceIntervalMs } = this.#deps
-    const timeoutMs = Math.min(answerMsMax, Math.max(timeoutMsMin, advanceIntervalMs))
+    const timeoutMs = Math.min(maxAnswerMs, Math.max(minTimeoutMs, advanceIntervalMs))
     try {
       const address = await this.#addressOf(storeId)
       if (rpc === undefined || address === undefined) return []

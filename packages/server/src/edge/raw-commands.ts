@@ -118,7 +118,7 @@ export function rawCommands(raw: RawRequests, report: ReportIncident) {
             cf: request.cf,
             startKey: request.startKey,
             endKey: request.endKey,
-            limitCount: request.limit,
+            limit: request.limit,
             keyOnly: request.keyOnly,
             reverse: request.reverse,
           }),

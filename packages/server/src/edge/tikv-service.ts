@@ -179,7 +179,7 @@ export function tikvService(deps: TikvServiceDeps): readonly MethodBinding[] {
           ),
           onUnexpectedError: deps.onUnexpectedError,
         },
-        { inFlightMax: config['server.batch-in-flight-max'] },
+        { maxInFlight: config['server.batch-in-flight-max'] },
       ),
     ),
   ]

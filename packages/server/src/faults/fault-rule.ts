@@ -82,7 +82,7 @@ export interface DiskFaultRule extends FaultOdds {
 export type FaultRule = DelayRule | CallFaultRule | DiskFaultRule
 
 /** Longest delays: an hour. While the processor is busy, nobody can remove the rule, so that is shorter. */
-const delayMsMax: Readonly<Record<DelayFault, number>> = { delay: 3_600_000, burn: 10_000 }
+const maxDelayMs: Readonly<Record<DelayFault, number>> = { delay: 3_600_000, burn: 10_000 }
 const names: readonly string[] = [...delayFaults, ...callFaults, ...regionFaults, ...diskFaults]
 
 /** True for faults that have a time. */
@@ -136,7 +136,7 @@ export function checkFaultRule(value: unknown): FaultRule {
 }
 
 function checkDelay(fault: DelayFault, delayMs: unknown): void {
-  const max = delayMsMax[fault]
+  const max = maxDelayMs[fault]
   const [from, to] = Array.isArray(delayMs) && delayMs.length === 2 ? delayMs : [delayMs, delayMs]
   if (isDelay(from, max) && isDelay(to, max) && from <= to) return
   throw new FaultRuleError('delayMs', delayMs, `milliseconds from 0 to ${max}, or a pair of them, the smaller first`)

@@ -58,7 +58,7 @@ export interface FaultTableOptions {
 }
 
 /** Largest number of rules. There is a limit because every call is checked against every rule. */
-const rulesMax = 1000
+const maxRules = 1000
 
 /**
  * Decides which calls and disk operations fail. Rules are tried in the order in which they were added, and the first that fires decides.
@@ -94,8 +94,8 @@ export class FaultTable {
       const rule = typeof each === 'string' ? parseFaultRule(each) : checkFaultRule(each)
       return isDiskRule(rule) ? { rule } : { rule, paths: this.#pathsOf(rule) }
     })
-    if (this.#states.length + checked.length > rulesMax) {
-      throw new FaultRuleError('rule', `${checked.length} more`, `at most ${rulesMax} in all`)
+    if (this.#states.length + checked.length > maxRules) {
+      throw new FaultRuleError('rule', `${checked.length} more`, `at most ${maxRules} in all`)
     }
     const added = checked.map(({ rule, ...about }) => {
       const counts = { matchedCount: 0, firedCount: 0 }

@@ -5,7 +5,7 @@ const shortCount = 1080
 const longIntervalMs = 5 * 60_000
 const longCount = 864
 /** With all names the history takes 750 KB. A busy node has about 50. */
-const nameCountMax = 96
+const maxNameCount = 96
 
 /** True for figures of which a longer interval keeps the highest value, so that slow moments stay visible. For others it keeps the mean. */
 const isPeak = (name: string) => name.includes('p99')
@@ -18,8 +18,8 @@ export interface HistoryContent {
 
 /** Remembers figures every 10 seconds for 3 hours, and every 5 minutes for 3 days. */
 export class FigureHistory {
-  readonly #short = new FigureRing({ intervalMs: shortIntervalMs, intervalCount: shortCount, nameCountMax })
-  readonly #long = new FigureRing({ intervalMs: longIntervalMs, intervalCount: longCount, nameCountMax })
+  readonly #short = new FigureRing({ intervalMs: shortIntervalMs, intervalCount: shortCount, maxNameCount })
+  readonly #long = new FigureRing({ intervalMs: longIntervalMs, intervalCount: longCount, maxNameCount })
 
   /** Adds the figures of the short interval that contains a time. */
   add(unixMs: number, figures: Figures): void {

@@ -6,7 +6,7 @@ export interface RingOptions {
   /** The ring remembers so many intervals, and then overwrites the oldest. */
   readonly intervalCount: number
   /** Further names are ignored, so that the memory is bounded: each name takes 4 bytes an interval. */
-  readonly nameCountMax: number
+  readonly maxNameCount: number
 }
 
 /** Figures of a time range. */
@@ -30,16 +30,16 @@ export interface RingContent {
 export class FigureRing {
   readonly intervalMs: number
   readonly #intervalCount: number
-  readonly #nameCountMax: number
+  readonly #maxNameCount: number
   /** Which interval each slot holds, counted from 1970. After a pause or a change of the clock old ones are told from new ones by this. */
   #intervals: Float64Array
   /** `NaN`: no value. */
   #columns = new Map<string, Float32Array>()
 
-  constructor({ intervalMs, intervalCount, nameCountMax }: RingOptions) {
+  constructor({ intervalMs, intervalCount, maxNameCount }: RingOptions) {
     this.intervalMs = intervalMs
     this.#intervalCount = intervalCount
-    this.#nameCountMax = nameCountMax
+    this.#maxNameCount = maxNameCount
     this.#intervals = new Float64Array(intervalCount).fill(-1)
   }
 
@@ -87,7 +87,7 @@ export class FigureRing {
   }
 
   #addColumn(name: string): Float32Array | undefined {
-    if (this.#columns.size >= this.#nameCountMax) return undefined
+    if (this.#columns.size >= this.#maxNameCount) return undefined
     const column = new Float32Array(this.#intervalCount).fill(Number.NaN)
     this.#columns.set(name, column)
     return column

@@ -4,14 +4,14 @@ import { type Clock, StrataError } from '@stratakv/core'
 import pino from 'pino'
 
 export interface LogFileOptions {
-  /** The log file. Its folder is created if missing. */
+  /** The log file. Its directory is created if missing. */
   readonly path: string
   /** Largest size of the log file, in bytes. Before it grows beyond this, it is renamed and a new one begins. 0 = no limit. */
-  readonly sizeBytesMax: number
+  readonly maxSizeBytes: number
   /** Renamed log files are removed after this many days. 0 = never. */
-  readonly daysMax: number
+  readonly maxDays: number
   /** Number of renamed log files that are kept. The oldest are removed. 0 = all are kept. */
-  readonly backupCountMax: number
+  readonly maxBackupCount: number
 }
 
 /** The log file cannot be opened. */
@@ -32,7 +32,7 @@ export interface LogOutput {
 }
 
 /** Lines that could not be written are tried again with the next line. Beyond this many characters they are dropped. */
-const unwrittenMax = 64 * 1024
+const maxUnwritten = 64 * 1024
 const dayMs = 86_400_000
 
 type Destination = ReturnType<typeof pino.destination>
@@ -41,7 +41,7 @@ type Destination = ReturnType<typeof pino.destination>
 function openDestination(
   target: { readonly fd: number } | { readonly dest: string; readonly mkdir: true },
 ): Destination {
-  const destination = pino.destination({ ...target, sync: true, maxLength: unwrittenMax })
+  const destination = pino.destination({ ...target, sync: true, maxLength: maxUnwritten })
   destination.on('error', () => {})
   return destination
 }
@@ -59,7 +59,7 @@ export function descriptorOutput(fd: number): LogOutput {
  * @throws LogFileError
  */
 export function rotatingOutput({ clock }: { readonly clock: Clock }, options: LogFileOptions): LogOutput {
-  const { path, sizeBytesMax } = options
+  const { path, maxSizeBytes } = options
   let destination: Destination
   let sizeBytes: number
   try {
@@ -82,7 +82,7 @@ export function rotatingOutput({ clock }: { readonly clock: Clock }, options: Lo
       sizeBytes = 0
       removeOldBackups(options, clock.unixMs())
     } catch {
-      // Lines still go to the old file, even if it was renamed already. The next try is after another `sizeBytesMax`.
+      // Lines still go to the old file, even if it was renamed already. The next try is after another `maxSizeBytes`.
       sizeBytes = 0
     }
   }
@@ -90,7 +90,7 @@ export function rotatingOutput({ clock }: { readonly clock: Clock }, options: Lo
   return {
     write(line) {
       const lineBytes = Buffer.byteLength(line)
-      if (sizeBytesMax > 0 && sizeBytes > 0 && sizeBytes + lineBytes > sizeBytesMax) rotate()
+      if (maxSizeBytes > 0 && sizeBytes > 0 && sizeBytes + lineBytes > maxSizeBytes) rotate()
       sizeBytes += lineBytes
       destination.write(line)
     },
@@ -113,10 +113,10 @@ function backupPath(path: string, unixMs: number): string {
   return join(dirname(path), `${basename(path, extension)}-${stampOf(unixMs)}${extension}`)
 }
 
-/** Names among `files` that are to be removed: renamed log files older than `daysMax`, and the oldest beyond `backupCountMax`. */
+/** Names among `files` that are to be removed: renamed log files older than `maxDays`, and the oldest beyond `maxBackupCount`. */
 export function expiredBackups(
   files: readonly string[],
-  { path, daysMax, backupCountMax }: LogFileOptions,
+  { path, maxDays, maxBackupCount }: LogFileOptions,
   unixMs: number,
 ): string[] {
   const extension = extname(path)
@@ -129,12 +129,13 @@ export function expiredBackups(
   return backups
     .filter(
       ({ stamp }, age) =>
-        (backupCountMax > 0 && age >= backupCountMax) || (daysMax > 0 && timeOfStamp(stamp) < unixMs - daysMax * dayMs),
+        (maxBackupCount > 0 && age >= maxBackupCount) || (maxDays > 0 && timeOfStamp(stamp) < unixMs - maxDays * dayMs),
     )
     .map(({ name }) => name)
 }
 
 function removeOldBackups(options: LogFileOptions, unixMs: number): void {
-  const folder = dirname(options.path)
-  for (const name of expiredBackups(readdirSync(folder), options, unixMs)) rmSync(join(folder, name), { force: true })
+  const directory = dirname(options.path)
+  for (const name of expiredBackups(readdirSync(directory), options, unixMs))
+    rmSync(join(directory, name), { force: true })
 }

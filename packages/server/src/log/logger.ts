@@ -38,9 +38,9 @@ const validLevel = is.oneOf('debug', 'info', 'warn', 'error', 'fatal')
 const validDescriptor = is.object<{ fd: number }>({ fd: is.integer(0) })
 const validFile = is.object<LogFileOptions>({
   path: is.nonEmptyString,
-  sizeBytesMax: is.integer(0),
-  daysMax: is.number(0),
-  backupCountMax: is.integer(0),
+  maxSizeBytes: is.integer(0),
+  maxDays: is.number(0),
+  maxBackupCount: is.integer(0),
 })
 const validOptions = is.object<LogOptions>({
   level: validLevel,

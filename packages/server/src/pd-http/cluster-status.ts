@@ -5,7 +5,7 @@ import { type PdHttp, PdHttpRefusedError, validPdHttp } from './pd-http.ts'
 import { drainOf } from './store-drains.ts'
 
 /** A store with this slow score or a higher one loses its leaders, when evict-slow-store-scheduler is there. */
-const slowScoreMin = 80
+const minSlowScore = 80
 /** Moves that ended within this time say how fast the rest will go. */
 const paceSeconds = 30
 
@@ -83,7 +83,7 @@ function storeStatus(answer: PdStore): StoreStatus {
   const notes = [
     ...(drain === undefined ? [] : ['drained']),
     ...(status.is_busy ? ['busy'] : []),
-    ...((status.slow_score ?? 0) >= slowScoreMin ? ['slow'] : []),
+    ...((status.slow_score ?? 0) >= minSlowScore ? ['slow'] : []),
   ]
   return {
     id: store.id,

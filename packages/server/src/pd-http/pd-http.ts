@@ -36,7 +36,7 @@ export interface PdHttpOptions {
 const validOptions = is.object<PdHttpOptions>({ endpoints: is.arrayOf(is.string), security: validChannelSecurity })
 export const validPdHttp = is.implementing('PdHttp', 'get', 'change')
 
-const answerMsMax = 10_000
+const maxAnswerMs = 10_000
 const version1 = '/pd/api/v1'
 
 /** Carries one request over HTTP. */
@@ -83,11 +83,11 @@ export class PdHttp {
 
   /** The answer to a GET request, whatever its status. `path` is whole, with its query. @throws PdHttpUnreachableError */
   ask(path: string, signal?: AbortSignal): ReturnType<CarryHttp> {
-    return this.#first({ method: 'GET', path, signal, security: this.#security, timeoutMs: answerMsMax })
+    return this.#first({ method: 'GET', path, signal, security: this.#security, timeoutMs: maxAnswerMs })
   }
 
   async #call(call: Pick<HttpCall, 'method' | 'path' | 'body' | 'signal'>): Promise<string> {
-    const { status, text } = await this.#first({ ...call, security: this.#security, timeoutMs: answerMsMax })
+    const { status, text } = await this.#first({ ...call, security: this.#security, timeoutMs: maxAnswerMs })
     if (status !== 200) throw new PdHttpRefusedError(`${call.method} ${call.path}`, status, plain(text))
     return text
   }

@@ -41,7 +41,7 @@ interface PprofPath {
 
 const secondsDefault = 10
 /** Longer captures end here. Clients and proxies give up on connections that are silent for longer. */
-const secondsMax = 60
+const maxSeconds = 60
 
 const paths: Readonly<Record<string, PprofPath>> = {
   profile: { about: `where time goes, for ?seconds=${secondsDefault}`, answer: cpuAnswer },
@@ -101,9 +101,9 @@ async function cpuAnswer({ request, running, anyForm }: PprofCall): Promise<Http
   for (const name of ['seconds', 'frequency']) {
     const text = query.get(name) ?? '1'
     if (/^0*[1-9]\d{0,8}$/.test(text)) continue
-    return refusal(400, `${name} takes a whole number, but is ${text}. A profile lasts at most ${secondsMax} seconds`)
+    return refusal(400, `${name} takes a whole number, but is ${text}. A profile lasts at most ${maxSeconds} seconds`)
   }
-  const seconds = Math.min(secondsMax, Number(query.get('seconds') ?? secondsDefault))
+  const seconds = Math.min(maxSeconds, Number(query.get('seconds') ?? secondsDefault))
   const data = await running.capture('cpu', seconds * 1000, signal)
   const about = { name: 'cpu_profile', type: 'cpu', title: `Processor time within ${seconds} s` }
   return profileAnswer(data, profileForm(headers, anyForm), about)

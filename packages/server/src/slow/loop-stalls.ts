@@ -12,7 +12,7 @@ export interface LoopStall {
 const stepMs = 50
 
 /** Number of stalls that are kept. The oldest go first. */
-const keptCountMax = 500
+const maxKeptCount = 500
 
 /** Remembers when the event loop was held up, which the histograms of the runtime do not tell. */
 export class LoopStalls {
@@ -47,7 +47,7 @@ export class LoopStalls {
       const durationMs = this.#clock.now() - dueAt
       if (durationMs >= this.thresholdMs) {
         this.#stalls.push({ unixMs: Math.round(this.#clock.unixMs() - durationMs), durationMs })
-        if (this.#stalls.length > keptCountMax) this.#stalls.shift()
+        if (this.#stalls.length > maxKeptCount) this.#stalls.shift()
       }
       this.#wait()
     })

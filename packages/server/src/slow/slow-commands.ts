@@ -14,7 +14,7 @@ export interface SlowCommand {
 }
 
 /** Number of commands that are kept. The oldest go first. */
-const keptCountMax = 500
+const maxKeptCount = 500
 
 /** The scheduler may end a command a moment after its answer has left. */
 const toleranceMs = 1
@@ -62,7 +62,7 @@ export class SlowCommands implements SlowWrites {
 
 function keep<T>(list: T[], item: T): void {
   list.push(item)
-  if (list.length > keptCountMax) list.shift()
+  if (list.length > maxKeptCount) list.shift()
 }
 
 /**

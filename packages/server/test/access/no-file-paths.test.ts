@@ -26,9 +26,9 @@ function textAt(address: string, path: string, method: string): Promise<string> 
 }
 
 it('no parameter of any HTTP path names a file, as one did in TiKV (tikv#11161)', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'stratakv-secret-'))
-  onTestFinished(() => rm(folder, { recursive: true }))
-  const secretFile = join(folder, 'secret')
+  const directory = await mkdtemp(join(tmpdir(), 'stratakv-secret-'))
+  onTestFinished(() => rm(directory, { recursive: true }))
+  const secretFile = join(directory, 'secret')
   await writeFile(secretFile, 'what nobody may read')
   await using served = await serveTestNode({ 'dashboard.access': 'open' })
   const page = await readFile(join(import.meta.dirname, '../../../../docs/compat.md'), 'utf8')

@@ -18,7 +18,7 @@ export function connectClient(
   const client = createClient(
     { ...deps, rpc: link.rpc, placementDriver, telemetry: noTelemetry() },
     // The budget is so small that it is used up now and then, because those errors are tested too.
-    { txn: { budgetMs: 20_000 }, regionCache: { regionCountMax: 8 } },
+    { txn: { budgetMs: 20_000 }, regionCache: { maxRegionCount: 8 } },
   )
   return { client, link }
 }

@@ -35,7 +35,7 @@ it('transactions over gRPC keep snapshot isolation while connections break', { t
     const options = {
       clientCount: 4,
       txnsPerClient: 12,
-      thinkMsMax: 5,
+      maxThinkMs: 5,
       faultChance: 0.2,
       crashChance: 0,
       pessimisticChance: 0.5,

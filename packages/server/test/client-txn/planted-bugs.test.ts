@@ -7,12 +7,12 @@ import { type SimulationOptions, simulate } from './simulation.ts'
 const hostile: Omit<SimulationOptions, 'pessimisticChance'> = {
   clientCount: 5,
   txnsPerClient: 10,
-  thinkMsMax: 5,
+  maxThinkMs: 5,
   faultChance: 0.05,
   crashChance: 0.2,
   takesOffers: false,
 }
-const seedCountMax = 60
+const maxSeedCount = 60
 
 /** The histories would prove nothing if bugs went through. */
 describe('the judges of histories find', () => {
@@ -23,7 +23,7 @@ describe('the judges of histories find', () => {
     for (const [name, plant] of Object.entries(bugs)) {
       it(name, { tags: 'long' }, async () => {
         const found: string[] = []
-        for (let seed = 1; seed <= seedCountMax && found.length === 0; seed++) {
+        for (let seed = 1; seed <= maxSeedCount && found.length === 0; seed++) {
           found.push(...faultsOf(await simulate(seed, { ...hostile, pessimisticChance, plant })))
         }
         expect(found).not.toEqual([])

@@ -36,11 +36,11 @@ afterEach(async () => {
   await cluster.close()
 })
 
-it.each([1, 2, 256])('scans transactional keys across regions that end at raw keys, %i a page', async (pageCount) => {
+it.each([1, 2, 256])('scans transactional keys across regions that end at raw keys, %i a page', async (pageSize) => {
   const found = async (order: 'scan' | 'reverseScan', range: { start?: string; end?: string }) => {
     const snapshot = await client.snapshot()
     const pairs: string[] = []
-    for await (const { key } of snapshot[order](range, { pageCount })) pairs.push(new TextDecoder().decode(key))
+    for await (const { key } of snapshot[order](range, { pageSize })) pairs.push(new TextDecoder().decode(key))
     return pairs
   }
   expect(await settle(found('scan', {}))).toEqual(keys)
@@ -61,6 +61,6 @@ it('finds every lock, which is what garbage collection begins with', async () =>
   }
   await clock.advance(10)
   const safePoint = await settle(client.timestamp())
-  const { removedCount } = await settle(client.resolveLocksBefore(safePoint, {}, { pageCount: 1 }))
+  const { removedCount } = await settle(client.resolveLocksBefore(safePoint, {}, { pageSize: 1 }))
   expect(removedCount).toBe(keys.length)
 })

@@ -17,7 +17,7 @@ export interface SimulationOptions {
   readonly clientCount: number
   readonly txnsPerClient: number
   /** Longest pause between two transactions of a client. Short pauses lead to more conflicts. */
-  readonly thinkMsMax: number
+  readonly maxThinkMs: number
   /** Chance that a call fails. */
   readonly faultChance: number
   /** Chance that a client dies during a transaction. */
@@ -53,7 +53,7 @@ const accountKey = (index: number) => `bank/${index}`
 const accountKeys = Array.from({ length: accountCount }, (_, index) => accountKey(index))
 const listKey = (index: number) => `list/${index}`
 /** Longest simulated time of one run. */
-const runMsMax = 3_600_000
+const maxRunMs = 3_600_000
 
 /** Draws the options of a run from its seed. Some runs have no faults at all, others have many. */
 export function drawOptions(seed: number, { takesOffers }: { readonly takesOffers: boolean }): SimulationOptions {
@@ -62,7 +62,7 @@ export function drawOptions(seed: number, { takesOffers }: { readonly takesOffer
   return {
     clientCount,
     txnsPerClient: Math.ceil(48 / clientCount),
-    thinkMsMax: [5, 50, 500][below(random, 3)]!,
+    maxThinkMs: [5, 50, 500][below(random, 3)]!,
     faultChance: [0, 0.02, 0.08, 0.2][below(random, 4)]!,
     crashChance: [0, 0.1, 0.3][below(random, 3)]!,
     pessimisticChance: [0, 0.5, 1][below(random, 3)]!,
@@ -77,9 +77,9 @@ export async function simulate(seed: number, options: SimulationOptions): Promis
   const cluster = await openTestCluster({ clock, random: random.fork('cluster') }, options)
   const run = new Simulation(cluster, clock, random, options)
   try {
-    return await clock.settle(run.run(), runMsMax)
+    return await clock.settle(run.run(), maxRunMs)
   } finally {
-    await clock.settle(run.close(), runMsMax)
+    await clock.settle(run.close(), maxRunMs)
   }
 }
 
@@ -193,7 +193,7 @@ class Simulation {
     const random = this.#random.fork(name)
     let client = this.#connect(random, { isReliable: false })
     for (let done = 0; done < this.#options.txnsPerClient; done++) {
-      await this.#pause(below(random, this.#options.thinkMsMax + 1))
+      await this.#pause(below(random, this.#options.maxThinkMs + 1))
       const dies = fraction(random) < this.#options.crashChance
       const death = new AbortController()
       if (dies) client.link.dieAfter(below(random, 12), () => death.abort())
@@ -272,13 +272,13 @@ class Simulation {
           break
         case 1:
           this.#bankTotals.push(
-            await totalOf(txn.scan({ prefix: 'bank/' }, { signal, pageCount: 1 + below(random, 4) })),
+            await totalOf(txn.scan({ prefix: 'bank/' }, { signal, pageSize: 1 + below(random, 4) })),
           )
           break
         case 2: {
           const scan = below(random, 2) === 0 ? txn.scan : txn.reverseScan
           const found = new Map<string, Uint8Array>()
-          const options = { signal, pageCount: 1 + below(random, 4) }
+          const options = { signal, pageSize: 1 + below(random, 4) }
           for await (const pair of scan.call(txn, { prefix: 'list/' }, options)) found.set(textOf(pair.key), pair.value)
           for (let index = 0; index < listCount; index++) seen.read(listKey(index), found.get(listKey(index)))
           break

@@ -85,8 +85,8 @@ export async function openTestCluster(
   await placementDriver.allocateIds(peerId)
   await placementDriver.bootstrap({ ...storeMeta, id: storeId }, region)
   const config = completeConfig({ 'storage.engine': 'memory' })
-  const entryBytesMax = config['raftstore.raft-entry-max-size']
-  const kv = new SplittingKv(placementDriver, { engine, storeId, regions: [region], entryBytesMax })
+  const maxEntryBytes = config['raftstore.raft-entry-max-size']
+  const kv = new SplittingKv(placementDriver, { engine, storeId, regions: [region], maxEntryBytes })
   const detector = createDeadlockDetector({ clock, link: inProcessDeadlockLink([]), telemetry })
   const lockWaits = createLockWaits({ clock, detector, telemetry })
   const storage = new Storage(
@@ -147,7 +147,7 @@ function listen(
   clock: Clock,
   onUnexpectedError: (path: string, error: unknown) => void,
 ): Promise<RpcServer> {
-  const limits = { receiveBytesMax: 64 * 1024 ** 2, concurrentStreamsMax: 1024 }
+  const limits = { maxReceiveBytes: 64 * 1024 ** 2, maxConcurrentStreams: 1024 }
   return startRpcServer({ clock, methods, onUnexpectedError }, { host: '127.0.0.1', port: 0, ...limits })
 }
 

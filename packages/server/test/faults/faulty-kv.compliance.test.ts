@@ -20,7 +20,7 @@ describe('a Kv whose disk may fail, and does not', () => {
     {
       async create() {
         const engine = createMemoryEngine()
-        const local = new LocalKv({ engine, storeId: 1, regions: [region], entryBytesMax: entryMaxBytes })
+        const local = new LocalKv({ engine, storeId: 1, regions: [region], maxEntryBytes: entryMaxBytes })
         const kv = new FaultyKv(local, 1, () => undefined)
         return { kv, region, entryMaxBytes, dispose: () => engine.close() }
       },

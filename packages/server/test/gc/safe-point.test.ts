@@ -38,7 +38,7 @@ describe('a store', () => {
       async (version: bigint) => storage.get({ context, key, version }),
       async (version: bigint) => (await storage.batchGet({ context, keys: [key], version }))[0]?.value,
       async (version: bigint) =>
-        (await storage.scan({ context, startKey: key, endKey: emptyBytes, limitCount: 1, version }))[0]?.value,
+        (await storage.scan({ context, startKey: key, endKey: emptyBytes, limit: 1, version }))[0]?.value,
     ]) {
       await expect(read(old)).rejects.toThrow(BelowSafePointError)
       expect(await read(safePoint)).toEqual(bytes('new'))
@@ -72,7 +72,7 @@ describe('a store', () => {
         const safePoint = await pd.updateGcSafePoint(await pd.timestamps(1))
         await sleep(clock, 5001)
         await execute(
-          gcKeysCommand({ ...context.kv, keys: [encodeKey(key)], safePoint, writeBytesMax: 1000, sliceMs: 5 }),
+          gcKeysCommand({ ...context.kv, keys: [encodeKey(key)], safePoint, maxWriteBytes: 1000, sliceMs: 5 }),
         )
         throw new WriteOutcomeUnknownError(context.kv.regionId, 'deadline')
       }

@@ -8,7 +8,7 @@ const minute = 60 * second
 const hour = 60 * minute
 
 it('remembers as many intervals as it has room for, and knows in which of them the node did not run', () => {
-  const ring = new FigureRing({ intervalMs: second, intervalCount: 4, nameCountMax: 2 })
+  const ring = new FigureRing({ intervalMs: second, intervalCount: 4, maxNameCount: 2 })
   ring.set(start, new Map([['leaders', 1]]))
   ring.set(start + 2500, new Map([['leaders', 3]]))
   const leaders = (from: number, to: number) => ring.read(start + from, start + to).figures.get('leaders')
@@ -24,7 +24,7 @@ it('remembers as many intervals as it has room for, and knows in which of them t
 })
 
 it('goes on when the clock on the wall is set back', () => {
-  const ring = new FigureRing({ intervalMs: second, intervalCount: 4, nameCountMax: 2 })
+  const ring = new FigureRing({ intervalMs: second, intervalCount: 4, maxNameCount: 2 })
   for (const at of [10, 11, 8]) ring.set(start + at * second, new Map([['leaders', at]]))
   expect(ring.read(start + 8000, start + 11_000).figures.get('leaders')).toEqual([8, undefined, 10, 11])
 })

@@ -90,7 +90,7 @@ export function record(fields: Record<string, ArgumentType>, ...required: string
     requiredKeys: required,
   })
   const change = fc.oneof(
-    fc.tuple(fc.constantFrom('gte', 'limitCount', 'ttlSeconds', 'constructor'), anything),
+    fc.tuple(fc.constantFrom('gte', 'limit', 'ttlSeconds', 'constructor'), anything),
     ...entries.map(([name, type]) => fc.tuple(fc.constant(name), type.mutated)),
   )
   const changed = fc.tuple(valid, change).map(([rest, [name, value]]) => ({ ...rest, [name]: value }))

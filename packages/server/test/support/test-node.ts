@@ -28,7 +28,7 @@ export interface ServedTestNode extends AsyncDisposable {
   readonly route: Route
 }
 
-/** Opens and serves a node. It keeps its data in memory unless `options` names a folder. */
+/** Opens and serves a node. It keeps its data in memory unless `options` names a directory. */
 export async function serveTestNode(
   config: Partial<Config> = {},
   options: Omit<StorageNodeOptions, 'config'> = {},

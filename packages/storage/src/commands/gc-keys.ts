@@ -13,13 +13,13 @@ export interface GcKeysRequest extends GarbageRemoval {
  * a rollback could rewrite a record (see `withOverlappedRollback`) just after it was removed, and so bring it back.
  */
 export function gcKeysCommand(request: GcKeysRequest): WriteCommand<GarbageRemovalResponse> {
-  const { keys, safePoint, writeBytesMax, sliceMs } = request
+  const { keys, safePoint, maxWriteBytes, sliceMs } = request
   return txnCommand({
     name: 'gc',
     purpose: 'normal',
     context: { kv: { regionId: request.regionId } },
     keys,
-    extraWriteBytes: writeBytesMax,
+    extraWriteBytes: maxWriteBytes,
     *decide(reader, { clock }) {
       const txn = new MvccTxn(0n)
       const endsAt = clock.now() + sliceMs
@@ -27,12 +27,12 @@ export function gcKeysCommand(request: GcKeysRequest): WriteCommand<GarbageRemov
       let foundCount = 0
       let deletedCount = 0
       for (const key of keys) {
-        const outcome = yield* gcKey(reader, txn, key, safePoint, writeBytesMax)
+        const outcome = yield* gcKey(reader, txn, key, safePoint, maxWriteBytes)
         foundCount += outcome.foundCount
         deletedCount += outcome.deletedCount
         if (!outcome.isComplete) break
         completedCount++
-        if (txn.writeBytes >= writeBytesMax || clock.now() >= endsAt) break
+        if (txn.writeBytes >= maxWriteBytes || clock.now() >= endsAt) break
       }
       return done(txn.changes, { completedCount, foundCount, deletedCount })
     },

@@ -23,7 +23,7 @@ import { done } from './txn-command.ts'
 /** Number of locks that are found, latched and resolved together. */
 export const resolveBatchLockCount = 256
 /** Size at which a write is full; the lock that reaches it is still included. Between two small writes, other commands can run. */
-export const resolveWriteBytesMax = KiB(32)
+export const maxResolveWriteBytes = KiB(32)
 
 export interface FoundLock {
   /** Encoded key. */
@@ -59,7 +59,7 @@ class LockSweepCommand implements WriteCommand<void> {
   readonly name: string
   readonly kv: KvContext
   // The number of locks is not known beforehand, but each write is limited to about this size.
-  readonly writeBytes = resolveWriteBytesMax
+  readonly writeBytes = maxResolveWriteBytes
   readonly purpose = 'release'
   readonly isHighPriority = true
   latchKeys: readonly Uint8Array[] = noKeys
@@ -88,7 +88,7 @@ class LockSweepCommand implements WriteCommand<void> {
       start: this.searchFrom,
       end: snapshot.region.endKey,
       maxTs: maxTimestamp,
-      limitCount: resolveBatchLockCount,
+      limit: resolveBatchLockCount,
       accepts: (lock: Lock) => this.sweep.accepts(lock),
     }
     const { locks, hasMore } = yield* lockScanSteps(snapshot, scan, snapshot.locks)
@@ -108,7 +108,7 @@ class LockSweepCommand implements WriteCommand<void> {
     const changes: KeyChange[] = []
     const released: ReleasedLocks[] = []
     let writeBytes = 0
-    while (this.resolvedCount < this.found.length && writeBytes < resolveWriteBytesMax) {
+    while (this.resolvedCount < this.found.length && writeBytes < maxResolveWriteBytes) {
       const lock = this.found[this.resolvedCount++]!
       const txn = new MvccTxn(lock.startTs)
       yield* this.sweep.resolve(reader, txn, lock)

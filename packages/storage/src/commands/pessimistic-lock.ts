@@ -18,7 +18,7 @@ import {
 } from '@stratakv/mvcc'
 import type { CommandEnv, WriteCommand } from '../command.ts'
 import { ReplyTooLargeError } from '../errors.ts'
-import { commandReplyBytesMax } from '../reply-budget.ts'
+import { maxCommandReplyBytes } from '../reply-budget.ts'
 import { type RequestContext, requestContextCheck } from '../request.ts'
 import { CommandPace } from './command-pace.ts'
 import { done, txnCommand } from './txn-command.ts'
@@ -30,7 +30,7 @@ export interface PessimisticLockOptions {
   /** `pessimistic-txn.in-memory`: locks are not written at all, as long as there is room for them. Has an effect only with `pipelined`. */
   readonly inMemory: boolean
   /** `pessimistic-txn.wait-for-lock-timeout`: longest wait for another transaction's lock. */
-  readonly waitMsMax: number
+  readonly maxWaitMs: number
 }
 
 export interface KeyToLock {
@@ -170,7 +170,7 @@ function* lockAll(
     )
     if (lock !== undefined) locks.push({ key, lock })
     valueBytes += value?.length ?? 0
-    if (valueBytes > commandReplyBytesMax) throw new ReplyTooLargeError(commandReplyBytesMax)
+    if (valueBytes > maxCommandReplyBytes) throw new ReplyTooLargeError(maxCommandReplyBytes)
     answers.push({ exists, value })
     if (pace.isPauseDue()) yield pace.pause()
   }
@@ -195,9 +195,9 @@ function beginWait(
   if (waitTimeoutMs < 0) throw blocker
   // 0 stands for no limit of the client's own, in both numbers.
   const waitMs = Math.min(
-    waitTimeoutMs || options.waitMsMax,
-    context.maxExecutionDurationMs || options.waitMsMax,
-    options.waitMsMax,
+    waitTimeoutMs || options.maxWaitMs,
+    context.maxExecutionDurationMs || options.maxWaitMs,
+    options.maxWaitMs,
   )
   const wait = lockWaits.wait({
     key: blocker.lockInfo.key,
@@ -214,7 +214,7 @@ function beginWait(
 export const pessimisticLockOptionsCheck = is.object<PessimisticLockOptions>({
   pipelined: is.boolean,
   inMemory: is.boolean,
-  waitMsMax: is.nonNegative,
+  maxWaitMs: is.nonNegative,
 })
 const keyToLockCheck = is.having<KeyToLock>({ key: is.bytes, mustNotExist: is.optional(is.boolean) })
 export const pessimisticLockRequestCheck = is.object<PessimisticLockRequest>({

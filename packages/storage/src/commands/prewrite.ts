@@ -37,7 +37,7 @@ import {
 } from '@stratakv/mvcc'
 import type { CommandEnv, WriteCommand, WriteResult } from '../command.ts'
 import type { KeyGuard } from '../concurrency-manager.ts'
-import { commandReplyBytesMax, lockInfoBytes } from '../reply-budget.ts'
+import { lockInfoBytes, maxCommandReplyBytes } from '../reply-budget.ts'
 import { type RequestContext, requestContextCheck } from '../request.ts'
 import { CommandPace } from './command-pace.ts'
 import { txnCommand } from './txn-command.ts'
@@ -104,7 +104,7 @@ export interface PrewriteResponse {
  * A request with at least this many mutations first looks for any record between its smallest and its largest key. If
  * there is none, as in a bulk load into a new range, the keys need no checks of their own. (TiKV `commands/prewrite.rs`)
  */
-export const bulkCheckMutationCountMin = 13
+export const minBulkCheckMutationCount = 13
 
 const mutationCheck = is.having<Mutation>({
   kind: mutationKindCheck,
@@ -279,7 +279,7 @@ class Prewriter implements CommitTimestamps {
           locked.push(error)
           lockedBytes += lockInfoBytes(error.lockInfo)
           // The client resolves these locks and finds the others when it retries.
-          if (lockedBytes > commandReplyBytesMax) break
+          if (lockedBytes > maxCommandReplyBytes) break
         } else if (error instanceof AssertionFailedError) failedAssertion ??= error
         else if (error instanceof CommitTsTooLargeError) this.fallBack()
         else throw error
@@ -376,7 +376,7 @@ class Prewriter implements CommitTimestamps {
   }
 
   private *rangeIsNew(reader: MvccReader): Steps<boolean> {
-    if (this.mutations.length < bulkCheckMutationCountMin) return false
+    if (this.mutations.length < minBulkCheckMutationCount) return false
     let smallest = this.mutations[0]!.key
     let largest = smallest
     for (const { key } of this.mutations) {

@@ -11,7 +11,7 @@ import {
 } from '@stratakv/mvcc'
 import type { WriteCommand } from '../command.ts'
 import { ReplyTooLargeError } from '../errors.ts'
-import { commandReplyBytesMax, lockInfoBytes } from '../reply-budget.ts'
+import { lockInfoBytes, maxCommandReplyBytes } from '../reply-budget.ts'
 import { type RequestContext, requestContextCheck } from '../request.ts'
 import { CommandPace } from './command-pace.ts'
 import { done, releasing, txnCommand } from './txn-command.ts'
@@ -118,7 +118,7 @@ export function checkSecondaryLocksCommand(
         const status = yield* checkSecondaryLock(reader, txn, key)
         if (status.type !== 'locked') return releasing(txn, 0n, status)
         lockBytes += lockInfoBytes(status.lock)
-        if (lockBytes > commandReplyBytesMax) throw new ReplyTooLargeError(commandReplyBytesMax)
+        if (lockBytes > maxCommandReplyBytes) throw new ReplyTooLargeError(maxCommandReplyBytes)
         locks.push(status.lock)
         if (pace.isPauseDue()) yield pace.pause()
       }

@@ -27,7 +27,7 @@ export function expiredValues(apiVersion: ApiVersion, clock: Clock, cf: Exclude<
       name: 'raw_ttl',
       kv: { regionId: removal.regionId },
       latchKeys: removal.keys,
-      writeBytes: removal.writeBytesMax,
+      writeBytes: removal.maxWriteBytes,
       purpose: 'normal',
       isHighPriority: false,
       process(snapshot) {
@@ -46,15 +46,15 @@ interface Values {
 
 function* findExpired(
   source: EngineReader,
-  { start, end, keyCountMax }: GarbageRange,
+  { start, end, maxKeyCount }: GarbageRange,
   { cf, isExpired }: Values,
 ): Steps<GarbagePage> {
   const keys: Uint8Array[] = []
-  const cursor = source.iterate(cf, { lowerBound: start, upperBound: end, expectedCount: keyCountMax })
+  const cursor = source.iterate(cf, { lowerBound: start, upperBound: end, expectedCount: maxKeyCount })
   try {
     yield* wait(cursor.seekToFirst())
     for (let keyCount = 0; cursor.valid; keyCount++) {
-      if (keyCount === keyCountMax) return { keys, next: cursor.key }
+      if (keyCount === maxKeyCount) return { keys, next: cursor.key }
       if (isExpired(cursor.value)) keys.push(cursor.key)
       const moved = cursor.next()
       if (isPromise(moved)) yield* settle(moved)
@@ -67,7 +67,7 @@ function* findExpired(
 
 function* deleteExpired(
   source: EngineReader,
-  { keys, writeBytesMax, sliceMs }: GarbageRemoval,
+  { keys, maxWriteBytes, sliceMs }: GarbageRemoval,
   { cf, clock, isExpired }: Values,
 ): Steps<WriteResult<GarbageRemovalResponse>> {
   const endsAt = clock.now() + sliceMs
@@ -81,7 +81,7 @@ function* deleteExpired(
       writeBytes += key.length
     }
     completedCount++
-    if (writeBytes >= writeBytesMax || clock.now() >= endsAt) break
+    if (writeBytes >= maxWriteBytes || clock.now() >= endsAt) break
   }
   return done(changes, { completedCount, foundCount: completedCount, deletedCount: changes.length })
 }

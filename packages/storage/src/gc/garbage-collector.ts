@@ -29,7 +29,7 @@ export interface GarbageCollectorOptions {
   /** Keys with garbage that are latched at a time. */
   readonly batchKeyCount: number
   /** Size at which a write is full; the record that reaches it is still included. Between two small writes, other commands can run. */
-  readonly writeBytesMax: number
+  readonly maxWriteBytes: number
   /** How long the collector may run on the event loop before it pauses for others. */
   readonly sliceMs: number
 }
@@ -37,7 +37,7 @@ export interface GarbageCollectorOptions {
 /** TiKV's values. `sliceMs` is the same as for reads. */
 export const defaultGarbageCollectorOptions: GarbageCollectorOptions = {
   batchKeyCount: 512,
-  writeBytesMax: KiB(32),
+  maxWriteBytes: KiB(32),
   sliceMs: 5,
 }
 
@@ -93,8 +93,8 @@ export class GarbageCollector {
     const keys: Uint8Array[] = []
     let next: Uint8Array | undefined = start
     while (next !== undefined && keys.length < this.#options.batchKeyCount) {
-      const keyCountMax = Math.min(scanKeyCount, this.#options.batchKeyCount - keys.length)
-      const range = { start: next, end, keyCountMax }
+      const maxKeyCount = Math.min(scanKeyCount, this.#options.batchKeyCount - keys.length)
+      const range = { start: next, end, maxKeyCount }
       const page: GarbagePage = await readSnapshot(this.#deps, { kv: { regionId: region.id } }, (snapshot) =>
         kind.find(snapshot, range),
       )
@@ -106,10 +106,10 @@ export class GarbageCollector {
   }
 
   async #remove(kind: GarbageKind, region: Region, keys: readonly Uint8Array[]): Promise<number> {
-    const { writeBytesMax, sliceMs } = this.#options
+    const { maxWriteBytes, sliceMs } = this.#options
     let total = 0
     for (let done = 0; done < keys.length; ) {
-      const command = kind.remove({ regionId: region.id, keys: keys.slice(done), writeBytesMax, sliceMs })
+      const command = kind.remove({ regionId: region.id, keys: keys.slice(done), maxWriteBytes, sliceMs })
       const outcome = await this.#deps.storage.execute(command, { signal: this.#signal })
       done += outcome.completedCount
       total += outcome.deletedCount

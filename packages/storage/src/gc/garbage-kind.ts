@@ -9,7 +9,7 @@ export interface GarbageRange {
   /** Stored key, exclusive; empty is unbounded. */
   readonly end: Uint8Array
   /** Greatest number of keys to look at, with or without garbage. It limits how long the search blocks the event loop. */
-  readonly keyCountMax: number
+  readonly maxKeyCount: number
 }
 
 export interface GarbageRemoval {
@@ -17,7 +17,7 @@ export interface GarbageRemoval {
   /** Stored keys that have garbage, without timestamps. At least one. */
   readonly keys: readonly Uint8Array[]
   /** Size at which the write is full. The record that reaches it is still included. */
-  readonly writeBytesMax: number
+  readonly maxWriteBytes: number
   /** The command takes no further key after this time, and writes what it has. */
   readonly sliceMs: number
 }

@@ -39,14 +39,14 @@ export type GcEvent =
 
 export interface GcWorkerOptions extends GarbageCollectorOptions {
   /**
-   * Time between two requests for the placement driver's safe point, at least {@link safePointAgeMsMax}. The worker uses
+   * Time between two requests for the placement driver's safe point, at least {@link maxSafePointAgeMs}. The worker uses
    * a safe point one interval after it first saw it, because clients may still rely on the older one for that long.
    */
   readonly pollIntervalMs: number
 }
 
 /** For how long clients may rely on a safe point that they have asked for (TiKV clients' refresh interval). */
-export const safePointAgeMsMax = 10_000
+export const maxSafePointAgeMs = 10_000
 
 export const defaultGcWorkerOptions: GcWorkerOptions = {
   ...defaultGarbageCollectorOptions,
@@ -66,7 +66,7 @@ const gcWorkerDepsCheck = is.object<GcWorkerDeps>({
 const gcWorkerOptionsCheck = is.object<GcWorkerOptions>({
   pollIntervalMs: is.nonNegative,
   batchKeyCount: is.number(1),
-  writeBytesMax: is.nonNegative,
+  maxWriteBytes: is.nonNegative,
   sliceMs: is.nonNegative,
 })
 
@@ -97,8 +97,8 @@ export class GcWorker {
   constructor(deps: GcWorkerDeps, options: GcWorkerOptions = defaultGcWorkerOptions) {
     checkArgument('deps', deps, gcWorkerDepsCheck)
     checkArgument('options', options, gcWorkerOptionsCheck)
-    assert(options.pollIntervalMs >= safePointAgeMsMax, 'pollIntervalMs is shorter than safePointAgeMsMax')
-    assert(options.batchKeyCount > 0 && options.writeBytesMax > 0, 'batchKeyCount and writeBytesMax have to be above 0')
+    assert(options.pollIntervalMs >= maxSafePointAgeMs, 'pollIntervalMs is shorter than maxSafePointAgeMs')
+    assert(options.batchKeyCount > 0 && options.maxWriteBytes > 0, 'batchKeyCount and maxWriteBytes have to be above 0')
     this.#deps = deps
     this.#options = options
     const { telemetry } = deps

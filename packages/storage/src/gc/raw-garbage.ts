@@ -21,7 +21,7 @@ export function rawGarbage(apiVersion: ApiVersion, clock: Clock, safePoint: Time
       kv: { regionId: removal.regionId },
       // Plain writes do not take latches. They add versions above the safe point, which are no concern of this command.
       latchKeys: removal.keys,
-      writeBytes: removal.writeBytesMax,
+      writeBytes: removal.maxWriteBytes,
       purpose: 'normal',
       isHighPriority: false,
       process(snapshot) {
@@ -40,7 +40,7 @@ interface VersionRemoval extends GarbageRemoval {
 
 function* removeVersions(
   snapshot: KvSnapshot,
-  { keys, safePoint, writeBytesMax, sliceMs, clock, isLive }: VersionRemoval,
+  { keys, safePoint, maxWriteBytes, sliceMs, clock, isLive }: VersionRemoval,
 ): Steps<WriteResult<GarbageRemovalResponse>> {
   const endsAt = clock.now() + sliceMs
   const changes: KeyChange[] = []
@@ -60,7 +60,7 @@ function* removeVersions(
       let dead: Uint8Array | undefined
       for (let isNewest = true; cursor.valid && isVersionOf(cursor.key, key); isNewest = false) {
         // The next command goes on with this key. It finds the newest version again, and fewer older ones.
-        if (writeBytes >= writeBytesMax) return result()
+        if (writeBytes >= maxWriteBytes) return result()
         foundCount++
         if (!isNewest) remove(cursor.key)
         else if (!isLive(cursor.value)) dead = cursor.key
@@ -69,7 +69,7 @@ function* removeVersions(
       }
       if (dead !== undefined) remove(dead)
       completedCount++
-      if (writeBytes >= writeBytesMax || clock.now() >= endsAt) break
+      if (writeBytes >= maxWriteBytes || clock.now() >= endsAt) break
     }
     return result()
   } finally {

@@ -10,7 +10,7 @@ import {
   type Timestamp,
 } from '@stratakv/core'
 import { BelowSafePointError } from '../errors.ts'
-import { safePointAgeMsMax } from './gc-worker.ts'
+import { maxSafePointAgeMs } from './gc-worker.ts'
 
 export interface SafePointGuardDeps {
   readonly clock: Clock
@@ -23,7 +23,7 @@ const safePointGuardDepsCheck = is.object<SafePointGuardDeps>({
 })
 
 /**
- * Rejects timestamps below the GC safe point. Every GC worker waits {@link safePointAgeMsMax} before it acts on a safe point, so a value that
+ * Rejects timestamps below the GC safe point. Every GC worker waits {@link maxSafePointAgeMs} before it acts on a safe point, so a value that
  * was requested less than that ago also covers what other stores have collected.
  */
 export class SafePointGuard {
@@ -45,7 +45,7 @@ export class SafePointGuard {
   /** Polls PD until `close`. Resolves when the first request has ended. Never rejects: the GC worker reports the same failures. */
   async start(): Promise<void> {
     await this.gcSafePoint().catch(() => {})
-    if (!this.#isClosed) this.#timer = this.#deps.clock.after(safePointAgeMsMax / 2, () => void this.start())
+    if (!this.#isClosed) this.#timer = this.#deps.clock.after(maxSafePointAgeMs / 2, () => void this.start())
   }
 
   /** Reads the safe point from PD and enforces it from now on. @throws the errors of the placement driver */
@@ -53,7 +53,7 @@ export class SafePointGuard {
     const requestedAt = this.#deps.clock.now()
     const safePoint = await this.#deps.placementDriver.gcSafePoint()
     if (safePoint > this.#safePoint) this.#safePoint = safePoint
-    this.#validUntil = Math.max(this.#validUntil, requestedAt + safePointAgeMsMax)
+    this.#validUntil = Math.max(this.#validUntil, requestedAt + maxSafePointAgeMs)
     return safePoint
   }
 

@@ -24,7 +24,7 @@ export type TtlSweepEvent =
   | { readonly type: 'interrupted'; readonly error: unknown }
 
 /** The first sweep comes this soon after the start, because a store may be started anew more often than it sweeps. */
-const firstSweepMsMax = 10 * 60 * 1000
+const maxFirstSweepMs = 10 * 60 * 1000
 
 const ttlSweeperDepsCheck = is.object<TtlSweeperDeps>({
   apiVersion: is.implementing('ApiVersion', 'checkKeys', 'checkRanges'),
@@ -66,7 +66,7 @@ export class TtlSweeper {
   }
 
   start(): void {
-    this.#wait(Math.min(firstSweepMsMax, this.#intervalMs))
+    this.#wait(Math.min(maxFirstSweepMs, this.#intervalMs))
   }
 
   /** Changes the interval. This counts for the sweep that is waited for, too. */

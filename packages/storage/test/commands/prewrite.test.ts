@@ -11,7 +11,7 @@ import {
   WriteConflictError,
 } from '@stratakv/mvcc'
 import { describe, expect, it } from 'vitest'
-import { bulkCheckMutationCountMin, type PrewriteRequest, prewriteCommand } from '../../src/commands/prewrite.ts'
+import { minBulkCheckMutationCount, type PrewriteRequest, prewriteCommand } from '../../src/commands/prewrite.ts'
 import { bytes, wholeRegion } from '../memory-kv.ts'
 import { CommandRunner, context, key, prewriteRequest, put } from './command-runner.ts'
 
@@ -127,7 +127,7 @@ describe('a prewrite that comes after its commit', () => {
 })
 
 describe('a large optimistic prewrite', () => {
-  const many = Array.from({ length: bulkCheckMutationCountMin }, (_, index) =>
+  const many = Array.from({ length: minBulkCheckMutationCount }, (_, index) =>
     put(`k${String(index).padStart(2, '0')}`),
   )
 

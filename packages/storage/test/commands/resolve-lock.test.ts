@@ -9,7 +9,7 @@ import {
 import { simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { CommandScheduler } from '../../src/command-scheduler.ts'
-import { resolveBatchLockCount, resolveWriteBytesMax } from '../../src/commands/lock-sweep.ts'
+import { maxResolveWriteBytes, resolveBatchLockCount } from '../../src/commands/lock-sweep.ts'
 import { resolveLockCommand, resolveLockLiteCommand } from '../../src/commands/resolve-lock.ts'
 import { bytes, wholeRegion } from '../memory-kv.ts'
 import { CommandRunner, context, key } from './command-runner.ts'
@@ -82,7 +82,7 @@ describe('resolve lock', () => {
     const writes = runner.rounds.filter(({ writeBytes }) => writeBytes > 0)
     expect(writes.length).toBeGreaterThan(1)
     for (const { writeBytes, latched } of writes) {
-      expect(writeBytes).toBeLessThan(resolveWriteBytesMax + 1000)
+      expect(writeBytes).toBeLessThan(maxResolveWriteBytes + 1000)
       expect(latched).toBe(200)
     }
     expect(await runner.lockedNames()).toEqual([])
@@ -147,7 +147,7 @@ describe('resolve lock', () => {
       {
         latchSlotCount: 64,
         pendingWriteThresholdBytes: 1,
-        pendingCommandCountMax: 10,
+        maxPendingCommandCount: 10,
         maxKeyBytes: 8192,
         raftEntryMaxBytes: 1 << 20,
       },

@@ -35,7 +35,7 @@ class CollectingStore {
         ledRegions: () => [wholeRegion],
         onEvent: (event) => this.events.push(event),
       },
-      { ...defaultGcWorkerOptions, batchKeyCount: 3, writeBytesMax: 60 },
+      { ...defaultGcWorkerOptions, batchKeyCount: 3, maxWriteBytes: 60 },
     )
     this.#worker.start()
   }
@@ -99,7 +99,7 @@ async function resolveLocksBefore(storage: Storage, oracle: TestOracle, random: 
       startKey: bytes(''),
       endKey: bytes(''),
       maxVersion: safePoint,
-      limitCount: 0,
+      limit: 0,
     })
     if (locks.length === 0) return safePoint
     for (const lock of locks) await client.resolve(lock, 0n)

@@ -73,7 +73,7 @@ describe('garbage of raw versions', () => {
         ledRegions: () => [wholeRegion],
         onEvent: (event) => events.push(event),
       },
-      { ...defaultGcWorkerOptions, batchKeyCount: 3, writeBytesMax: 60 },
+      { ...defaultGcWorkerOptions, batchKeyCount: 3, maxWriteBytes: 60 },
     )
     worker.start()
     for (let round = 0; round < 3; round++) {

@@ -22,8 +22,8 @@ export interface KeyCheck {
   readonly inTheWayCount: number
 }
 
-const listedCountMax = 20
-const pageCount = 4096
+const maxListedCount = 20
+const pageSize = 4096
 
 const notTidb = 'it belongs to a transaction that is not of TiDB, or to a raw client that uses this column family'
 
@@ -39,11 +39,11 @@ export async function checkKeys(
   const inTheWay: KeyInTheWay[] = []
   const refuse = (key: Uint8Array, columnFamily: ColumnFamily, reason: string) => {
     inTheWayCount++
-    if (inTheWay.length < listedCountMax) inTheWay.push({ key: toHex(key), columnFamily, reason })
+    if (inTheWay.length < maxListedCount) inTheWay.push({ key: toHex(key), columnFamily, reason })
   }
   for (const columnFamily of ['default', 'write', 'lock'] as const) {
     const keyOnly = columnFamily === 'default'
-    for await (const { key, value } of raw.scan({}, { keyOnly, columnFamily, pageCount, signal })) {
+    for await (const { key, value } of raw.scan({}, { keyOnly, columnFamily, pageSize, signal })) {
       const kind = keyOnly ? v1KeyKindOf(key) : txnRecordKindOf(columnFamily, { key, value })
       if (kind === 'raw') rawKeyCount++
       else if (kind === 'tidb') tidbKeyCount++

@@ -15,13 +15,13 @@ export interface ClientClusterDeps {
 }
 
 /** Number of pairs that a scan requests at once. */
-const scanPageCount = 1024
+const scanPageSize = 1024
 /** A batch of a scan ends when it has this many bytes, so that large values do not fill the memory. */
-const batchBytesMax = MiB(4)
+const maxBatchBytes = MiB(4)
 /** Size of a request that writes raw pairs. The client's default of 16 KiB is meant for many small callers. */
-export const rawBatchBytesMax: number = KiB(512)
+export const maxRawBatchBytes: number = KiB(512)
 /** Number of tries for a write whose outcome is unknown. Writing the same pairs again is harmless. */
-const undeterminedTriesMax = 5
+const maxUndeterminedTries = 5
 
 /**
  * A {@link Cluster} that is reached through a client: any TiKV, over gRPC or in this process. The caller closes client and placement
@@ -76,7 +76,7 @@ export class ClientCluster implements Cluster {
     for await (const pair of await this.#pairs(mode, range, ts)) {
       batch.push(pair)
       batchBytes += pair.key.length + pair.value.length
-      if (batch.length < scanPageCount && batchBytes < batchBytesMax) continue
+      if (batch.length < scanPageSize && batchBytes < maxBatchBytes) continue
       yield batch
       batch = []
       batchBytes = 0
@@ -93,7 +93,7 @@ export class ClientCluster implements Cluster {
         })
       } catch (error) {
         const isUndetermined = error instanceof UndeterminedCommitError || error instanceof UndeterminedError
-        if (!isUndetermined || tryCount >= undeterminedTriesMax) throw error
+        if (!isUndetermined || tryCount >= maxUndeterminedTries) throw error
       }
     }
   }
@@ -108,8 +108,8 @@ export class ClientCluster implements Cluster {
   }
 
   async #pairs(mode: BackupMode, range: KeyRange, ts: Timestamp): Promise<AsyncIterable<Pair>> {
-    if (mode === 'raw') return this.#client.raw.scan(range, { pageCount: scanPageCount })
+    if (mode === 'raw') return this.#client.raw.scan(range, { pageSize: scanPageSize })
     const snapshot = await this.#client.snapshot({ at: ts })
-    return snapshot.scan(range, { pageCount: scanPageCount })
+    return snapshot.scan(range, { pageSize: scanPageSize })
   }
 }

@@ -24,7 +24,7 @@ const codecDeflate = 1
 /**
  * Longest block. Blocks are normally much shorter, but a pair is never divided, and one pair can be large. Readers refuse longer blocks.
  */
-export const blockBytesMax: number = MiB(128)
+export const maxBlockBytes: number = MiB(128)
 
 /** How the pairs of a block are written. */
 interface PairsForm {
@@ -166,7 +166,7 @@ export function decodeBlockHeader(path: string, offset: number, header: Uint8Arr
     crc: view.getUint32(14, true),
     isEnd: header[0] === endBlock,
   }
-  if (frame.storedBytes > blockBytesMax || frame.plainBytes > blockBytesMax) {
+  if (frame.storedBytes > maxBlockBytes || frame.plainBytes > maxBlockBytes) {
     throw new BackupDamagedError(path, offset, `a block of ${Math.max(frame.storedBytes, frame.plainBytes)} bytes`)
   }
   return frame

@@ -78,7 +78,7 @@ export class DataFileWriter {
     if (this.#blockBytes >= blockBytesTarget) await this.#flush()
   }
 
-  /** Ends the file and syncs it. The caller has to sync the folder too, which makes the file's name durable. */
+  /** Ends the file and syncs it. The caller has to sync the directory too, which makes the file's name durable. */
   async finish(): Promise<DataFileEntry> {
     await this.#flush()
     await this.#append(encodeEnd(this.#deps.checksum, this.#blockCount))

@@ -29,8 +29,8 @@ export class BackupTooNewError extends StrataError {
   }
 }
 
-/** The folder for a new backup holds a complete backup or other files. Nothing was changed. */
-export class BackupFolderError extends StrataError {
+/** The directory for a new backup holds a complete backup or other files. Nothing was changed. */
+export class BackupDirectoryError extends StrataError {
   readonly code = 'BACKUP_FOLDER'
   readonly directory: string
   constructor(directory: string, detail: string) {
@@ -39,7 +39,7 @@ export class BackupFolderError extends StrataError {
   }
 }
 
-/** There is no complete backup in the folder. */
+/** There is no complete backup in the directory. */
 export class BackupMissingError extends StrataError {
   readonly code = 'BACKUP_MISSING'
   readonly directory: string
@@ -53,7 +53,7 @@ export class BackupMissingError extends StrataError {
   }
 }
 
-/** The folder holds an interrupted backup that was begun with other options. */
+/** The directory holds an interrupted backup that was begun with other options. */
 export class BackupResumeError extends StrataError {
   readonly code = 'BACKUP_RESUME'
   readonly directory: string

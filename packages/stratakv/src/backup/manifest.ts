@@ -4,10 +4,10 @@ import { addSums, type PairSum } from './pair-sum.ts'
 import { readSealed, writeSealed } from './sealed-json.ts'
 
 /*
- * <folder>/backup.json       the manifest of a complete backup; written last
- * <folder>/progress.json     the manifest of a backup that is not complete yet
- * <folder>/data-NNNNNN.skb   pairs, in the order of their keys
- * <folder>/LOCK              locked while a process writes here
+ * <directory>/backup.json       the manifest of a complete backup; written last
+ * <directory>/progress.json     the manifest of a backup that is not complete yet
+ * <directory>/data-NNNNNN.skb   pairs, in the order of their keys
+ * <directory>/LOCK              locked while a process writes here
  */
 export const manifestName = 'backup.json'
 export const progressName = 'progress.json'

@@ -8,9 +8,9 @@ export interface ExpiryClient {
 }
 
 /** Calls for the time to live that run at the same time. */
-const callsAtOnceMax = 64
+const maxCallsInFlight = 64
 /** Number of rounds for a key that is written again and again. After that its last value is taken with the last time to live. */
-const roundsMax = 4
+const maxRounds = 4
 
 /**
  * Adds the time at which each value expires. The protocol tells it only by key, so this takes a call for each.
@@ -39,7 +39,7 @@ export async function withExpiry({ raw, timestamp }: ExpiryClient, pairs: readon
       found[index] = value && { ...before, value }
       if (value !== undefined) changed.push(index)
     }
-    if (round === roundsMax) break
+    if (round === maxRounds) break
     open = changed
   }
   return found.filter((pair) => pair !== undefined)
@@ -54,5 +54,5 @@ async function eachOf(indexes: readonly number[], work: (index: number) => Promi
   const worker = async () => {
     while (next < indexes.length) await work(indexes[next++]!)
   }
-  await Promise.all(Array.from({ length: Math.min(callsAtOnceMax, indexes.length) }, worker))
+  await Promise.all(Array.from({ length: Math.min(maxCallsInFlight, indexes.length) }, worker))
 }

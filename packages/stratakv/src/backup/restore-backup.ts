@@ -28,35 +28,35 @@ export interface RestoreDeps {
 }
 
 export interface RestoreOptions {
-  /** Folder of the backup. */
+  /** Directory of the backup. */
   readonly directory: string
-  /** Folder for the journal, which records the progress of the restore. Take another than the backup's folder if that is read-only. */
+  /** Directory for the journal, which records the progress of the restore. Take another than the backup's directory if that is read-only. */
   readonly journalDirectory: string
   /** Restores into a range that holds data already. Keys of the backup get their values from it, other keys stay. */
   readonly overwrite: boolean
   /** Reads everything back at the end and compares it with the backup. */
   readonly compare: boolean
   /** Size of the keys and values of one write. */
-  readonly batchBytesMax: number
+  readonly maxBatchBytes: number
   /** Number of pairs of one write. */
-  readonly batchCountMax: number
+  readonly maxBatchCount: number
   /** Number of writes that run at the same time. */
   readonly concurrency: number
   /** Bytes between two entries of the journal. After an interruption at most this much is written twice. */
   readonly journalBytes: number
   /** Limit of the speed; Infinity for none. */
-  readonly bytesPerSecondMax: number
+  readonly maxBytesPerSecond: number
   readonly signal?: AbortSignal
 }
 
 export const defaultRestoreOptions = {
   overwrite: false,
   compare: true,
-  batchBytesMax: MiB(1),
-  batchCountMax: 1000,
+  maxBatchBytes: MiB(1),
+  maxBatchCount: 1000,
   concurrency: 4,
   journalBytes: MiB(32),
-  bytesPerSecondMax: Number.POSITIVE_INFINITY,
+  maxBytesPerSecond: Number.POSITIVE_INFINITY,
 } as const satisfies Partial<RestoreOptions>
 
 /**
@@ -80,7 +80,7 @@ export async function restoreBackup(deps: RestoreDeps, options: RestoreOptions):
 }
 
 /** A pair that expires within this time may be gone already. */
-const clockDriftSecondsMax = 60
+const maxClockDriftSeconds = 60
 
 class RestoreRun {
   readonly #deps: RestoreDeps
@@ -95,7 +95,7 @@ class RestoreRun {
     this.#deps = deps
     this.#options = options
     this.#manifest = manifest
-    this.#rate = new RateLimit(options.bytesPerSecondMax)
+    this.#rate = new RateLimit(options.maxBytesPerSecond)
     this.#journal = new RestoreJournal(deps.fs, options.journalDirectory, manifest, deps.cluster)
   }
 
@@ -136,7 +136,7 @@ class RestoreRun {
         if (compareBytes(pair.key, from) <= 0 && from.length > 0) continue
         batch.push(pair)
         batchBytes += pair.key.length + pair.value.length
-        if (batchBytes < this.#options.batchBytesMax && batch.length < this.#options.batchCountMax) continue
+        if (batchBytes < this.#options.maxBatchBytes && batch.length < this.#options.maxBatchCount) continue
         await this.#submit(batch, batchBytes)
         meter.add(batch.length, batchBytes)
         unjournaledBytes += batchBytes
@@ -221,7 +221,7 @@ class RestoreRun {
   async #mayHaveExpired({ expiresAt = 0 }: Pair): Promise<boolean> {
     if (expiresAt === 0) return false
     const nowSeconds = physicalMs(await this.#deps.cluster.timestamp()) / 1000
-    return expiresAt <= nowSeconds + clockDriftSecondsMax
+    return expiresAt <= nowSeconds + maxClockDriftSeconds
   }
 
   async *#scanTarget(): AsyncGenerator<readonly Pair[], void, void> {

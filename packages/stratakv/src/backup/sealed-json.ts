@@ -3,7 +3,7 @@ import type { FileSystem } from '@stratakv/core'
 import { BackupDamagedError } from './errors.ts'
 
 /** Longer files are refused. The manifest of a backup of 10 TiB is shorter than this. */
-const sealedBytesMax = 64 * 1024 * 1024
+const maxSealedBytes = 64 * 1024 * 1024
 const sealPattern = /,"sha256":"([0-9a-f]{64})"\}\n$/
 
 /** Writes a JSON object with a seal as its last field: the SHA-256 of all bytes before the comma in front of it. */
@@ -33,7 +33,7 @@ export async function readSealed(fs: FileSystem, path: string): Promise<Record<s
   const file = await fs.open(path, 'read')
   try {
     const sizeBytes = await file.sizeBytes()
-    if (sizeBytes > sealedBytesMax) throw new BackupDamagedError(path, 0, `it is ${sizeBytes} bytes long`)
+    if (sizeBytes > maxSealedBytes) throw new BackupDamagedError(path, 0, `it is ${sizeBytes} bytes long`)
     const bytes = new Uint8Array(sizeBytes)
     return decodeSealed(path, bytes.subarray(0, await file.readAt(bytes, 0)))
   } finally {

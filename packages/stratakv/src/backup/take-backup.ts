@@ -15,7 +15,7 @@ import type { Cluster } from './cluster.ts'
 import { DataFileWriter, readDataFile } from './data-file.ts'
 import {
   BackupDamagedError,
-  BackupFolderError,
+  BackupDirectoryError,
   BackupResumeError,
   FutureTimestampError,
   SnapshotLostError,
@@ -45,7 +45,7 @@ export interface BackupDeps {
 }
 
 export interface BackupOptions {
-  /** Folder of the backup: new, empty, or with the same backup after an interruption. */
+  /** Directory of the backup: new, empty, or with the same backup after an interruption. */
   readonly directory: string
   readonly mode: BackupMode
   readonly range: KeyRange
@@ -55,7 +55,7 @@ export interface BackupOptions {
   readonly version: string
   readonly compress: boolean
   /** A data file ends after the pair that takes it to this size. An interrupted backup has to repeat at most one file. */
-  readonly fileBytesMax: number
+  readonly maxFileBytes: number
   /** Time that the timestamp stays protected from garbage collection without renewal. An interrupted backup must go on within this time. */
   readonly protectSeconds: number
   readonly signal?: AbortSignal
@@ -63,21 +63,21 @@ export interface BackupOptions {
 
 export const defaultBackupOptions = {
   compress: true,
-  fileBytesMax: MiB(128),
+  maxFileBytes: MiB(128),
   protectSeconds: 3600,
 } as const satisfies Partial<BackupOptions>
 
-/** Bounds of `fileBytesMax`. Larger files lose more work at an interruption; smaller ones would be too many. */
+/** Bounds of `maxFileBytes`. Larger files lose more work at an interruption; smaller ones would be too many. */
 export const fileBytesLimits = { min: MiB(1), max: GiB(4) } as const
 
 /**
- * Takes a backup. If the folder has an interrupted backup, finishes that one, at its own timestamp.
+ * Takes a backup. If the directory has an interrupted backup, finishes that one, at its own timestamp.
  *
  * Files become durable in this order. The progress file with the timestamp comes first, before anything is read. Then comes each data file,
  * and after it the progress file that lists it. The manifest comes last, and only then the progress file is removed. So after a crash at
- * any point the folder shows how far the backup is, and lists only files that are durable.
+ * any point the directory shows how far the backup is, and lists only files that are durable.
  *
- * @throws BackupFolderError, BackupResumeError, FutureTimestampError, SnapshotLostError, ScanOrderError, BackupDamagedError,
+ * @throws BackupDirectoryError, BackupResumeError, FutureTimestampError, SnapshotLostError, ScanOrderError, BackupDamagedError,
  * FileLockedError, and what the cluster throws
  */
 export async function takeBackup(deps: BackupDeps, options: BackupOptions): Promise<Manifest> {
@@ -94,17 +94,17 @@ export async function takeBackup(deps: BackupDeps, options: BackupOptions): Prom
   }
 }
 
-/** The interrupted backup in the folder, with its undamaged files. `undefined` when the folder is empty. */
+/** The interrupted backup in the directory, with its undamaged files. `undefined` when the directory is empty. */
 async function findBegun(deps: BackupDeps, options: BackupOptions): Promise<Manifest | undefined> {
   const { fs, cluster } = deps
   const { directory, mode, range, at } = options
   const names = (await fs.list(directory)).map(({ name }) => name)
-  if (names.includes(manifestName)) throw new BackupFolderError(directory, 'it holds a complete one')
+  if (names.includes(manifestName)) throw new BackupDirectoryError(directory, 'it holds a complete one')
   const begun = await readManifest(fs, directory, progressName)
   if (begun === undefined) {
     // An interruption can leave the first progress file under its temporary name.
     const other = names.find((name) => name !== lockName && name !== `${progressName}.new`)
-    if (other !== undefined) throw new BackupFolderError(directory, `it holds ${other}`)
+    if (other !== undefined) throw new BackupDirectoryError(directory, `it holds ${other}`)
     return undefined
   }
   const same = (what: string, found: string, asked: string) => {
@@ -223,7 +223,7 @@ class BackupRun {
 
   async #readAll(): Promise<void> {
     const { cluster } = this.#deps
-    const { fileBytesMax, signal } = this.#options
+    const { maxFileBytes, signal } = this.#options
     const { mode, range, ts, files } = this.#manifest
     const last = files.at(-1)
     const start = last === undefined ? range.start : keyAfter(last.lastKey)
@@ -239,7 +239,7 @@ class BackupRun {
             formatVersion: formatOf(this.#manifest.apiVersion),
           })
           await writer.add(pair)
-          if (writer.sizeBytes < fileBytesMax) continue
+          if (writer.sizeBytes < maxFileBytes) continue
           await this.#list(await writer.finish())
           writer = undefined
         }

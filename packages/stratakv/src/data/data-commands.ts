@@ -45,7 +45,7 @@ class FlagConflictError extends StrataError {
   readonly code = 'STRATAKV_FLAG_CONFLICT'
 }
 
-const scanLimitMax = 999_999
+const maxScanLimit = 999_999
 
 /** `get`, `put`, `scan` and `delete`. */
 export function dataCommands(deps: DataDeps): Command[] {
@@ -114,15 +114,15 @@ async function scan(
 ): Promise<void> {
   const { hex = false, json, keysOnly = false, reverse = false } = flags
   const text = keyText(hex)
-  const limitCount = countOf('--limit', flags.limit, scanLimitMax)
+  const limit = countOf('--limit', flags.limit, maxScanLimit)
   const at = flags.at === undefined ? undefined : timestampAt(keys, flags.at)
   let count = 0
-  for await (const { key, value } of keys.scan(rangeOf(text, prefix, flags), { limitCount, reverse, keysOnly, at })) {
+  for await (const { key, value } of keys.scan(rangeOf(text, prefix, flags), { limit, reverse, keysOnly, at })) {
     const pair = [text.write(key), ...(keysOnly ? [] : [text.write(value)])]
     print(json ? JSON.stringify({ key: pair[0], value: pair[1] }) : pair.join('\t'))
     count++
   }
-  if (count === limitCount) remark(`these are the first ${count} keys; --limit shows more`)
+  if (count === limit) remark(`these are the first ${count} keys; --limit shows more`)
 }
 
 /** @throws FlagConflictError, InvalidEscapeError, FlagValueError */

@@ -8,7 +8,7 @@ import type { Timestamp } from '@stratakv/core'
 export type KeyMode = 'txn' | 'raw'
 
 export interface ScanWish {
-  readonly limitCount: number
+  readonly limit: number
   readonly reverse: boolean
   readonly keysOnly: boolean
   /** Transactional keys are shown as they were at this timestamp. Absent: now. */
@@ -42,18 +42,18 @@ export class KeyAccess {
     else await this.#client.txn((txn) => txn.delete(key))
   }
 
-  /** At most `limitCount` pairs. They are read while the caller takes them. */
-  async *scan(range: KeyRange, { limitCount, reverse, keysOnly, at }: ScanWish): AsyncGenerator<KeyValue> {
+  /** At most `limit` pairs. They are read while the caller takes them. */
+  async *scan(range: KeyRange, { limit, reverse, keysOnly, at }: ScanWish): AsyncGenerator<KeyValue> {
     const source = this.mode === 'raw' ? this.#client.raw : await this.#client.snapshot(at === undefined ? {} : { at })
-    const options = { keyOnly: keysOnly, pageCount: Math.min(limitCount, pageCountMax) }
+    const options = { keyOnly: keysOnly, pageSize: Math.min(limit, maxPageSize) }
     const pairs = reverse ? source.reverseScan(range, options) : source.scan(range, options)
     let count = 0
     for await (const pair of pairs) {
       yield pair
-      if (++count === limitCount) return
+      if (++count === limit) return
     }
   }
 }
 
 /** Pairs that are fetched at once. Values can be large. */
-const pageCountMax = 256
+const maxPageSize = 256

@@ -30,7 +30,7 @@ export interface StoreDrainerDeps {
 
 const lookMs = 250
 /** Fewer stores cannot hold a majority of three replicas while one is stopped. */
-const otherStoresMin = 2
+const minOtherStores = 2
 
 /** Takes leaders off a store before it is stopped, and sees it come back. */
 export class StoreDrainer {
@@ -60,7 +60,7 @@ export class StoreDrainer {
     if (state_name !== 'Up')
       throw new UndrainableStoreError(`store ${id} is ${state_name}: only a running store can be drained`)
     const otherCount = (await this.#stores()).filter(({ store }) => store.id !== id && store.state_name === 'Up').length
-    if (otherCount < otherStoresMin) {
+    if (otherCount < minOtherStores) {
       const others = otherCount === 0 ? 'no other store is' : 'only one other store is'
       throw new UndrainableStoreError(
         `${others} running: without store ${id} the regions would have no majority of their replicas. Start more stores first`,

@@ -17,13 +17,13 @@ import { counted, mebibytes } from './log-command.ts'
 
 type StressFlags = Readonly<Record<string, string | boolean | undefined>>
 
-/** The folder holds a log already, and `--reuse-data` was not given. */
+/** The directory holds a log already, and `--reuse-data` was not given. */
 export class LogInTheWayError extends StrataError {
   readonly code = 'STRATAKV_LOG_IN_THE_WAY'
-  readonly folder: string
-  constructor(folder: string) {
-    super(`${folder} holds a log: take another folder, or --reuse-data to write to it`)
-    this.folder = folder
+  readonly directory: string
+  constructor(directory: string) {
+    super(`${directory} holds a log: take another folder, or --reuse-data to write to it`)
+    this.directory = directory
   }
 }
 
@@ -75,16 +75,16 @@ export function stressCommand(): Command {
     .action(runStress)
 }
 
-function runStress(folder: string, flags: StressFlags): Promise<void> {
+function runStress(directory: string, flags: StressFlags): Promise<void> {
   return runInterruptibly(async (signal) => {
     const fileSystem = createNodeFileSystem()
     const clock = systemClock()
     const stress = stressOptionsOf(flags)
     checkStressOptions(stress)
     const engineOptions = engineOptionsOf(flags)
-    if (flags.reuseData !== true && (await holdsLog(fileSystem, folder))) throw new LogInTheWayError(folder)
-    await fileSystem.createDirectory(folder)
-    const engine = await openRaftEngine({ fileSystem, clock }, { directory: folder, ...engineOptions })
+    if (flags.reuseData !== true && (await holdsLog(fileSystem, directory))) throw new LogInTheWayError(directory)
+    await fileSystem.createDirectory(directory)
+    const engine = await openRaftEngine({ fileSystem, clock }, { directory, ...engineOptions })
     const line = new ProgressLine(process.stderr, clock)
     try {
       const random = flags.seed === undefined ? systemRandom() : seededRandom(numberOf(flags, 'seed'))
@@ -98,7 +98,7 @@ function runStress(folder: string, flags: StressFlags): Promise<void> {
         },
       )
       line.end()
-      process.stdout.write(flags.json ? `${JSON.stringify({ folder, ...report })}\n` : stressText(report))
+      process.stdout.write(flags.json ? `${JSON.stringify({ folder: directory, ...report })}\n` : stressText(report))
     } finally {
       line.end()
       await engine.close()
@@ -110,7 +110,7 @@ function runStress(folder: string, flags: StressFlags): Promise<void> {
 function stressOptionsOf(flags: StressFlags): StressOptions {
   return {
     timeMs: durationOf(flags, 'time'),
-    ...(flags.batches === undefined ? {} : { batchCountMax: numberOf(flags, 'batches') }),
+    ...(flags.batches === undefined ? {} : { maxBatchCount: numberOf(flags, 'batches') }),
     regionCount: numberOf(flags, 'regions'),
     writerCount: numberOf(flags, 'writeThreads'),
     writeRate: numberOf(flags, 'writeOpsPerThread'),
@@ -141,9 +141,9 @@ function engineOptionsOf(flags: StressFlags) {
   } as const
 }
 
-async function holdsLog(fileSystem: FileSystem, folder: string): Promise<boolean> {
-  if ((await fileSystem.stat(folder)) === undefined) return false
-  return (await fileSystem.list(folder)).some(({ name }) => parseFileName(name) !== undefined)
+async function holdsLog(fileSystem: FileSystem, directory: string): Promise<boolean> {
+  if ((await fileSystem.stat(directory)) === undefined) return false
+  return (await fileSystem.list(directory)).some(({ name }) => parseFileName(name) !== undefined)
 }
 
 function flagOf(name: string): string {

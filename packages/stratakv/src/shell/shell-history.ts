@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
 
-const lineCountMax = 1000
+const maxLineCount = 1000
 
 /** Where the lines are that people have typed into the shell, as the XDG base directories say. */
 export function historyFile(environment: NodeJS.ProcessEnv): string {
@@ -19,12 +19,12 @@ export function readHistory(file: string): string[] {
 }
 
 /**
- * Keeps the newest lines. Nobody else may read the file, because there can be values in it. A shell without a history works too, so a folder
+ * Keeps the newest lines. Nobody else may read the file, because there can be values in it. A shell without a history works too, so a directory
  * that cannot be written is no error.
  */
 export function saveHistory(file: string, newestFirst: readonly string[]): void {
   try {
     mkdirSync(dirname(file), { recursive: true, mode: 0o700 })
-    writeFileSync(file, `${newestFirst.slice(0, lineCountMax).reverse().join('\n')}\n`, { mode: 0o600 })
+    writeFileSync(file, `${newestFirst.slice(0, maxLineCount).reverse().join('\n')}\n`, { mode: 0o600 })
   } catch {}
 }

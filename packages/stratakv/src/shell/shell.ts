@@ -24,7 +24,7 @@ export interface ShellOptions {
 }
 
 /** Keys that are offered for one beginning. */
-const offeredKeysMax = 50
+const maxOfferedKeys = 50
 
 /** Reads commands line by line until the input ends. */
 export class Shell {
@@ -124,7 +124,7 @@ export class Shell {
     if (kind === 'command') return [names.filter((name) => name.startsWith(text)).map((name) => `${name} `), typed]
     try {
       const prefix = fromEscapedText(text)
-      const wish = { limitCount: offeredKeysMax, reverse: false, keysOnly: true }
+      const wish = { limit: maxOfferedKeys, reverse: false, keysOnly: true }
       const found: string[] = []
       for await (const { key } of this.#keys.scan({ prefix }, wish)) found.push(`${quoted(toEscapedText(key))} `)
       return [found, typed]

@@ -52,8 +52,8 @@ export interface MeasureDeps {
 }
 
 /** A store that does not answer within this time is shown without figures. */
-const answerMsMax = 3000
-const regionCountMax = 50
+const maxAnswerMs = 3000
+const maxRegionCount = 50
 
 /** Asks the placement driver and all stores. @throws PdHttpUnreachableError, PdHttpRefusedError */
 export async function measureCluster(
@@ -62,8 +62,8 @@ export async function measureCluster(
 ): Promise<ClusterMeasure> {
   const [stores, written, read] = await Promise.all([
     pd.get<PdStores>('/stores', signal),
-    pd.get<PdFlowRegions>(`/regions/writeflow?limit=${regionCountMax}`, signal),
-    pd.get<PdFlowRegions>(`/regions/readflow?limit=${regionCountMax}`, signal),
+    pd.get<PdFlowRegions>(`/regions/writeflow?limit=${maxRegionCount}`, signal),
+    pd.get<PdFlowRegions>(`/regions/readflow?limit=${maxRegionCount}`, signal),
   ])
   const measures = await Promise.all(
     (stores.stores ?? []).map(async ({ store, status }): Promise<StoreMeasure> => {
@@ -102,7 +102,7 @@ async function metricsOf(
       path: '/metrics',
       security,
       signal,
-      timeoutMs: answerMsMax,
+      timeoutMs: maxAnswerMs,
     })
     return status === 200 ? readMetrics(text) : `its status port answers ${status}`
   } catch (error) {

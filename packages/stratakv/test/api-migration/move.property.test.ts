@@ -43,7 +43,7 @@ async function runHistory(seed: number): Promise<void> {
   const checkAll = async () => {
     const found: [string, string][] = []
     const raw = isV2Served ? v2 : v1
-    for await (const { key, value } of raw.scan({}, { pageCount: 7 })) found.push([text(key)!, text(value)!])
+    for await (const { key, value } of raw.scan({}, { pageSize: 7 })) found.push([text(key)!, text(value)!])
     expect([seed, ...found]).toEqual([seed, ...[...model].sort(([left], [right]) => (left < right ? -1 : 1))])
   }
 

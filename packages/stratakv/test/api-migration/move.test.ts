@@ -35,7 +35,7 @@ describe('a cluster with API V1', () => {
     expect(await settle(pairs(v2.scan({})))).toEqual(all)
     expect(await settle(pairs(v2.reverseScan({})))).toEqual(all.toReversed())
     await settle(migration.awaitCopied())
-    expect(await settle(pairs(v1.scan({}, { pageCount: 1 })))).toEqual(all)
+    expect(await settle(pairs(v1.scan({}, { pageSize: 1 })))).toEqual(all)
     expect((await settle(v1.checksum({}))).pairCount).toBe(3)
     expect((await settle(v2.checksum({}))).pairCount).toBe(3)
     const swap = { previous: 'a of V1', value: 'swapped' }

@@ -31,7 +31,7 @@ async function backupOf(source: MemoryCluster, mode: BackupMode = 'raw') {
       ...defaultRestoreOptions,
       directory: '/backup',
       journalDirectory: '/backup',
-      batchCountMax: 1,
+      maxBatchCount: 1,
       journalBytes: 1,
     })
   return { disk, manifest, restore }

@@ -9,7 +9,7 @@ async function smallDisk(compress: boolean) {
   const cluster = new MemoryCluster()
   writeAtRandom(cluster, seededRandom(2), 60)
   const disk = newDisk()
-  await takeBackup(backupDeps(disk, cluster), { ...smallBackup, compress, fileBytesMax: 2000 })
+  await takeBackup(backupDeps(disk, cluster), { ...smallBackup, compress, maxFileBytes: 2000 })
   const names = (await disk.list('/backup')).map(({ name }) => name).filter((name) => name !== 'LOCK')
   expect(names.length).toBeGreaterThan(2)
   return { disk, paths: names.map((name) => `/backup/${name}`) }

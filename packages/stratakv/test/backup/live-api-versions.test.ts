@@ -54,7 +54,7 @@ async function backUp({ pd }: Served, name: string, { mode = 'raw', range = whol
     { ...tools, cluster: connection.cluster },
     {
       ...{ directory: join(directory, name), mode, range },
-      ...{ version: '1.2.3', compress: true, fileBytesMax: 40_000, protectSeconds: 600 },
+      ...{ version: '1.2.3', compress: true, maxFileBytes: 40_000, protectSeconds: 600 },
     },
   )
 }

@@ -64,7 +64,7 @@ const backupOptions = () => ({
   range: wholeRange,
   version: '1.2.3',
   compress: true,
-  fileBytesMax: 40_000,
+  maxFileBytes: 40_000,
   protectSeconds: 600,
 })
 const restoreOptions = () => ({ ...defaultRestoreOptions, directory, journalDirectory: directory })

@@ -21,7 +21,7 @@ const options = {
   ...defaultRestoreOptions,
   directory: '/backup',
   journalDirectory: '/backup',
-  batchCountMax: 10,
+  maxBatchCount: 10,
   journalBytes: 3000,
 } as const
 
@@ -136,7 +136,7 @@ describe('a restore', () => {
   it('keeps the pace that is set', async () => {
     const clock = simulatedClock()
     const target = new MemoryCluster(8n)
-    await clock.settle(restore(target, { bytesPerSecondMax: 1000, compare: false }, { clock }), 1_000_000)
+    await clock.settle(restore(target, { maxBytesPerSecond: 1000, compare: false }, { clock }), 1_000_000)
     const bytes = backedUp.replaceAll(/\s/g, '').length / 2
     expect(clock.now()).toBeGreaterThan((bytes / 1000 - 2) * 1000)
   })

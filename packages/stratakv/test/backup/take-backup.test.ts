@@ -3,7 +3,7 @@ import type { MemoryDisk } from '@stratakv/memory'
 import { forSeeds, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import {
-  BackupFolderError,
+  BackupDirectoryError,
   BackupMissingError,
   BackupResumeError,
   ScanOrderError,
@@ -232,7 +232,7 @@ describe('a folder', () => {
     await disk.createDirectory('/home')
     await replaceFile(disk, '/home/letter.txt', Uint8Array.of(1))
     const refusal = takeBackup(backupDeps(disk, cluster), { ...smallBackup, directory: '/home' })
-    await expect(refusal).rejects.toThrow(BackupFolderError)
+    await expect(refusal).rejects.toThrow(BackupDirectoryError)
     await expect(refusal).rejects.toThrow(/letter\.txt/)
     await expect(completeManifest(disk, '/home')).rejects.toThrow(BackupMissingError)
   })

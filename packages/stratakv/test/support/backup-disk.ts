@@ -21,7 +21,7 @@ export const smallBackup = {
   range: wholeRange,
   version: '1.2.3',
   compress: false,
-  fileBytesMax: 1500,
+  maxFileBytes: 1500,
   protectSeconds: 3600,
 } as const
 

@@ -96,8 +96,8 @@ export class MemoryCluster implements Cluster {
   }
 }
 
-export function randomBytes(random: Random, lengthMax: number): Uint8Array {
-  return Uint8Array.from({ length: random.uint32() % (lengthMax + 1) }, () => random.uint32() & 0xff)
+export function randomBytes(random: Random, maxLength: number): Uint8Array {
+  return Uint8Array.from({ length: random.uint32() % (maxLength + 1) }, () => random.uint32() & 0xff)
 }
 
 /** Writes and deletes few keys again and again, so that they have many versions. */

@@ -16,7 +16,7 @@ export interface FlowBalanceOptions {
   /** The measure that has to become more even, and the one that must not become much less even. */
   readonly priorities: readonly [FlowMeasure, FlowMeasure]
   /** Smallest flow that is worth a move, for each second. */
-  readonly flowMin: Flow
+  readonly minFlow: Flow
   /** A store gives something away when its load is more than the mean times this. */
   readonly sourceTolerance: number
   /** A store takes something when its load times this is less than the mean. */
@@ -27,12 +27,12 @@ export interface FlowBalanceOptions {
    * After a move, the target's load must not be more than this share of what the source had before. Less than 1, so that each move makes the two
    * more even and none is undone. PD compares the loads after the move, and then leaves two equally hot regions together.
    */
-  readonly ratioMax: number
+  readonly maxRatio: number
   /** The same for the second measure. */
-  readonly secondRatioMax: number
-  readonly hitCountMin: number
+  readonly maxSecondRatio: number
+  readonly minHitCount: number
   /** Regions that are looked at for one store, those with the highest flow first. */
-  readonly regionCountMax: number
+  readonly maxRegionCount: number
 }
 
 /** A move of a hot region that has been ordered, and is not in the reports yet. */
@@ -77,16 +77,16 @@ export function balanceFlow(
   const sources = stores.filter(isSource).sort((a, b) => loads.get(b.id)![first] - loads.get(a.id)![first])
   if (sources.length === 0 || !stores.some(isTarget)) return undefined
   const isLed = role === 'leader' || kind === 'read'
-  const hot = view.flows.hot(kind, options.hitCountMin).sort((a, b) => b.flow[first] - a.flow[first])
+  const hot = view.flows.hot(kind, options.minHitCount).sort((a, b) => b.flow[first] - a.flow[first])
   for (const source of sources) {
-    for (const region of onStore(view, hot, source.id, isLed, options.regionCountMax)) {
+    for (const region of onStore(view, hot, source.id, isLed, options.maxRegionCount)) {
       const { state, flow } = region
-      if (isExcluded(state.region.id) || flow[first] < options.flowMin[first]) continue
+      if (isExcluded(state.region.id) || flow[first] < options.minFlow[first]) continue
       const isBetter = ({ id }: StoreView) => {
         const [from, to] = [loads.get(source.id)!, loads.get(id)!]
         const isEven = (measure: FlowMeasure, max: number) => to[measure] + flow[measure] <= from[measure] * max
-        if (!isEven(first, options.ratioMax)) return false
-        return flow[second] < options.flowMin[second] || isEven(second, options.secondRatioMax)
+        if (!isEven(first, options.maxRatio)) return false
+        return flow[second] < options.minFlow[second] || isEven(second, options.maxSecondRatio)
       }
       const [target] = targetsOf(view, state, source, role)
         .filter((store) => isTarget(store) && isBetter(store))
@@ -100,14 +100,14 @@ export function balanceFlow(
 }
 
 /** The hottest regions on a store. @param isLed only those that it leads */
-function* onStore(view: ClusterView, hot: readonly HotRegion[], id: StoreId, isLed: boolean, countMax: number) {
+function* onStore(view: ClusterView, hot: readonly HotRegion[], id: StoreId, isLed: boolean, maxCount: number) {
   let count = 0
   for (const { regionId, flow } of hot) {
     const state = view.regions.byId(regionId)
     const isThere = isLed ? state?.leader?.storeId === id : state?.region.peers.some((p) => p.storeId === id)
     if (state === undefined || !isThere) continue
     yield { state, flow }
-    if (++count === countMax) return
+    if (++count === maxCount) return
   }
 }
 

@@ -23,10 +23,10 @@ export interface HotRegion {
 
 /** The traffic of regions and stores, from the reports of regions. */
 export interface FlowDirectory {
-  /** Regions that had much traffic in at least `hitCountMin` measurements in a row, in no order. */
-  hot(kind: FlowKind, hitCountMin: number): HotRegion[]
+  /** Regions that had much traffic in at least `minHitCount` measurements in a row, in no order. */
+  hot(kind: FlowKind, minHitCount: number): HotRegion[]
   /** True when the region takes much more than others, by writes or by reads. Only the scheduler for hot regions moves it then. */
-  isHot(id: RegionId, hitCountMin: number): boolean
+  isHot(id: RegionId, minHitCount: number): boolean
   /** The flow of all regions on a store. */
   load(kind: FlowKind, role: FlowRole, id: StoreId): Flow
 }
@@ -48,7 +48,7 @@ const hotRatio = 1.5
  */
 const measureSeconds = 30
 /** One quiet measurement may be chance. After a second one, the region is not hot any more. */
-const quietCountMax = 2
+const maxQuietCount = 2
 
 const kinds: readonly FlowKind[] = ['write', 'read']
 const noFlow: Flow = { bytes: 0, keys: 0 }
@@ -101,12 +101,12 @@ export class RegionFlows implements FlowDirectory {
     }
   }
 
-  hot(kind: FlowKind, hitCountMin: number): HotRegion[] {
-    return [...this.#hot[kind]].filter(({ hitCount }) => hitCount >= hitCountMin)
+  hot(kind: FlowKind, minHitCount: number): HotRegion[] {
+    return [...this.#hot[kind]].filter(({ hitCount }) => hitCount >= minHitCount)
   }
 
-  isHot(id: RegionId, hitCountMin: number): boolean {
-    return kinds.some((kind) => (this.#entries[kind].get(id)?.hitCount ?? 0) >= hitCountMin)
+  isHot(id: RegionId, minHitCount: number): boolean {
+    return kinds.some((kind) => (this.#entries[kind].get(id)?.hitCount ?? 0) >= minHitCount)
   }
 
   load(kind: FlowKind, role: FlowRole, id: StoreId): Flow {
@@ -155,7 +155,7 @@ export class RegionFlows implements FlowDirectory {
     const isHot = isMuch('bytes') || isMuch('keys')
     entry.quietCount = isHot ? 0 : entry.quietCount + 1
     if (isHot) entry.hitCount++
-    else if (entry.quietCount >= quietCountMax) entry.hitCount = 0
+    else if (entry.quietCount >= maxQuietCount) entry.hitCount = 0
     if (entry.hitCount > 0) this.#hot[entry.kind].add(entry)
     else this.#hot[entry.kind].delete(entry)
   }

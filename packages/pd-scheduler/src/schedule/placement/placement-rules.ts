@@ -44,7 +44,7 @@ interface PresentRules {
 }
 
 /** Most rules of a cluster. More are refused. */
-const rulesMax = 10_000
+const maxRules = 10_000
 
 const defaultKey = ruleKey('pd', 'default')
 
@@ -146,7 +146,7 @@ export class PlacementRules {
   }
 
   #check(asked: RuleSet): void {
-    if (asked.rules.size > rulesMax) throw new PdLimitError('placement rules', rulesMax, asked.rules.size)
+    if (asked.rules.size > maxRules) throw new PdLimitError('placement rules', maxRules, asked.rules.size)
     const before = this.set
     for (const [key, rule] of asked.rules) if (before.rules.get(key) !== rule) this.#checkRule(rule)
     new RuleIndex(asked)

@@ -25,7 +25,7 @@ export interface RegionLabelBookDeps {
 }
 
 /** Most rules of a cluster. More are refused. */
-const rulesMax = 10_000
+const maxRules = 10_000
 
 /** The rules that give labels to regions. They are kept across restarts. A label whose time has passed does not count, and is not shown. */
 export class RegionLabelBook implements RegionLabels {
@@ -94,7 +94,7 @@ export class RegionLabelBook implements RegionLabels {
     const rules = new Map(this.#rules)
     for (const id of removed) rules.delete(id)
     for (const rule of put) rules.set(rule.id, rule)
-    if (rules.size > rulesMax) throw new PdLimitError('region label rules', rulesMax, rules.size)
+    if (rules.size > maxRules) throw new PdLimitError('region label rules', maxRules, rules.size)
     const ids = new Set([...removed, ...put.map(({ id }) => id)])
     const commit = [...ids].map((id) => {
       const rule = rules.get(id)

@@ -4,7 +4,7 @@ import type { FlowBalanceOptions, FlowMeasure } from '../flow/flow-balance.ts'
 
 export const hotRegionName = 'balance-hot-region-scheduler'
 
-type Options = Omit<FlowBalanceOptions, 'hitCountMin'>
+type Options = Omit<FlowBalanceOptions, 'minHitCount'>
 
 export interface HotRegionSettings {
   /** For moves of leaders and of replicas of regions that are written to, and for all moves of regions that are read. */
@@ -64,13 +64,13 @@ export function hotRegionSettings(given: SchedulerSettings): HotRegionSettings {
   for (const field of ratios) if (shown[field] >= 1) throw invalid(`${field} should be less than 1`)
   const options = (field: keyof typeof priorities): Options => ({
     priorities: shown[field].map((name) => (name === 'key' ? 'keys' : 'bytes')) as [FlowMeasure, FlowMeasure],
-    flowMin: { bytes: shown['min-hot-byte-rate'], keys: shown['min-hot-key-rate'] },
+    minFlow: { bytes: shown['min-hot-byte-rate'], keys: shown['min-hot-key-rate'] },
     sourceTolerance: shown['src-tolerance-ratio'],
     targetTolerance: shown['dst-tolerance-ratio'],
     isStrict: shown['strict-picking-store'] === 'true',
-    ratioMax: shown['great-dec-ratio'],
-    secondRatioMax: shown['minor-dec-ratio'],
-    regionCountMax: shown['max-peer-number'],
+    maxRatio: shown['great-dec-ratio'],
+    maxSecondRatio: shown['minor-dec-ratio'],
+    maxRegionCount: shown['max-peer-number'],
   })
   return {
     options: {

@@ -12,8 +12,8 @@ import type { FlowKind, FlowRole } from '../flow/region-flows.ts'
 import { type HotRegionSettings, hotRegionName, hotRegionSettings } from './balance-hot-region-settings.ts'
 
 /** Time between two turns, ms: the shortest after a move. It grows by half while there is nothing to do (pd v6.1.0, hot_region.go). */
-const turnMsMin = 1000
-const turnMsMax = 20_000
+const minTurnMs = 1000
+const maxTurnMs = 20_000
 /** A region that was moved stays for this long, so that its flow is measured anew, ms. */
 const restMs = 180_000
 /** Share of turns in which a region that is written to much moves a replica, and not its leader. */
@@ -36,7 +36,7 @@ class HotRegionBalance implements ClusterScheduler {
   readonly #options: HotRegionSettings['options']
   #moving: readonly HotMove[] = []
   readonly #movedAt = new Map<RegionId, Instant>()
-  #turnMs = turnMsMin
+  #turnMs = minTurnMs
 
   constructor({ shown, options }: HotRegionSettings) {
     this.settings = shown
@@ -54,23 +54,23 @@ class HotRegionBalance implements ClusterScheduler {
         if (found === undefined) continue
         this.#moving = [...this.#moving, found.move]
         this.#movedAt.set(found.move.regionId, now)
-        this.#turnMs = turnMsMin
-        return { plans: [found.plan], nextMs: turnMsMin, isPaced: true }
+        this.#turnMs = minTurnMs
+        return { plans: [found.plan], nextMs: minTurnMs, isPaced: true }
       }
     }
-    this.#turnMs = Math.min(turnMsMax, this.#turnMs * 1.5)
+    this.#turnMs = Math.min(maxTurnMs, this.#turnMs * 1.5)
     return { plans: [], wantedCount: 0, held: this.#explain(view), nextMs: this.#turnMs, isPaced: true }
   }
 
   #find(view: ClusterView, kind: FlowKind, role: FlowRole) {
-    const hitCountMin = view.config.hotRegionCacheHitsThreshold
-    const options = { ...this.#options[kind === 'read' ? 'read' : role], hitCountMin }
+    const minHitCount = view.config.hotRegionCacheHitsThreshold
+    const options = { ...this.#options[kind === 'read' ? 'read' : role], minHitCount }
     return balanceFlow(view, kind, role, options, this.#moving, (id) => this.#movedAt.has(id))
   }
 
   #explain(view: ClusterView): string {
-    const hitCountMin = view.config.hotRegionCacheHitsThreshold
-    const count = view.flows.hot('write', hitCountMin).length + view.flows.hot('read', hitCountMin).length
+    const minHitCount = view.config.hotRegionCacheHitsThreshold
+    const count = view.flows.hot('write', minHitCount).length + view.flows.hot('read', minHitCount).length
     if (count === 0) return 'no region has much more traffic than others'
     return `${count} ${count === 1 ? 'region is' : 'regions are'} hot, and no move would make the stores more even`
   }

@@ -9,10 +9,10 @@ import { mayLead } from '../store-choice.ts'
 import { type SlowStore, TransferWindow } from '../transfer-window.ts'
 
 /** Moves that one look at the cluster plans. More would keep the event loop busy for longer than a few milliseconds. */
-const planCountMax = 1024
+const maxPlanCount = 1024
 /** Time between two looks at the cluster when nothing has to move or can move, ms. It grows while a look finds nothing that can move. */
-const idleMsMin = 500
-const idleMsMax = 5000
+const minIdleMs = 500
+const maxIdleMs = 5000
 
 /**
  * Makes leaders even as fast as the stores can take it. One look at the cluster plans many moves, and they wait in a line for each target. A
@@ -29,7 +29,7 @@ export class AdaptiveLeaderBalance {
   /** Leaders that still had to move at the last look, without those that have begun since. */
   #wantedCount = 0
   #lookAt = 0
-  #idleMs = idleMsMin
+  #idleMs = minIdleMs
   #notedAt = Number.NEGATIVE_INFINITY
   /** The stores that could take leaders when they were last noted. */
   #takers = ''
@@ -41,7 +41,7 @@ export class AdaptiveLeaderBalance {
   plan(view: ClusterView, turn: SchedulerTurn): SchedulerVerdict {
     const { now, ended } = turn
     if (ended?.isSuccess === true) this.#window.ended(ended.tookMs)
-    if (now - this.#notedAt >= idleMsMin) {
+    if (now - this.#notedAt >= minIdleMs) {
       this.#notedAt = now
       for (const store of view.stores) this.#window.note(store)
       this.#noteTakers(view)
@@ -56,7 +56,7 @@ export class AdaptiveLeaderBalance {
     const wantedCount = this.#wantedCount
     this.#wantedCount = Math.max(0, wantedCount - plans.length)
     const held = this.#explain(view, wantedCount, plans.length)
-    return { plans, wantedCount, ...(held !== undefined && { held }), nextMs: idleMsMin, hasLooked }
+    return { plans, wantedCount, ...(held !== undefined && { held }), nextMs: minIdleMs, hasLooked }
   }
 
   /** A store that is back, or has gone, changes what can move: there is no reason to wait for the next look. */
@@ -67,7 +67,7 @@ export class AdaptiveLeaderBalance {
       .join()
     if (takers === this.#takers) return
     this.#takers = takers
-    this.#idleMs = idleMsMin
+    this.#idleMs = minIdleMs
     this.#lookAt = Number.NEGATIVE_INFINITY
   }
 
@@ -75,18 +75,18 @@ export class AdaptiveLeaderBalance {
   #look(view: ClusterView, { now, random }: SchedulerTurn, begun: readonly OperatorPlan[]): void {
     this.#wantedCount = leadersToMove(view, this.#wantedCount > 0)
     if (this.#wantedCount === 0) {
-      this.#idleMs = idleMsMin
-      this.#lookAt = now + idleMsMin
+      this.#idleMs = minIdleMs
+      this.#lookAt = now + minIdleMs
       return
     }
     const taken = new Set(begun.map(({ state }) => state.region.id))
-    for (const move of planLeaderMoves(view, random, { countMax: planCountMax, ranges: this.#ranges })) {
+    for (const move of planLeaderMoves(view, random, { maxCount: maxPlanCount, ranges: this.#ranges })) {
       if (taken.has(move.regionId)) continue
       const line = this.#lines.get(move.target)
       if (line === undefined) this.#lines.set(move.target, [move])
       else line.push(move)
     }
-    this.#idleMs = this.#lines.size > 0 ? idleMsMin : Math.min(idleMsMax, this.#idleMs * 1.3)
+    this.#idleMs = this.#lines.size > 0 ? minIdleMs : Math.min(maxIdleMs, this.#idleMs * 1.3)
     this.#lookAt = this.#lines.size > 0 ? now : now + this.#idleMs
   }
 

@@ -13,13 +13,13 @@ import { mayLead } from '../store-choice.ts'
 import type { BalanceLeaderSettings } from './balance-leader-settings.ts'
 
 /** Time between two turns, ms. It is the shortest after a success, and grows by `idleGrowth` while nothing is found. */
-const turnMsMin = 10
-const turnMsMax = 5000
+const minTurnMs = 10
+const maxTurnMs = 5000
 const idleGrowth = 1.3
 /** Regions that are drawn to find one that can move. */
 const drawCount = 10
 /** Tries for one store in a turn. A store for which none succeeds gets half as many in the next turn. */
-const tryCountMax = 10
+const maxTryCount = 10
 /** `tolerant-size-ratio = 0` means: stores may differ by this many leaders on either side, with the policy `count`. */
 const toleranceDefault = 5
 
@@ -31,7 +31,7 @@ const toleranceDefault = 5
 export class BatchedLeaderBalance {
   readonly #settings: BalanceLeaderSettings
   readonly #tryCounts = new Map<StoreId, number>()
-  #turnMs = turnMsMin
+  #turnMs = minTurnMs
 
   constructor(settings: BalanceLeaderSettings) {
     this.#settings = settings
@@ -39,20 +39,20 @@ export class BatchedLeaderBalance {
 
   plan(view: ClusterView, { random, roomCount, runningCount = 0 }: SchedulerTurn): SchedulerVerdict {
     const { batch, ranges } = this.#settings
-    const { schedulerMaxWaitingOperator: waitingMax, leaderScheduleLimit: limit } = view.config
+    const { schedulerMaxWaitingOperator: maxWaiting, leaderScheduleLimit: limit } = view.config
     // PD's default binds here too, though nobody has set it.
-    const countMax = Math.min(batch, waitingMax, roomCount, limit - runningCount)
-    if (countMax <= 0) {
+    const maxCount = Math.min(batch, maxWaiting, roomCount, limit - runningCount)
+    if (maxCount <= 0) {
       const held = `leader-schedule-limit ${limit} is reached; ${leadersToMove(view, true)} moves wait`
       return { plans: [], held, nextMs: this.#turnMs, isPaced: true, hasLooked: false }
     }
-    const plans = planBatch(view, random, { countMax, ranges, tryCounts: this.#tryCounts })
-    this.#turnMs = plans.length > 0 ? turnMsMin : Math.min(turnMsMax, this.#turnMs * idleGrowth)
+    const plans = planBatch(view, random, { maxCount, ranges, tryCounts: this.#tryCounts })
+    this.#turnMs = plans.length > 0 ? minTurnMs : Math.min(maxTurnMs, this.#turnMs * idleGrowth)
     const verdict = { plans, nextMs: this.#turnMs, isPaced: true, hasLooked: true }
     if (plans.length === 0) return { ...verdict, held: 'no two stores differ by more than the tolerance' }
     const wantedCount = Math.max(plans.length, leadersToMove(view, true))
-    if (plans.length === waitingMax && waitingMax < batch) {
-      const held = `scheduler-max-waiting-operator ${waitingMax} cuts the batch of ${batch}`
+    if (plans.length === maxWaiting && maxWaiting < batch) {
+      const held = `scheduler-max-waiting-operator ${maxWaiting} cuts the batch of ${batch}`
       return { ...verdict, wantedCount, held: `${held}; ${wantedCount - plans.length} moves wait` }
     }
     return { ...verdict, wantedCount }
@@ -60,7 +60,7 @@ export class BatchedLeaderBalance {
 }
 
 interface BatchOptions {
-  readonly countMax: number
+  readonly maxCount: number
   readonly ranges: readonly KeyRange[]
   /** Tries that each store has in this turn. The next turn needs them. */
   readonly tryCounts: Map<StoreId, number>
@@ -71,24 +71,24 @@ interface BatchOptions {
  * which no move is found leaves its list. No region is moved twice.
  */
 export function planBatch(view: ClusterView, random: Random, options: BatchOptions): OperatorPlan[] {
-  const { countMax, tryCounts } = options
+  const { maxCount, tryCounts } = options
   const plans: OperatorPlan[] = []
   const batch = new Batch(view, random, options.ranges, plans)
   const sides = [
     { stores: view.stores.filter(mayGive), sign: -1, find: (store: StoreView) => batch.moveFrom(store) },
     { stores: view.stores.filter(mayLead), sign: 1, find: (store: StoreView) => batch.moveTo(store) },
   ]
-  while (plans.length < countMax && sides.some(({ stores }) => stores.length > 0)) {
+  while (plans.length < maxCount && sides.some(({ stores }) => stores.length > 0)) {
     for (const side of sides) {
-      if (plans.length === countMax) break
+      if (plans.length === maxCount) break
       // The loads have changed with each planned move, so the first store is looked for anew.
       side.stores.sort((left, right) => side.sign * (batch.loads.score(left) - batch.loads.score(right)))
       const store = side.stores[0]
       if (store === undefined) continue
-      const tryCount = tryCounts.get(store.id) ?? tryCountMax
+      const tryCount = tryCounts.get(store.id) ?? maxTryCount
       let plan: OperatorPlan | undefined
       for (let tries = 0; tries < tryCount && plan === undefined; tries++) plan = side.find(store)
-      tryCounts.set(store.id, plan === undefined ? Math.max(1, tryCount >> 1) : tryCountMax)
+      tryCounts.set(store.id, plan === undefined ? Math.max(1, tryCount >> 1) : maxTryCount)
       if (plan === undefined) side.stores.shift()
       else batch.add(plan)
     }

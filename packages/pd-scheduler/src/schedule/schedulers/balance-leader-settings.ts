@@ -15,7 +15,7 @@ export interface BalanceLeaderSettings {
 }
 
 const batchDefault = 4
-const batchMax = 10
+const maxBatch = 10
 
 /**
  * Reads the settings as PD keeps and shows them: `{"ranges":[{"start-key":"","end-key":""}],"batch":4}`, with keys in base64. An absent batch,
@@ -26,10 +26,10 @@ export function balanceLeaderSettings(given: SchedulerSettings): BalanceLeaderSe
   const { batch: givenBatch, ranges: givenRanges, ...others } = given
   if (Object.keys(others).length > 0) throw new InvalidSchedulerError(balanceLeaderName, 'config item not found')
   const batch = givenBatch === undefined || givenBatch === 0 ? batchDefault : givenBatch
-  if (typeof batch !== 'number' || !Number.isInteger(batch) || batch < 1 || batch > batchMax) {
+  if (typeof batch !== 'number' || !Number.isInteger(batch) || batch < 1 || batch > maxBatch) {
     throw new InvalidSchedulerError(
       balanceLeaderName,
-      `invalid batch size which should be an integer between 1 and ${batchMax}`,
+      `invalid batch size which should be an integer between 1 and ${maxBatch}`,
     )
   }
   const shownRanges = givenRanges ?? [allKeysJson]

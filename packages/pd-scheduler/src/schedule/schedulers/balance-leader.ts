@@ -15,7 +15,7 @@ export const balanceLeaderScheduler: SchedulerType = {
       name: balanceLeaderName,
       kind: 'leader',
       settings: settings.shown,
-      runningMax: Number.POSITIVE_INFINITY,
+      maxRunning: Number.POSITIVE_INFINITY,
       // The option can change at run time.
       plan: (view, turn) => (view.config.leaderBalance === 'adaptive' ? adaptive : batched).plan(view, turn),
     }

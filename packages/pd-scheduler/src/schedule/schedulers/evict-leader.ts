@@ -1,5 +1,5 @@
 import type { ClusterScheduler, SchedulerType } from '../cluster-scheduler.ts'
-import { evictionsRunningMax, evictLeaders } from '../leader-eviction.ts'
+import { evictLeaders, maxEvictionsRunning } from '../leader-eviction.ts'
 import { requestedStore, storeRangesOf, withoutStore, withStore } from '../store-ranges.ts'
 
 const name = 'evict-leader-scheduler'
@@ -17,7 +17,7 @@ export const evictLeaderScheduler: SchedulerType = {
       name,
       kind: 'leader',
       settings,
-      runningMax: evictionsRunningMax,
+      maxRunning: maxEvictionsRunning,
       pausedStores: stores.map(({ id }) => id),
       plan: (view, turn) => evictLeaders(view, stores, 'evict-leader', turn),
     }

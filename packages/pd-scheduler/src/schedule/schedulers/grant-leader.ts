@@ -3,7 +3,7 @@ import type { RegionState } from '../../region-state.ts'
 import type { ClusterScheduler, SchedulerTurn, SchedulerType, SchedulerVerdict } from '../cluster-scheduler.ts'
 import type { ClusterView } from '../cluster-view.ts'
 import { isWithin } from '../key-ranges.ts'
-import { evictionsRunningMax, followersThatCaughtUp, transferPlan } from '../leader-eviction.ts'
+import { followersThatCaughtUp, maxEvictionsRunning, transferPlan } from '../leader-eviction.ts'
 import type { OperatorPlan } from '../operator-plan.ts'
 import { rulesAllowLeader } from '../placement/permitted-moves.ts'
 import { isSchedulingDenied } from '../placement/region-label.ts'
@@ -23,7 +23,7 @@ export const grantLeaderScheduler: SchedulerType = {
       name,
       kind: 'leader',
       settings,
-      runningMax: evictionsRunningMax,
+      maxRunning: maxEvictionsRunning,
       pausedStores: stores.map(({ id }) => id),
       plan: (view, turn) => grantLeaders(view, stores, turn),
     }

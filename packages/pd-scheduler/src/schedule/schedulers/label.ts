@@ -1,7 +1,7 @@
 import { InvalidSchedulerError } from '../../errors.ts'
 import type { ClusterScheduler, SchedulerType } from '../cluster-scheduler.ts'
 import { allKeysJson, keyRangesOf } from '../key-range-json.ts'
-import { evictionsRunningMax, evictLeaders } from '../leader-eviction.ts'
+import { evictLeaders, maxEvictionsRunning } from '../leader-eviction.ts'
 
 const name = 'label-scheduler'
 const idleMs = 500
@@ -18,7 +18,7 @@ export const labelScheduler: SchedulerType = {
       name,
       kind: 'leader',
       settings,
-      runningMax: evictionsRunningMax,
+      maxRunning: maxEvictionsRunning,
       plan(view, turn) {
         const stores = view.stores.filter(({ isLeaderRejected }) => isLeaderRejected).map(({ id }) => ({ id, ranges }))
         if (stores.length > 0) return evictLeaders(view, stores, 'label-reject-leader', turn)

@@ -17,7 +17,7 @@ const busyMs = 500
 /** Each look costs a walk over all regions of the range. */
 const evenMs = 5000
 /** Moves that run at the same time. */
-const movesMax = 16
+const maxMoves = 16
 
 /**
  * Makes the replicas and the leaders of one key range even over the stores, whatever the rest of the cluster looks like. There can be several,
@@ -38,11 +38,11 @@ export const scatterRangeScheduler: SchedulerType = {
       name: `${typeName}-${name}`,
       kind: 'range',
       settings,
-      runningMax: movesMax,
+      maxRunning: maxMoves,
       plan(view, { random, roomCount }) {
         moving = moving.filter((id) => view.hasOperator(id))
         if (moving.length > 0) return underWay(moving.length)
-        const plans = new RangeBalance(view, range, name, random).plans(Math.min(roomCount, movesMax))
+        const plans = new RangeBalance(view, range, name, random).plans(Math.min(roomCount, maxMoves))
         moving = plans.map(({ state }) => state.region.id)
         if (plans.length === 0) return { plans, wantedCount: 0, held: `range ${name} is even`, nextMs: evenMs }
         return { plans, nextMs: busyMs }
@@ -94,9 +94,9 @@ class RangeBalance {
     }
   }
 
-  plans(countMax: number): OperatorPlan[] {
+  plans(maxCount: number): OperatorPlan[] {
     const plans: OperatorPlan[] = []
-    while (plans.length < countMax) {
+    while (plans.length < maxCount) {
       const plan = this.#moveReplica() ?? this.#moveLeader()
       if (plan === undefined) break
       this.#moved.add(plan.state.region.id)

@@ -19,7 +19,7 @@ export const shuffleHotRegionScheduler: SchedulerType = {
       name,
       kind: 'hot-region',
       settings: { name, limit },
-      runningMax: limit,
+      maxRunning: limit,
       plan(view, { random }) {
         const hot = hottestRegions(view)
         const start = hot.length === 0 ? 0 : below(random, hot.length)

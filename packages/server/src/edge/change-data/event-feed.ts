@@ -28,7 +28,7 @@ import type * as cdcpb from '@stratakv/proto/cdcpb'
 import { ChangeDataRequest_KvAPI as KvApi } from '@stratakv/proto/cdcpb'
 import { ExtraOp } from '@stratakv/proto/kvrpcpb'
 import { DuplicateSubscriptionError, KvApiNotServedError, WrongClusterError } from './errors.ts'
-import { eventMessages, messageBytesMax } from './event-message.ts'
+import { eventMessages, maxMessageBytes } from './event-message.ts'
 import { type StreamFeatures, streamFeatures } from './stream-features.ts'
 
 export interface EventFeedDeps {
@@ -47,9 +47,9 @@ export interface EventFeedDeps {
 export type ChangeDataStream = RpcStream<cdcpb.ChangeDataRequest, cdcpb.ChangeDataEvent>
 
 /** A stream is ended when its client takes nothing for this long although changes wait for it. (TiKV waits 5 minutes, too.) */
-const stuckMsMax = 5 * 60 * 1000
+const maxStuckMs = 5 * 60 * 1000
 /** Subscriptions of one stream. A store has fewer regions. */
-const subscriptionCountMax = 65_536
+const maxSubscriptionCount = 65_536
 /** With this many events that the client has not taken, its requests are no longer read. */
 const eventsPauseCount = 4096
 /** A single slow stream may take this part of the memory for all. */
@@ -87,7 +87,7 @@ export class EventFeed {
     this.#isOpenedBeforeV2 = deps.apiVersion().name !== 'V2'
     this.#queue = new ChangeQueue({
       total: deps.memory,
-      ownBytesMax: deps.memory.limitBytes * partOfMemory,
+      maxOwnBytes: deps.memory.limitBytes * partOfMemory,
       onEvent: (when) => this.#schedule(when),
     })
     stream.onMessage((request) => this.#receive(request))
@@ -161,8 +161,8 @@ export class EventFeed {
     }
     const present = this.#subscriptions.get(nameOf(request))
     if (present !== undefined && !present.isEnded) return new DuplicateSubscriptionError(regionId)
-    if (this.#subscriptions.size >= subscriptionCountMax) {
-      return new ServerIsBusyError(`a stream has ${subscriptionCountMax} subscriptions`)
+    if (this.#subscriptions.size >= maxSubscriptionCount) {
+      return new ServerIsBusyError(`a stream has ${maxSubscriptionCount} subscriptions`)
     }
     return undefined
   }
@@ -202,14 +202,14 @@ export class EventFeed {
       this.#fail(new RpcStatusError(rpcStatus.failedPrecondition, 'the store has migrated to API V2: subscribe again'))
     }
     while (!this.#isOver && !this.#isBlocked && this.#queue.eventCount > 0) {
-      const events = this.#queue.shift(messageBytesMax)
+      const events = this.#queue.shift(maxMessageBytes)
       for (const event of events) if (event.type === 'ended') this.#ended(event.of, event.error)
       if (this.#isOver) return
       for (const message of eventMessages(events, this.#features!)) {
         if (!this.#stream.write(message)) this.#isBlocked = true
       }
     }
-    if (this.#isBlocked && !this.#isOver) this.#stuck ??= this.#deps.clock.after(stuckMsMax, () => this.#giveUp())
+    if (this.#isBlocked && !this.#isOver) this.#stuck ??= this.#deps.clock.after(maxStuckMs, () => this.#giveUp())
   }
 
   #ended(name: SubscriptionName, error: StrataError): void {

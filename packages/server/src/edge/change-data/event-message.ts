@@ -15,7 +15,7 @@ import { DuplicateSubscriptionError, KvApiNotServedError, WrongClusterError } fr
 import type { StreamFeatures } from './stream-features.ts'
 
 /** Size of the rows in one message, about. A single larger row is sent as it is. */
-export const messageBytesMax = 256 * 1024
+export const maxMessageBytes = 256 * 1024
 
 const logTypeOf = {
   prewrite: cdcpb.Event_LogType.PREWRITE,
@@ -71,7 +71,7 @@ function rowEvents({ of, index, rows }: ChangedRows): cdcpb.Event[] {
   let sizeBytes = 0
   for (const row of rows) {
     const rowBytes = row.key.length + row.value.length + (row.oldValue?.length ?? 0)
-    if (entries.length > 0 && sizeBytes + rowBytes > messageBytesMax) {
+    if (entries.length > 0 && sizeBytes + rowBytes > maxMessageBytes) {
       events.push(eventOf(of, { case: 'entries', value: { entries } }, index))
       entries = []
       sizeBytes = 0
