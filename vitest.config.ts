@@ -29,7 +29,7 @@ export default defineConfig({
         // more CPU time. Only `vi.mock` would need Vite.
         experimental: { viteModuleRunner: false, nodeLoader: false },
         execArgv: ['--import', typescriptLoader],
-        // Ends what hangs. A slow or busy machine is no failure.
+        // Only catches hangs. A slow or busy machine must not fail a test.
         testTimeout: 600_000,
         hookTimeout: 600_000,
         expect: { poll: { timeout: 600_000 } },

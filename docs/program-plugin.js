@@ -29,7 +29,7 @@ export function load(app) {
     entries = new Map(folders.map((folder) => [folder, exportsOf(folder)]))
   })
 
-  // TypeDoc asks for the entry points of one package after another, with the options of that package.
+  // TypeDoc requests the entry points of one package after another, with the options of that package.
   app.getEntryPoints = () => {
     program ??= ts.createProgram({
       rootNames: [...entries.values()].flat().map(({ path }) => path),

@@ -1,5 +1,5 @@
-// npm run proof: runs everything that takes hours, on a machine that does nothing else. Writes the results to bench/results, by date.
-// Commit these files when you claim figures. The run has
+// npm run proof: runs everything that takes hours, on a machine that does nothing else. Writes the results to
+// bench/results, by date. Commit these files when you quote results. The run has
 // - every benchmark at full length,
 // - the long tests with real clients,
 // - thousands of random runs with lost messages, power cuts and failing clusters,
@@ -80,7 +80,7 @@ outcomes.push({
 
 const clusters = `bench/results/${date}-clusters.txt`
 outcomes.push({
-  what: 'clusters in which everything goes wrong',
+  what: 'randomized cluster failures',
   code: await run('npx', ['vitest', 'run', 'packages/raftstore/test/cluster/random-clusters'], join(root, clusters), {
     STRATA_SEED: '1..500',
     NO_COLOR: '1',

@@ -87,7 +87,7 @@ function runTests(filters, excludedTags) {
 if (process.argv.includes('--all')) {
   await runTests([], ['native'])
 } else {
-  // Tells `forSeeds` of packages/testkit to try fewer seeds.
+  // Makes `forSeeds` of packages/testkit try fewer seeds.
   process.env.STRATA_QUICK = '10'
   const passed = readPassed()
   const changed = packageHashes().filter(([directory, hash]) => !passed[directory]?.includes(hash))

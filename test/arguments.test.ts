@@ -28,7 +28,7 @@ async function expectRejected(argument: string, target: object, method: string, 
 }
 
 describe('exported functions and constructors', async () => {
-  /** Control-flow primitives that take any value, the checks themselves, and a parser with an error of its own. */
+  /** Control-flow primitives that accept any value, the checks themselves, and a parser with an error of its own. */
   const takesAnything =
     /^(assert|unreachable|chain|isPromise|wait|settle|runSteps|withDefaults|check(Argument|Bytes|NoSurplus)|\w+Check|valid[A-Z]\w+|fromHex)$/
   const readme = await readFile(join(root, 'README.md'), 'utf8')

@@ -74,24 +74,24 @@ describe('docs/compat.md', () => {
     const rows = tableRows(page, '## Clients')
     expect(rows.length).toBeGreaterThan(0)
     expect(rows.filter(([client, version]) => !isPinned(client!, version!))).toEqual([])
-    // And none that is run goes unnamed.
+    // And every client that is tested is listed.
     expect(rows.map(([client]) => client)).toEqual(
       expect.arrayContaining(['tikv-client (Rust)', 'org.tikv:tikv-client-java']),
     )
   })
 
-  it('lists every method there is exactly once', () => {
+  it('lists every method exactly once', () => {
     expect(rpcRows.map(({ path }) => path).sort()).toEqual([...knownPaths].sort())
   })
 
-  it('says of each what it is, and of a partial one what is missing', () => {
+  it('gives the status of each method, and what a partial one lacks', () => {
     for (const { path, status, notes } of rpcRows) {
       expect(['served', 'partial', 'unimplemented'], path).toContain(status)
       if (status === 'partial') expect(notes, path).not.toBe('')
     }
   })
 
-  it('agrees with what a node answers, method by method', async () => {
+  it('matches the responses of a node, method by method', async () => {
     const disagreeing: string[] = []
     for (const { path, status } of rpcRows) {
       for (const port of portsOf(path)) {
@@ -104,7 +104,7 @@ describe('docs/compat.md', () => {
     expect(disagreeing).toEqual([])
   })
 
-  it('agrees with what BatchCommands answers, command by command', async () => {
+  it('matches the responses of BatchCommands, command by command', async () => {
     const rows = tableRows(page, '## Commands in BatchCommands')
     const numbers = new Map(rows.map(([number, name, status]) => [Number(number), { name, status }]))
     const answered: Record<string, string> = {}
@@ -123,11 +123,11 @@ describe('docs/compat.md', () => {
     expect([...numbers.keys()].sort(ascending)).toEqual(known)
   })
 
-  it('names the HTTP paths that are there', async () => {
+  it('lists HTTP paths that exist', async () => {
     for (const [path, port] of tableRows(page, '## HTTP paths')) {
       const url = `${port === 'status' ? statusUrl : pdUrl}${path!.replaceAll(/{\w+}/g, '1')}`
       const answer = await fetch(url)
-      // A store, a region or a scheduler that is not there is answered with 404, too.
+      // A missing store, region or scheduler also returns 404.
       const isThere = answer.status !== 404 || !/no such path|^path not found/.test(await answer.text())
       expect([url, isThere]).toEqual([url, true])
     }

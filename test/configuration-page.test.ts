@@ -1,7 +1,7 @@
 import { describeKeys, onlineKeys } from '@stratakv/server'
 import { describe, expect, it } from 'vitest'
 
-/** `npx vitest run test/configuration-page.test.ts -u` writes the page anew. */
+/** `npx vitest run test/configuration-page.test.ts -u` regenerates the page. */
 function page(): string {
   const tables = new Map<string, string[]>()
   for (const { key, default: value, doc } of describeKeys()) {
@@ -41,7 +41,7 @@ No key switches faults on, so a file cannot do that by mistake. See [Test with f
 `
 
 describe('docs/configuration.md', () => {
-  it('is what the keys say of themselves', async () => {
+  it('matches the key definitions', async () => {
     await expect(page()).toMatchFileSnapshot('../docs/configuration.md')
   })
 })

@@ -3,7 +3,7 @@ import { type ClientHttp2Session, connect } from 'node:http2'
 /** `grpc-status` of a method that the server does not have. */
 export const unimplementedStatus = '12'
 
-/** What one call gave: its status, or `streaming` when the server sent a message and keeps the call open. */
+/** The result of one call: its status, or `streaming` if the server sent a message and keeps the call open. */
 export interface ProbeAnswer {
   readonly status: string | 'streaming'
   /** The text that came with the status; empty without one. */
@@ -12,8 +12,8 @@ export interface ProbeAnswer {
 }
 
 /**
- * gRPC calls by path and bytes, without a client library and without knowing the method: what a node answers is asked of
- * its socket, not of its source.
+ * Makes gRPC calls by path and bytes, without a client library or method definitions, so that tests observe what a node
+ * actually sends.
  */
 export class GrpcProbe implements Disposable {
   readonly #session: ClientHttp2Session
@@ -22,7 +22,10 @@ export class GrpcProbe implements Disposable {
     this.#session = connect(`http://${address}`)
   }
 
-  /** Sends one message, half-closes, and takes the answer. A call that streams on after its first message is cancelled. */
+  /**
+   * Sends one message, half-closes, and returns the response. A call that keeps streaming after its first message is
+   * cancelled.
+   */
   call(path: string, message: Uint8Array = new Uint8Array(0)): Promise<ProbeAnswer> {
     return new Promise((resolve, reject) => {
       const stream = this.#session.request({

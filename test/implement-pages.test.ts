@@ -9,7 +9,7 @@ const root = join(import.meta.dirname, '..')
 const pages = join(root, 'docs', 'implement')
 const read = (...path: string[]) => readFileSync(join(root, ...path), 'utf8')
 
-/** Of architecture.md: each seam that has a suite. `Clock`, `Random` is a row with two of each. */
+/** The interfaces in architecture.md that have a compliance suite. The row for `Clock`, `Random` has two of each. */
 const seams = tableRows(read('docs', 'architecture.md'), '## The seams').flatMap(([names, , suites]) => {
   const suiteNames = codeIn(suites!)
   return codeIn(names!)
@@ -25,17 +25,17 @@ function codeIn(cell: string): string[] {
 const pageOf = (seam: string) => `${seam.replaceAll(/(?<=[a-z])(?=[A-Z])/g, '-').toLowerCase()}.md`
 
 describe('implement your own', () => {
-  it('finds the seams', () => {
+  it('finds the interfaces', () => {
     expect(seams.length).toBeGreaterThan(10)
   })
 
-  it('has a page for every seam with a suite, and no other', () => {
+  it('has a page for every interface with a suite, and no other', () => {
     expect(readdirSync(pages).sort()).toEqual(['README.md', ...seams.map(({ name }) => pageOf(name))].sort())
   })
 
   const index = read('docs', 'implement', 'README.md')
 
-  it('names every matcher that the suites ask of a test runner', () => {
+  it('names every matcher that the suites require of a test runner', () => {
     const suites = join(root, 'packages', 'core', 'compliance')
     const sources = readdirSync(suites).map((file) => readFileSync(join(suites, file), 'utf8'))
     const used = new Set(

@@ -11,7 +11,7 @@ export function relativeImports(path: string): string[] {
   return specifiers.map(([, specifier]) => join(path, '..', specifier!))
 }
 
-/** Finds files that import each other. Each circle is a list that begins and ends with the same file. Every file of a circle is named. */
+/** Finds import cycles. Each is a list that begins and ends with the same file. Every file in a cycle is listed. */
 export function importCircles(paths: readonly string[], importsOf: (path: string) => readonly string[]): string[][] {
   const imports = new Map(paths.map((path) => [path, importsOf(path)]))
   const circles: string[][] = []
@@ -23,7 +23,7 @@ export function importCircles(paths: readonly string[], importsOf: (path: string
   return circles
 }
 
-/** The shortest way along the imports from a file back to itself. */
+/** The shortest import path from a file back to itself. */
 function wayBack(start: string, imports: ReadonlyMap<string, readonly string[]>): string[] | undefined {
   const ways = [[start]]
   const seen = new Set<string>()

@@ -13,11 +13,11 @@ const isPlanned = (row: readonly string[]) => row.length === 3
 const mayImport: Record<string, readonly string[]> = Object.fromEntries(
   mapRows.filter((row) => !isPlanned(row)).map(([, name, , list]) => [name, list!.split(', ').filter(Boolean)]),
 )
-/** On the map, with nothing but a README until their turn comes. */
+/** Planned packages, which contain only a README. */
 const planned = mapRows.filter(isPlanned).map(([, name]) => name!)
 const layerOf = new Map(mapRows.map(([layer, name]) => [name!, Number(layer)]))
 
-/** Edges, and packages whose stored format is protobuf. */
+/** gRPC services, and packages whose stored format is protobuf. */
 const mayImportProto = [
   'client/src',
   'grpc/src',
@@ -36,7 +36,7 @@ interface Manifest {
   engines: { node: string }
   dependencies?: Record<string, string>
   devDependencies?: Record<string, string>
-  /** Imported dynamically alone, by what goes on without them. */
+  /** Imported only dynamically, by code that works without them. */
   optionalDependencies?: Record<string, string>
 }
 
@@ -44,7 +44,7 @@ interface Manifest {
 const broughtBy = ({ name, dependencies, devDependencies }: Manifest) =>
   name === 'stratakv' ? { ...dependencies, ...devDependencies } : (dependencies ?? {})
 
-/** Within a layer an arrow is allowed one way. */
+/** Within a layer, a dependency is allowed in one direction only. */
 function isWithin(lower: string, upper: string): boolean {
   return layerOf.get(lower) === layerOf.get(upper) && !mayImport[lower]?.includes(upper)
 }
@@ -69,18 +69,18 @@ function packageOf(specifier: string): string {
     .join('/')
 }
 
-/** Each a package of its own, written as a stranger would. */
+/** Each is a separate package, written as a third party would. */
 const examples = readdirSync(join(root, 'examples'), { withFileTypes: true })
   .filter((entry) => entry.isDirectory())
   .map(({ name }) => name)
 
 describe('package map', () => {
-  it('has a folder for every package, and a package for every folder', () => {
+  it('has a directory for every package, and a package for every directory', () => {
     const directories = [...readdirSync(join(root, 'packages')), 'wasm'].sort()
     expect(directories).toEqual([...Object.keys(mayImport), ...planned].sort())
   })
 
-  it('points its arrows downward', () => {
+  it('has only downward dependencies', () => {
     for (const [name, allowed] of Object.entries(mayImport)) {
       for (const lower of allowed) {
         expect(layerOf.has(lower), `${name} may import ${lower}, which is not on the map`).toBe(true)
@@ -90,7 +90,7 @@ describe('package map', () => {
     }
   })
 
-  it('pretends nothing: a package whose turn has not come is a README', () => {
+  it('keeps only a README for a planned package', () => {
     for (const name of planned) {
       expect(readdirSync(directoryOf(name)), name).toEqual(['README.md'])
       expect(readFileSync(join(directoryOf(name), 'README.md'), 'utf8'), name).toMatch(/not (written|here) yet/i)
@@ -98,7 +98,7 @@ describe('package map', () => {
   })
 
   for (const [name, allowed] of Object.entries(mayImport)) {
-    it(`${name} depends only on what lies below it`, () => {
+    it(`${name} depends only on lower layers`, () => {
       const manifest = manifestOf(name)
       expect(manifest.name).toBe(npmName(name))
       expect(manifest.license).toBe('Apache-2.0')
@@ -129,7 +129,7 @@ describe('package map', () => {
   }
 
   for (const name of examples) {
-    it(`the example ${name} is private and stands on published entry points alone`, () => {
+    it(`the example ${name} is private and uses only published entry points`, () => {
       const directory = join(root, 'examples', name)
       const manifest = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'))
       expect(manifest.name).toBe(`@stratakv-examples/${name}`)
@@ -153,7 +153,7 @@ describe('package map', () => {
     })
   }
 
-  it('has no files that import each other', () => {
+  it('has no import cycles', () => {
     const directories = [
       ...Object.keys(mayImport).map(directoryOf),
       ...examples.map((name) => join(root, 'examples', name)),
@@ -167,12 +167,12 @@ describe('package map', () => {
     expect(circles.map((circle) => circle.map((path) => relative(root, path)).join(' -> '))).toEqual([])
   })
 
-  it('would notice files that import each other', () => {
+  it('detects import cycles', () => {
     const imports: Record<string, string[]> = { a: ['b'], b: ['c', 'd'], c: ['b'], d: [] }
     expect(importCircles(Object.keys(imports), (path) => imports[path]!)).toEqual([['b', 'c', 'b']])
   })
 
-  it('lets only edges and stored formats see protobuf', () => {
+  it('lets only services and stored formats import protobuf', () => {
     for (const name of Object.keys(mayImport)) {
       for (const path of sourcesBelow(join(directoryOf(name), 'src'))) {
         if (!/from '@stratakv\/proto/.test(readFileSync(path, 'utf8'))) continue

@@ -19,7 +19,7 @@ afterAll(() => rmSync(directory, { recursive: true }))
 describe('README examples run', () => {
   for (const path of readmes) {
     for (const [index, code] of examplesIn(readFileSync(join(root, path), 'utf8')).entries()) {
-      // RocksDB's binding is large, and not installed on the first day.
+      // RocksDB's binding is large, and not installed by default.
       const tags = path.includes('rocksdb') ? ['tools'] : []
       it(`${path}, example ${index + 1}`, { tags }, async () => {
         const file = join(directory, `${dirname(path).replaceAll('/', '-')}-${index}.ts`)

@@ -19,7 +19,7 @@ describe('README.md', () => {
   })
 
   for (const page of ['README.md', 'CONTRIBUTING.md', 'docs/guides/getting-started.md']) {
-    it(`${page} asks for no command that is not there`, () => {
+    it(`${page} mentions only commands that exist`, () => {
       const asked = [...read(page).matchAll(/\bnpm (?:run )?([a-z:-]+)/g)].map(([, name]) => name!)
       for (const name of asked.filter((each) => each !== 'ci')) expect(Object.keys(scripts), page).toContain(name)
     })

@@ -18,7 +18,7 @@ function codeOf(path: string): string {
 interface Rule {
   readonly says: string
   readonly banned: RegExp
-  /** Where it is allowed, and why the rule itself names the place. */
+  /** Paths that are exempt from the rule. */
   readonly except: readonly string[]
 }
 
@@ -29,14 +29,14 @@ const rules: readonly Rule[] = [
     except: ['packages/core/src/system-clock.ts'],
   },
   {
-    says: 'chance comes from Random',
+    says: 'randomness comes from Random',
     banned: /\bMath\.random\b|\bgetRandomValues\b|\brandomBytes\b/,
     except: ['packages/core/src/system-random.ts'],
   },
   {
-    says: 'errors are told apart by class or code',
+    says: 'errors are distinguished by class or code',
     banned: /\bmessage\.includes\(/,
-    // LevelDB passes on no errno, and RocksDB one for most of them: a full disk, or quota, is there in words only.
+    // LevelDB reports no errno, and RocksDB not always: a full disk or exceeded quota appears only in the message.
     except: ['packages/level-engine/src/level-errors.ts', 'packages/rocksdb-engine/src/rocksdb-errors.ts'],
   },
   { says: 'exports are named one by one', banned: /^export \* from/m, except: [] },
@@ -71,7 +71,7 @@ describe('source rules', () => {
     })
   }
 
-  it('names no file for what it is like', () => {
+  it('has no generically named files', () => {
     expect(sources.filter((path) => /\/(utils?|helpers?|common|misc)\b/.test(path))).toEqual([])
   })
 })

@@ -23,7 +23,7 @@ type Result struct {
 	// LockP50Ms and LockP99Ms are for pessimistic transactions only: from the request for a lock until it is held.
 	LockP50Ms float64 `json:"lockP50Ms,omitempty"`
 	LockP99Ms float64 `json:"lockP99Ms,omitempty"`
-	// CPUSeconds is what this process used while it drove, user and system, all its threads.
+	// CPUSeconds is the user and system time of all threads of this process during the run.
 	CPUSeconds float64 `json:"cpuSeconds"`
 }
 
@@ -40,7 +40,7 @@ func keyOf(index int) []byte {
 	return fmt.Appendf(nil, "bench%011d", index)
 }
 
-// runLoop keeps o.callers operations in flight until the time is over, or a load has written every record.
+// runLoop keeps o.callers operations in flight until the duration has elapsed, or a load has written every record.
 func runLoop(ctx context.Context, o options, server Server) (Result, error) {
 	run, isLoad, err := operationOf(o, server)
 	if err != nil {
@@ -67,7 +67,7 @@ func runLoop(ctx context.Context, o options, server Server) (Result, error) {
 				}
 				began := time.Now()
 				if o.rate > 0 && !isLoad {
-					// An operation that could not start when it should have has waited since then: that counts.
+					// Latency counts from the scheduled start, to avoid coordinated omission.
 					began = start.Add(time.Duration(float64(ticket.Add(1)-1) / o.rate * float64(time.Second)))
 					time.Sleep(time.Until(began))
 				}
@@ -191,7 +191,7 @@ func operationOf(o options, server Server) (run operation, isLoad bool, err erro
 
 func checkSize(found, stored []byte) error {
 	if len(found) != len(stored) {
-		return fmt.Errorf("a value of %d bytes came back, %d were stored", len(found), len(stored))
+		return fmt.Errorf("read a value of %d bytes, expected %d", len(found), len(stored))
 	}
 	return nil
 }

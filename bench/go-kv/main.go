@@ -1,5 +1,6 @@
-// Command go-kv drives one key-value server with a closed loop of callers, or at an offered load, and prints what it saw as one JSON object.
-// The same program, with the same keys and values, drives StrataKV through client-go and etcd through clientv3.
+// Command go-kv drives one key-value server with a closed loop of callers, or at an offered load, and prints the
+// results as one JSON object. The same program, with the same keys and values, drives StrataKV through client-go and
+// etcd through clientv3.
 package main
 
 import (
@@ -28,15 +29,15 @@ type options struct {
 func main() {
 	var o options
 	flag.StringVar(&o.target, "target", "", "stratakv or etcd")
-	flag.StringVar(&o.address, "address", "", "host:port of the placement driver, or of etcd")
+	flag.StringVar(&o.address, "address", "", "host:port of PD, or of etcd")
 	flag.BoolVar(&o.v2, "v2", false, "raw keys of API V2; by default of V1")
 	flag.StringVar(&o.operation, "operation", "", "load, raw-get, raw-put, raw-scan, raw-batch-get, txn-load, txn-rmw, txn-two or txn-lock")
 	flag.IntVar(&o.callers, "callers", 32, "callers, each with one operation in flight")
 	flag.DurationVar(&o.duration, "duration", 5*time.Second, "how long to drive; a load ends with its records")
-	flag.DurationVar(&o.warmup, "warmup", 0, "how long to drive before anything is counted")
+	flag.DurationVar(&o.warmup, "warmup", 0, "warm-up time before measuring")
 	flag.IntVar(&o.records, "records", 10000, "distinct keys")
 	flag.IntVar(&o.valueSize, "value-size", 1024, "bytes of a value")
-	flag.Float64Var(&o.rate, "rate", 0, "operations a second that are offered, all callers together; latency counts from when each should have started; 0 = as many as the callers manage")
+	flag.Float64Var(&o.rate, "rate", 0, "offered operations per second over all callers; latency counts from the scheduled start; 0 = unthrottled")
 	flag.Int64Var(&o.seed, "seed", 1, "seed of keys and values")
 	flag.Parse()
 	if err := drive(context.Background(), o); err != nil {

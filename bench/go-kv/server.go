@@ -5,18 +5,19 @@ import (
 	"time"
 )
 
-// Server is what both sides can do. A missing key is an error: a miss must never count as a fast success.
+// Server is the interface that both systems implement. A missing key is an error: a miss must never count as a fast
+// success.
 type Server interface {
 	Get(ctx context.Context, key []byte) ([]byte, error)
 	Put(ctx context.Context, key, value []byte) error
 	// Store writes a key so that ReadModifyWrite finds it.
 	Store(ctx context.Context, key, value []byte) error
-	// ReadModifyWrite reads a key and writes value to it in one transaction, again and again until no other
-	// transaction came between. It returns how often it had to begin anew.
+	// ReadModifyWrite reads a key and writes value to it in one transaction, retrying on conflict. It returns the number
+	// of retries.
 	ReadModifyWrite(ctx context.Context, key, value []byte) (retries int, err error)
 	// BatchGet reads many keys in one call. A missing key is an error.
 	BatchGet(ctx context.Context, keys [][]byte) ([][]byte, error)
-	// StoreTwo writes value to both keys in one transaction, again and again until no other came between.
+	// StoreTwo writes value to both keys in one transaction, retrying on conflict.
 	StoreTwo(ctx context.Context, first, second, value []byte) (retries int, err error)
 	// MeanBatchSize is the mean number of requests in one message to the server, so far.
 	MeanBatchSize() float64
@@ -31,8 +32,8 @@ type Scanner interface {
 
 // Locker is a server that has pessimistic transactions.
 type Locker interface {
-	// LockAndWrite locks the keys one after another, as the statements of a transaction do, and writes value to each.
-	// The keys are in order, so that there are no deadlocks. It returns how often a lock had to be asked for again.
+	// LockAndWrite locks the keys one after another, as the statements of a transaction do, and writes value to each. The
+	// keys are in order, so that there are no deadlocks. It returns the number of lock retries.
 	LockAndWrite(ctx context.Context, keys [][]byte, value []byte) (retries int, err error)
 	// TakeLockTimes returns how long each lock took since the last call.
 	TakeLockTimes() []time.Duration

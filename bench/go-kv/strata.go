@@ -18,8 +18,8 @@ import (
 	"github.com/tikv/client-go/v2/txnkv/transaction"
 )
 
-// strata is any TiKV-compatible cluster, through client-go. Raw and transactional keys must not meet in one server:
-// a benchmark uses one kind or the other.
+// strata is any TiKV-compatible cluster, through client-go. Raw and transactional keys must not be mixed in one
+// server: a benchmark uses one kind or the other.
 type strata struct {
 	raw     *rawkv.Client
 	txn     *txnkv.Client
@@ -158,7 +158,8 @@ func (s *strata) LockAndWrite(ctx context.Context, keys [][]byte, value []byte) 
 	return retries, txn.Commit(ctx)
 }
 
-// lock takes one lock, and returns how long that took. The first timestamp does not count, because it is no part of the lock.
+// lock takes one lock, and returns how long that took. The first timestamp does not count, because it is not part of
+// the lock.
 func (s *strata) lock(ctx context.Context, txn *transaction.KVTxn, key []byte) (retries int, took time.Duration, err error) {
 	var began time.Time
 	for ; ; retries++ {

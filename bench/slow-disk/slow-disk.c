@@ -1,11 +1,11 @@
-/* Preloaded into a process: its disk is slower than the real one, alike for all that the process contains, whoever calls.
+/* An LD_PRELOAD library that slows down the disk, equally for all code in the process.
  *
  *   STRATA_SYNC_DELAY_US           how much longer each sync takes; 0 only counts
- *   STRATA_SYNC_COUNT_FILE         holds the number of syncs so far, 8 bytes as the machine writes them, however the process ends
- *   STRATA_TABLE_BYTES_PER_SECOND  what all threads together may write to LevelDB's table files; absent or 0: no limit
- *   STRATA_DISK_BYTES              how large the disk says it is, whatever is free on it; absent or 0: the truth
+ *   STRATA_SYNC_COUNT_FILE         holds the number of syncs so far, as 8 native-endian bytes, even after a crash
+ *   STRATA_TABLE_BYTES_PER_SECOND  write limit for LevelDB's SST files over all threads; unset or 0: no limit
+ *   STRATA_DISK_BYTES              the reported disk size; unset or 0: the real size
  *
- * sync_file_range is left alone: those who call it ask the kernel to begin, and do not wait for the disk.
+ * sync_file_range is left alone: it only starts writeback and does not wait for the disk.
  */
 #define _GNU_SOURCE
 #include <fcntl.h>
@@ -91,17 +91,17 @@ ssize_t pwritev(int fd, const struct iovec *chunks, int chunk_count, off_t offse
 
 static const int64_t second_ns = 1000000000;
 
-/* After a pause, this much may be written at once. A disk has a queue, too. */
+/* Burst allowance after a pause, like a disk's queue. */
 static const int64_t burst_ns = 100000000;
 
-/* A writer may be ahead of the limit by this much before it sleeps. To sleep for each block of a table would cost more CPU time than
+/* A writer may be ahead of the limit by this much before it sleeps. Sleeping for each SST block would cost more CPU time than
  * compaction itself. */
 static const int64_t ahead_ns = 5000000;
 
-/* When the disk is done with everything that was written to tables so far. */
+/* The time at which the simulated disk finishes all SST writes so far. */
 static _Atomic int64_t tables_done_ns;
 
-/* Each write takes the next part of the disk's time, and only its own thread waits for the end of it. */
+/* Each write reserves the next slice of disk time, and only its own thread waits for it. */
 static void wait_for_tables(size_t bytes) {
   struct timespec time;
   clock_gettime(CLOCK_MONOTONIC, &time);
@@ -125,7 +125,7 @@ static int is_table(int fd) {
   return length > 4 && memcmp(path + length - 4, ".ldb", 4) == 0;
 }
 
-/* LevelDB writes all its files with this function. fwrite does the same, and also takes a lock that nobody else wants. */
+/* LevelDB writes all its files with this function. fwrite does the same, and also takes an uncontended lock. */
 #undef fwrite_unlocked
 size_t fwrite_unlocked(const void *bytes, size_t size, size_t item_count, FILE *file) {
   if (table_bytes_per_second > 0 && is_table(fileno(file))) wait_for_tables(size * item_count);

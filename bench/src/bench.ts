@@ -1,16 +1,16 @@
 import type { Report } from './report.ts'
 
-/** What a benchmark is given for one run. */
+/** The context of one benchmark run. */
 export interface BenchContext {
-  /** True for a run that only proves the benchmark works: seconds, and figures nobody may quote. */
+  /** True for a smoke run that takes seconds. Its results must not be quoted. */
   readonly quick: boolean
   /** Where measurements go. The runner has created it; the benchmark calls `begin` once, before anything else. */
   readonly report: Report
-  /** Feeds every random choice: the same seed gives the same inputs. */
+  /** Seeds every random choice, so the same seed produces the same inputs. */
   readonly seed: number
-  /** A commit to measure beside the present one, where a benchmark compares builds: `--against`. */
+  /** The commit to compare with (`--against`), for benchmarks that compare builds. */
   readonly against: string | undefined
-  /** Whether a part of a divisible benchmark is to be run, by the name that its cases share: `--only` names some. */
+  /** Whether `--only` selects this part of the benchmark. `part` is the name that its cases share. */
   wants(part: string): boolean
 }
 
@@ -20,10 +20,10 @@ export interface Bench {
   readonly name: string
   /** One line for the list. */
   readonly summary: string
-  /** Its parts can be run by themselves, because together they take most of an hour. */
+  /** The benchmark's parts can be run separately, because together they take most of an hour. */
   readonly isDivisible?: true
   /** The benchmark can measure another commit in the same run: `--against`. */
   readonly comparesBuilds?: true
-  /** Resolves once all is measured and everything it started has ended. */
+  /** Resolves once all measurements are done and everything it started has stopped. */
   run(context: BenchContext): Promise<void>
 }

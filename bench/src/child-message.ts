@@ -1,12 +1,12 @@
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 
-/** The next message that a forked process sends. Rejects when the process ends instead. */
+/** The next message that a forked process sends. Rejects when the process exits instead. */
 export async function nextMessage<T>(child: ChildProcess): Promise<T> {
   const settled = new AbortController()
   try {
     const exit = once(child, 'exit', { signal: settled.signal }).then(([code]) => {
-      throw new Error(`process ${child.pid} ended with ${code}`)
+      throw new Error(`process ${child.pid} exited with ${code}`)
     })
     const [message] = await Promise.race([once(child, 'message', { signal: settled.signal }), exit])
     return message as T

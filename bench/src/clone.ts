@@ -6,7 +6,7 @@ import { runProgram } from './kv/process.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 
-/** A commit as somebody has it who has just cloned the repository: nothing installed, nothing built. */
+/** A fresh clone of the repository at a commit, with nothing installed or built. */
 export class Clone implements Disposable {
   readonly directory: string
 
@@ -14,7 +14,7 @@ export class Clone implements Disposable {
     this.directory = directory
   }
 
-  /** @param commit any name that git knows it by */
+  /** @param commit any git revision */
   static async of(commit: string): Promise<Clone> {
     const clone = new Clone(mkdtempSync(join(tmpdir(), 'stratakv-clone-')))
     await runProgram('git', ['clone', '--quiet', root, clone.directory], '.')
@@ -36,7 +36,7 @@ export class Clone implements Disposable {
     return join(this.directory, 'packages', 'stratakv', 'dist', 'main.js')
   }
 
-  /** Runs npm to its end. Variables that another npm has set for what it runs are not passed on. */
+  /** Runs npm to completion, without the environment variables of a parent npm. */
   npm(...args: readonly string[]): Promise<string> {
     return runProgram('env', [...withoutNpm(), 'npm', ...args], this.directory)
   }
@@ -46,7 +46,10 @@ export class Clone implements Disposable {
   }
 }
 
-/** Arguments of `env`: `npm run bench` hands its own settings to its children, where they would win over those of the clone. */
+/**
+ * Arguments for `env` that unset npm's variables. `npm run bench` passes its settings to child processes, where they
+ * would override the clone's.
+ */
 export function withoutNpm(): string[] {
   return Object.keys(process.env)
     .filter((name) => /^npm_/i.test(name))

@@ -1,10 +1,13 @@
 import type { Random } from '@stratakv/core'
 import type { Contender } from './rounds.ts'
 
-/** Inputs that take turns: enough that no result can be hoisted, few enough to stay in cache, as a hot record would. */
+/**
+ * Number of alternating inputs: enough that no result can be hoisted, and few enough to stay in cache, as a hot record
+ * would.
+ */
 export const inputCount = 16
 
-/** Compares contenders on inputs of so many bytes. Ours is the first. */
+/** Compares contenders on inputs of the given size. Ours is the first. */
 export type Compare = (name: string, inputBytes: number, contenders: readonly Contender[]) => void
 
 export function contender<Input>(
@@ -12,8 +15,8 @@ export function contender<Input>(
   inputs: readonly Input[],
   operation: (input: Input) => number,
 ): Contender {
-  // A loop compiled from its own text: closures of one function share what the compiler has learnt about its calls,
-  // and the first contender's call would be inlined while the others' would not.
+  // Compile a separate loop per contender. Closures of one function share type feedback, so the first contender's call
+  // would be inlined and the others' would not.
   const loop = new Function(
     'operation',
     'inputs',

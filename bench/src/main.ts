@@ -29,22 +29,22 @@ async function main(args: string[]): Promise<number> {
   const bench = benches.find((each) => each.name === name)
   if (bench === undefined || positionals.length > 1) {
     const known = benches.map((each) => each.name).join(', ')
-    console.error(bench ? `one benchmark at a time, got: ${positionals.join(' ')}` : `no benchmark ${name}: ${known}`)
+    console.error(bench ? `one benchmark at a time, got: ${positionals.join(' ')}` : `unknown benchmark ${name}; available: ${known}`)
     return 2
   }
   const seed = values.seed === undefined ? defaultSeed : Number(values.seed)
   if (!Number.isSafeInteger(seed) || seed < 0) {
-    console.error(`--seed takes a whole number from 0, got ${values.seed}`)
+    console.error(`--seed must be a non-negative integer, got ${values.seed}`)
     return 2
   }
   const words = values.only?.split(',')
   if (words !== undefined && bench.isDivisible !== true) {
-    console.error(`${bench.name} measures all its cases together: it takes no --only`)
+    console.error(`${bench.name} does not support --only: it measures all its cases together`)
     return 2
   }
   const { against } = values
   if (against !== undefined && bench.comparesBuilds !== true) {
-    console.error(`${bench.name} compares no builds: it takes no --against`)
+    console.error(`${bench.name} does not support --against: it does not compare builds`)
     return 2
   }
   const wants = (part: string): boolean => words === undefined || words.some((word) => part.includes(word))

@@ -3,7 +3,7 @@ import { createMemoryDisk } from '@stratakv/memory'
 import { openPlacementDriver } from '@stratakv/pd-scheduler'
 import type { StoreDescription } from '@stratakv/raftstore'
 
-/** One in memory, of a cluster of its own. */
+/** Opens an in-memory PD for a new cluster. */
 export function newPlacementDriver(random: Random): Promise<PlacementDriver> {
   const fs = createMemoryDisk({ random })
   return openPlacementDriver(
@@ -12,7 +12,7 @@ export function newPlacementDriver(random: Random): Promise<PlacementDriver> {
   )
 }
 
-/** What a store without a node tells of itself. */
+/** The metadata of a store that runs without a node. */
 export function storeAt(address: string): StoreDescription {
   return {
     address,

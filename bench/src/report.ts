@@ -1,28 +1,28 @@
 import { cpus } from 'node:os'
 
-/** Which direction of a figure is the good one. */
+/** Whether higher or lower values of a metric are better. */
 export type Better = 'higher' | 'lower'
 
-/** One side measured. */
+/** One measurement of one implementation. */
 export interface Measurement {
   /** What was done and on which input, for example `crc32/64B`. */
   readonly case: string
-  /** Who did it, for example `stratakv` or `zlib.crc32`. */
+  /** The implementation, for example `stratakv` or `zlib.crc32`. */
   readonly impl: string
   readonly value: number
   /** For example `ops/s`, `ms`, `MiB/s`. */
   readonly unit: string
   readonly better: Better
-  /** For people only: further readings of the same figure, by column title. Not part of the JSON line. */
+  /** Extra table columns, by title. Not part of the JSON line. */
   readonly shown?: Readonly<Record<string, string>>
 }
 
-/** Ours against one peer in one case. */
+/** Ours against one baseline in one case. */
 export interface Ratio {
   readonly case: string
   /** Ours / theirs. */
   readonly ratio: number
-  /** The peer's `impl`. */
+  /** The baseline's `impl`. */
   readonly against: string
   /** The direction of the measured value: with `higher`, a ratio of 2 is twice as good; with `lower`, half as good. */
   readonly better: Better
@@ -31,13 +31,13 @@ export interface Ratio {
 /** Inputs as the header states them: sizes, counts, durability. */
 export type BenchInputs = Readonly<Record<string, string | number | boolean | readonly (string | number)[]>>
 
-/** Collects one benchmark's figures and prints them: JSON lines as they come, a table at the end. */
+/** Collects one benchmark's results and prints them: JSON lines as they arrive, and a table at the end. */
 export interface Report {
   /** The header line. Called once, before the first measurement. */
   begin(inputs: BenchInputs): void
   measure(measurement: Measurement): void
   ratio(ratio: Ratio): void
-  /** A sentence under the table that a reader of the figures needs. */
+  /** Adds an explanatory note under the table. */
   note(sentence: string): void
   /** Prints the table. Called by the runner. */
   end(): void
@@ -50,9 +50,9 @@ export interface ReportOptions {
   readonly quick: boolean
   /** Print JSON lines. */
   readonly json: boolean
-  /** Takes one line without its newline. */
+  /** Writes one line, given without its newline. */
   writeJson(line: string): void
-  /** Takes one line without its newline. */
+  /** Writes one line, given without its newline. */
   writeTable(line: string): void
 }
 
@@ -100,7 +100,7 @@ export function createReport(options: ReportOptions): Report {
   }
 }
 
-/** One row a measurement; a case is named once, and a peer's row says how ours compares with it. */
+/** One row per measurement. Each case is named once, and a baseline's row shows how ours compares with it. */
 function table(measurements: readonly Measurement[], ratios: readonly Ratio[]): string[] {
   const shownTitles = [...new Set(measurements.flatMap((measurement) => Object.keys(measurement.shown ?? {})))]
   const titles = ['case', 'impl', 'value', 'unit', ...shownTitles, 'ours / theirs']

@@ -8,17 +8,20 @@ export interface Contender {
 }
 
 export interface RoundsOptions {
-  /** Each contender takes one turn a round, in an order drawn anew. */
+  /** Each contender runs one trial per round, in random order. */
   readonly rounds: number
-  /** Rough length of a turn in milliseconds. Well below the scheduler's time slice, so that most turns are undisturbed. */
+  /**
+   * Approximate duration of a trial in milliseconds. Well below the scheduler's time slice, so that most trials are
+   * undisturbed.
+   */
   readonly turnMs: number
-  /** Draws the order. In a fixed one, a busy neighbour's slices can fall on the same contender every round. */
+  /** Randomizes the order. With a fixed order, a noisy neighbor could hit the same contender every round. */
   readonly random: Random
 }
 
 /**
- * Median nanoseconds per operation, by `impl`. Peers take short turns in the same process, so that a noisy
- * neighbour or a clock change hits all of them; the median drops the turns it hit.
+ * Returns the median nanoseconds per operation, by `impl`. Contenders alternate in short trials in the same process, so
+ * that a noisy neighbor or a CPU frequency change affects all of them, and the median discards the affected trials.
  */
 export function measureInRounds(contenders: readonly Contender[], options: RoundsOptions): Map<string, number> {
   const counts = contenders.map((contender) => calibrate(contender, options.turnMs))
@@ -32,15 +35,15 @@ export function measureInRounds(contenders: readonly Contender[], options: Round
 }
 
 /**
- * The servers in the order of this round. Each begins a round in its turn, because a side may leave work behind, such as dirty pages and
- * compactions, that slows the one after it.
+ * Returns the servers in this round's order. The order rotates, because a server may leave work behind, such as dirty
+ * pages and compactions, that slows the next one.
  */
 export function inOrderOfRound<T>(servers: readonly T[], round: number): T[] {
   const first = round % servers.length
   return [...servers.slice(first), ...servers.slice(0, first)]
 }
 
-/** Finds how many operations fill a turn. Starts with enough of them for the optimising compiler to have its say. */
+/** Finds how many operations fill a trial, after running enough of them to trigger the optimizing compiler. */
 function calibrate(contender: Contender, turnMs: number): number {
   const warmupNs = 30e6
   let count = 64
@@ -56,8 +59,8 @@ function timeNs(contender: Contender, count: number): number {
   const startNs = process.hrtime.bigint()
   const result = contender.run(count)
   const elapsedNs = Number(process.hrtime.bigint() - startNs)
-  // Looked at, so that the work behind it cannot be left out.
-  if (Number.isNaN(result)) throw new Error(`${contender.impl} gave no result`)
+  // Use the result, so that the work cannot be optimized away.
+  if (Number.isNaN(result)) throw new Error(`${contender.impl} returned no result`)
   return elapsedNs
 }
 

@@ -4,8 +4,8 @@ import { compressSync, uncompressSync } from 'lz4-napi'
 import { type Compare, contender, inputCount, randomInputs } from './kernel-contender.ts'
 
 export const lz4Notes = [
-  'LZ4: from bytes of JavaScript to a fresh array, both sides with the raw length as four bytes in front of the block. Ours',
-  '  compresses into a buffer that is used again and copies that into a fresh one; lz4-napi (lz4_flex) gives a Buffer. Each side',
+  'LZ4: from a JavaScript array to a fresh array, both sides with a four-byte raw length in front of the block. Ours',
+  '  compresses into a reusable buffer and copies that into a fresh one; lz4-napi (lz4_flex) returns a Buffer. Each side',
   '  decompresses what lz4-napi has compressed. stratakv-in-place: source and target in WASM memory, nothing allocated.',
 ]
 
@@ -26,7 +26,7 @@ export function compareLz4(compare: Compare, random: Random): void {
     ] as const) {
       const kernels = createKernels()
       const bound = lz4CompressBound(length)
-      // In compression a target behind the sources, in decompression one behind the blocks.
+      // The target follows the sources for compression, and the blocks for decompression.
       kernels.reserveArena((inputCount + 1) * bound)
       const sources = inputs.map((input, index) => {
         kernels.view().set(input, kernels.arenaStart + index * length)
@@ -41,7 +41,7 @@ export function compareLz4(compare: Compare, random: Random): void {
           return Buffer.from(room.subarray(0, compressor.compressInto(raw, room, lengthBytes))).length
         }),
         contender('stratakv-in-place', sources, (source) => kernels.lz4CompressAt(source, length, target)),
-        contender('twin', buffers, (raw) => twin.compress(raw).length),
+        contender('reference', buffers, (raw) => twin.compress(raw).length),
         contender('lz4-napi', buffers, (raw) => compressSync(raw).length),
       ])
 
@@ -62,7 +62,7 @@ export function compareLz4(compare: Compare, random: Random): void {
           kernels.lz4DecompressAt(block.start, block.length, rawAt, length)
           return kernels.view()[rawAt]!
         }),
-        contender('twin', sized, (each) => twin.decompress(each.subarray(lengthBytes), each.readUInt32LE()).length),
+        contender('reference', sized, (each) => twin.decompress(each.subarray(lengthBytes), each.readUInt32LE()).length),
         contender('lz4-napi', sized, (each) => uncompressSync(each).length),
       ])
     }

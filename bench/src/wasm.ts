@@ -16,21 +16,21 @@ import { measureInRounds } from './rounds.ts'
 import { compareLz4, lz4Notes } from './wasm-lz4.ts'
 
 const notes = [
-  'stratakv: what the package chooses. From bytes of JavaScript: the kernel for CRC-32 below 512 B and for CRC-64,',
+  'stratakv: what the package chooses. For JavaScript arrays: the kernel for CRC-32 below 512 B and for CRC-64,',
   '  @node-rs/crc32 (an optional peer) for longer CRC-32, TypeScript for key encoding. In WASM memory: the kernel in place,',
   '  from 512 B on createChecksum on a view, as the README advises.',
-  'stratakv-kernel: the kernel alone, with the copies it needs. twin: plain TypeScript on bytes of JavaScript.',
-  'Natives read bytes of JavaScript in every case.',
+  'stratakv-kernel: the kernel alone, with the copies it needs. reference: plain TypeScript on JavaScript arrays.',
+  'Native libraries read JavaScript arrays in every case.',
 ]
 
 export const wasmBench: Bench = {
   name: 'wasm',
-  summary: 'checksums, key encoding and LZ4: ours against zlib, @node-rs/crc32, lz4-napi and the TypeScript twin',
+  summary: 'checksums, key encoding and LZ4: ours against zlib, @node-rs/crc32, lz4-napi and the TypeScript reference implementation',
   async run(context) {
     const random = seededRandom(context.seed)
     const rounds = { rounds: context.quick ? 11 : 1001, turnMs: 0.5, random: random.fork('turns') }
     context.report.begin({
-      inputs: `${inputCount} in turn, hot in cache: random bytes, and for LZ4 also JSON-like text`,
+      inputs: `${inputCount} alternating, hot in cache: random bytes, and for LZ4 also JSON-like text`,
       rounds: rounds.rounds,
       turnMs: rounds.turnMs,
       statistic: 'median of rounds',
@@ -51,7 +51,7 @@ export const wasmBench: Bench = {
       compare(`crc32/${label}`, length, [
         contender('stratakv', inputs, (data) => checksum.crc32(data)),
         contender('stratakv-kernel', inputs, (data) => kernels.crc32(data)),
-        contender('twin', inputs, (data) => twin.crc32(data)),
+        contender('reference', inputs, (data) => twin.crc32(data)),
         contender('zlib.crc32', inputs, (data) => zlibCrc32(data)),
         contender('@node-rs/crc32', inputs, (data) => nodeRsCrc32(data)),
       ])
@@ -85,7 +85,7 @@ export const wasmBench: Bench = {
         contender('stratakv', inputs, (data) => checksum.crc32c(data)),
         contender('stratakv-kernel', inputs, (data) => kernels.crc32c(data)),
         contender('stratakv-in-place', pointers, (pointer) => kernels.crc32cAt(pointer, length)),
-        contender('twin', inputs, (data) => twin.crc32c(data)),
+        contender('reference', inputs, (data) => twin.crc32c(data)),
         contender('@node-rs/crc32', inputs, (data) => nodeRsCrc32c(data)),
       ])
     }
@@ -93,7 +93,7 @@ export const wasmBench: Bench = {
     const records = randomInputs(64, random)
     compare('crc64/64B', 64, [
       contender('stratakv', records, (data) => Number(checksum.crc64(data) & 0xffn)),
-      contender('twin', records, (data) => Number(twin.crc64(data) & 0xffn)),
+      contender('reference', records, (data) => Number(twin.crc64(data) & 0xffn)),
     ])
 
     const keyBytes = 32
@@ -114,7 +114,7 @@ export const wasmBench: Bench = {
     ])
     compare('memcomparable-encode/32B-in-wasm-memory', keyBytes, [
       contender('stratakv', pointers, (pointer) => kernels.encodeBytesAt(pointer, keyBytes, keysEnd)),
-      contender('twin', keys, (key) => encodeBytesInto(key, target, 0)),
+      contender('reference', keys, (key) => encodeBytesInto(key, target, 0)),
     ])
 
     compareLz4(compare, random)

@@ -15,7 +15,7 @@ describe('files at level 0', () => {
     expect(level0Counts(log).map(({ count }) => count)).toEqual([1, 2, 0])
   })
 
-  it('are the most of each second', () => {
+  it('are the maximum of each second', () => {
     const began = new Date(2026, 11, 21, 10, 0, 1).getTime()
     expect(level0BySecond(level0Counts(log), began, 3)).toEqual([1, 2, 0])
   })

@@ -2,7 +2,7 @@ import { seededRandom } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
 import { changeOf, crossed, quantile } from '../src/profiling-overhead/paired-changes.ts'
 
-it('finds a change of 2 % behind noise that both sides of a pair share', () => {
+it('detects a change of 2 % under noise that both sides of a pair share', () => {
   const random = seededRandom(1)
   const pairs = Array.from({ length: 40 }, () => {
     const machine = 100 + (random.uint32() % 50)
@@ -14,13 +14,13 @@ it('finds a change of 2 % behind noise that both sides of a pair share', () => {
   expect(high).toBeLessThan(0.023)
 })
 
-it('finds a change of 10 % between nodes that differ, in turns that differ', () => {
-  // The second node needs twice as much as the first, and everything takes three times as long in the second turn.
+it('detects a change of 10 % despite differences between nodes and between trials', () => {
+  // The second node needs twice as much as the first, and everything takes three times as long in the second trial.
   const { before, after } = crossed([110, 200], [300, 660])
   expect(after / before).toBeCloseTo(1.1)
 })
 
-it('takes a quantile between two values in proportion', () => {
+it('interpolates a quantile linearly', () => {
   expect(quantile([30, 10], 0.25)).toBe(15)
   expect(quantile([5], 0.99)).toBe(5)
 })

@@ -23,8 +23,8 @@ const sides = (ours: number, leveldb: number, rocksdb: number, crate: number) =>
     ['raft-engine-rs', crate],
   ])
 
-describe('a figure of the Raft log', () => {
-  it('is held against the better of what is replaced, and against the crate', () => {
+describe('a Raft log comparison', () => {
+  it('uses the better KV engine and the crate as baselines', () => {
     const { report, ratios } = recorded()
     const goals = { replaced: 2, crate: 0.7 }
     const missed = tellFigure(report, {
@@ -41,7 +41,7 @@ describe('a figure of the Raft log', () => {
     expect(missed).toEqual([])
   })
 
-  it('knows which way is better', () => {
+  it('respects whether higher or lower is better', () => {
     const { report, ratios } = recorded()
     const goals = { replaced: 0.5 }
     const missed = tellFigure(report, { case: 'c', unit: 'ms', better: 'lower', goals, values: sides(12, 20, 30, 4) })
@@ -52,7 +52,7 @@ describe('a figure of the Raft log', () => {
     expect(missed).toEqual(['c: 0.60 against leveldb, at most 0.5 is the goal'])
   })
 
-  it('says what misses a goal against the crate', () => {
+  it('reports a missed goal against the crate', () => {
     const goals = { crate: 0.7 }
     const values = sides(60, 1, 1, 100)
     const missed = tellFigure(recorded().report, { case: 'c', unit: 'ops/s', better: 'higher', goals, values })

@@ -56,7 +56,7 @@ describe('report', () => {
 })
 
 describe('rounds', () => {
-  it('run every contender as often, in turns, and give one figure for each', () => {
+  it('run every contender equally often, alternating, and return one result for each', () => {
     const turns: string[] = []
     const contender = (impl: string) => ({
       impl,

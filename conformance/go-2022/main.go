@@ -20,7 +20,7 @@ func main() {
 		Name: "client-go-2022",
 		ConnectRaw: func(ctx context.Context, pd string, api revision.API) (*rawkv.Client, error) {
 			if api.Keyspace != "" {
-				return nil, errors.New("this revision knows no keyspace but DEFAULT")
+				return nil, errors.New("this revision supports only the DEFAULT keyspace")
 			}
 			return rawkv.NewClientWithOpts(ctx, []string{pd}, rawkv.WithAPIVersion(api.ClientVersion()))
 		},

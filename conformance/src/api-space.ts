@@ -18,7 +18,7 @@ export async function createKeyspace(pdAddress: string, name: string): Promise<n
   return id
 }
 
-/** The user's key as the borders of regions hold it. */
+/** The user's key as it appears in region boundaries. */
 export function regionKey({ version }: ApiSpace, mode: 'raw' | 'txn', keyspaceId: number, key: string): Uint8Array {
   const bytes = new TextEncoder().encode(key)
   if (version === 'v2') return encodeBytes(keyspaceKey(mode, keyspaceId, bytes))

@@ -2,7 +2,7 @@ import { type ApiSpace, createKeyspace, regionKey, serverConfig, splitRegions } 
 import type { Language, ProgramName } from './client-programs.ts'
 import { onFreshNode, runChecks, type Suite } from './client-suites.ts'
 
-/** In the middle of what the programs scan, sum and delete, so that these go over several regions. */
+/** In the middle of what the programs scan, sum and delete, so that these span several regions. */
 const splitKeys = {
   raw: [
     'raw/batch-scan/000040',
@@ -31,7 +31,7 @@ interface SpaceSuite {
   readonly program: ProgramName
   readonly command: 'raw' | 'txn'
   readonly space: ApiSpace
-  /** How the program is told about the space. */
+  /** Arguments that select the API space in the program. */
   readonly spaceArgs: readonly string[]
   readonly slow?: string
 }

@@ -17,8 +17,8 @@ export interface CargoBuild {
 /**
  * Builds a crate, with the versions that its Cargo.lock names. Returns a function that finds its programs in `.bin`.
  *
- * What cargo compiles on the way stays in `.bin/cargo`, or in `CARGO_TARGET_DIR`, which several clones may share. So the programs are
- * copied: another clone may build its own in the same place.
+ * Cargo's intermediate output stays in `.bin/cargo`, or in `CARGO_TARGET_DIR`, which several clones may share. So the
+ * programs are copied: another clone may build its own in the same place.
  * @throws ProgramFailedError with the compiler's last lines
  */
 export async function cargoBuild(
@@ -35,7 +35,7 @@ export async function cargoBuild(
   if (code !== 0) throw new ProgramFailedError('cargo build', lines.slice(-20).join('\n'))
   await mkdir(outputDir, { recursive: true })
   for (const name of names) {
-    // A program that another process of this clone runs cannot be written to, but its name can be given to a new file.
+    // An executable that is running cannot be overwritten, but it can be replaced by a rename.
     const copy = join(outputDir, `${name}.${process.pid}`)
     await copyFile(join(targetDir, profile, name), copy)
     await rename(copy, join(outputDir, name))

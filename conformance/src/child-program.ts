@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import { type Clock, systemClock } from '@stratakv/core'
 
-/** How a program ended. */
+/** How a process exited. */
 export interface ProgramEnd {
   /** Null when a signal ended it. */
   readonly code: number | null
@@ -14,13 +14,13 @@ export interface ProgramOptions {
   readonly cwd?: string
   /** Added to this process's environment. */
   readonly env?: Readonly<Record<string, string>>
-  /** Takes each line of standard output and standard error. */
+  /** Called with each line of standard output and standard error. */
   readonly onLine?: (line: string) => void
-  /** True: the program reads lines from standard input, which `tell` writes. Default: it has no standard input. */
+  /** If true, the process has a standard input, which `writeLine` writes to. Default: false. */
   readonly takesLines?: boolean
 }
 
-/** A program that could not be started, or did not end as it should. */
+/** A process could not be started, or exited abnormally. */
 export class ProgramFailedError extends Error {
   override readonly name = 'ProgramFailedError'
   readonly command: string
@@ -31,7 +31,7 @@ export class ProgramFailedError extends Error {
   }
 }
 
-/** Programs that have not ended. They must not outlive this process. */
+/** Child processes that are still running. They must not outlive this process. */
 const running = new Set<ChildProcess>()
 process.on('exit', () => {
   for (const child of running) child.kill('SIGKILL')
@@ -40,7 +40,7 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) {
   process.once(signal, () => process.exit(signal === 'SIGINT' ? 130 : 143))
 }
 
-/** One child process, ended by its id and never by its name. */
+/** One child process, always signaled by PID and never by name. */
 export class ChildProgram {
   readonly command: string
   readonly ended: Promise<ProgramEnd>
@@ -53,7 +53,7 @@ export class ChildProgram {
       env: { ...process.env, ...options.env },
       stdio: [options.takesLines ? 'pipe' : 'ignore', 'pipe', 'pipe'],
     })
-    // A line that is told to a program that has just ended is lost. `ended` says that it has.
+    // A line written to a process that has just exited is lost. `ended` reports the exit.
     child.stdin?.on('error', () => {})
     this.child = child
     running.add(child)
@@ -65,11 +65,11 @@ export class ChildProgram {
       })
       child.once('close', (code, signal) => {
         running.delete(child)
-        // The last lines first, then the end.
+        // Deliver the last lines before reporting the exit.
         void Promise.all(drained).then(() => resolve({ code, signal }))
       })
     })
-    // A failed start is seen by whoever awaits `ended`; until then it is no unhandled rejection.
+    // A failed start surfaces when `ended` is awaited. Until then it must not be an unhandled rejection.
     this.ended.catch(() => {})
   }
 
@@ -77,7 +77,7 @@ export class ChildProgram {
     return this.child.pid ?? 0
   }
 
-  /** Writes a line to the standard input of a program that takes lines. */
+  /** Writes a line to the standard input of a process started with `hasStdin`. */
   tell(line: string): void {
     this.child.stdin?.write(`${line}\n`)
   }
@@ -87,7 +87,7 @@ export class ChildProgram {
     if (running.has(this.child)) this.child.kill(signal)
   }
 
-  /** Ends with `signal`, and with SIGKILL when that has done nothing for `patienceMs`. */
+  /** Sends `signal`, then SIGKILL if the process has not exited after `graceMs`. */
   async stop(signal: NodeJS.Signals, patienceMs: number, clock: Clock = systemClock()): Promise<ProgramEnd> {
     this.signal(signal)
     const lost = clock.after(patienceMs, () => this.signal('SIGKILL'))
@@ -99,7 +99,7 @@ export class ChildProgram {
   }
 }
 
-/** Runs a program to its end and returns it with what it printed. A run longer than `timeoutMs` is killed. */
+/** Runs a program to completion and returns its exit status and output. It is killed after `timeoutMs`. */
 export async function runProgram(
   command: string,
   args: readonly string[],

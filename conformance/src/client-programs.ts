@@ -1,4 +1,4 @@
-/** Programs of the suites, named for what they drive a node through. */
+/** The test programs, named after the client that they use. */
 export type ProgramName =
   /** Ours, on the client-go of July 2022. */
   | 'clients2022'
@@ -15,7 +15,7 @@ export type ProgramName =
   /** The same on the newest. */
   | 'raftEngine04'
 
-/** What a suite needs to be built: a language, or a program in one that needs more than it. */
+/** A toolchain that a suite needs. */
 export type Language = 'go' | 'rust' | 'java' | 'raft-engine'
 
 /** What to start, and the arguments that come before the program's own. */
@@ -29,14 +29,14 @@ export type BuiltPrograms = Partial<Readonly<Record<ProgramName, ClientProgram>>
 /** One language's compiler on this machine, and the programs that it builds. */
 export interface Toolchain {
   readonly language: Language
-  /** For the skip that says it is missing: what to install, and for what. */
+  /** Shown when the toolchain is missing: what to install, and why. */
   readonly advice: string
   find(): Promise<{ readonly version: string } | { readonly missing: string }>
   /** Builds into `.bin/` of the directory. Throws ProgramFailedError with the compiler's last lines. */
   build(conformanceDir: string): Promise<BuiltPrograms>
 }
 
-/** What was built. Suites ask only for programs of the languages that they name. */
+/** What was built. Suites may only request programs of the languages that they name. */
 export class ClientPrograms {
   private readonly built: BuiltPrograms
 

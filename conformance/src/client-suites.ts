@@ -7,20 +7,20 @@ import type { Tally } from './tally.ts'
 export interface SuiteContext {
   readonly programs: ClientPrograms
   readonly tally: Tally
-  /** The long proof instead of the few minutes of CI. */
+  /** Run the long version instead of the few minutes used in CI. */
   readonly long: boolean
-  /** False with `--fast`, which CI runs beside other work: how long clients waited is then printed, and fails nothing. */
+  /** False with `--fast`, which CI runs alongside other work. Latencies are then printed but not checked. */
   readonly judgesTimes: boolean
-  /** Of suites that draw their inputs: the seed of a failure to repeat. */
+  /** For randomized suites: the seed of a failure to reproduce. */
   readonly seed?: number
-  /** Keys of the suites that can have any number. Each has a number of its own by default. */
+  /** Number of keys, for suites that support it. Each has its own default. */
   readonly recordCount?: number
 }
 
-/** A group of checks on a node of its own, named as `--only` takes it. */
+/** A group of checks on its own node. `name` is the argument for `--only`. */
 export interface Suite {
   readonly name: string
-  /** Of all the programs that it runs. Without one of them the suite is left out. */
+  /** The toolchains of all programs that it runs. The suite is skipped if one is missing. */
   readonly languages: readonly Language[]
   /** Left out of `--fast`, and why. */
   readonly slow?: string
@@ -29,7 +29,10 @@ export interface Suite {
 
 const maxProgramMs = 10 * 60_000
 
-/** Runs one of our programs and takes over its lines; `onLine` sees them too. An end that its lines do not explain is a failure as well. */
+/**
+ * Runs one of our programs and records its result lines, which are also passed to `onLine`. An abnormal exit without a
+ * `fail` line is a failure too.
+ */
 export async function runChecks(
   tally: Tally,
   suite: string,
@@ -51,7 +54,7 @@ export async function runChecks(
     },
   )
   if (code !== 0 && !hasFailure) {
-    const end = timedOut ? `no end within ${maxProgramMs / 60_000} minutes` : `ended with ${signal ?? code}`
+    const end = timedOut ? `timed out after ${maxProgramMs / 60_000} minutes` : `exited with ${signal ?? code}`
     tally.fail(suite, `${args[0]} ${end}: ${lines.slice(-5).join(' | ')}`)
   }
 }
@@ -97,7 +100,7 @@ function clientSuite(
   }
 }
 
-/** What a client must get over by itself, in doses that leave its budgets of retries enough. */
+/** Faults that a client must recover from by itself, at rates within its retry budget. */
 const faultRules = [
   'Raw*: NotLeader 5%',
   'Raw*: EpochNotMatch 5%',
@@ -107,7 +110,10 @@ const faultRules = [
   'Get*: delay 1..10ms 20%',
 ]
 
-/** The same checks, and the client must notice nothing: every fault was met, retried, and the answers are right. */
+/**
+ * Runs the same checks with injected faults. Every fault must fire, and the client must retry and return correct
+ * results.
+ */
 function faultySuite(name: string, program: ProgramName): Suite {
   return {
     name,
@@ -120,8 +126,8 @@ function faultySuite(name: string, program: ProgramName): Suite {
           await runChecks(tally, name, programs.get(program), ['raw', '--pd', node.pdAddress])
           const { rules } = (await (await fetch(`http://${node.statusAddress}/faults`)).json()) as FaultReport
           const idle = rules.filter(({ firedCount }) => firedCount === 0).map(({ text }) => text)
-          if (rules.length === faultRules.length && idle.length === 0) tally.pass(`${name}/every-fault-was-met`)
-          else tally.fail(`${name}/every-fault-was-met`, `not met: ${idle.join(', ')}`)
+          if (rules.length === faultRules.length && idle.length === 0) tally.pass(`${name}/every-fault-fired`)
+          else tally.fail(`${name}/every-fault-fired`, `not fired: ${idle.join(', ')}`)
         },
         { faultRules },
       ),

@@ -20,13 +20,13 @@ export interface LoadedCluster {
   readonly pdAddress: string
   /** Removed by `remove`. The writer's journal is there, too. */
   readonly directory: string
-  /** Ends all processes cleanly. @throws when one does not manage it */
+  /** Shuts all processes down gracefully. @throws if one fails to */
   stop(): Promise<void>
-  /** Ends what still runs, and deletes the data. */
+  /** Kills the remaining processes and deletes the data. */
   remove(): Promise<void>
 }
 
-/** A cluster that is written to, for as long as somebody does things to it. */
+/** A cluster under a write workload while faults are injected. */
 export interface ClusterLoad<Cluster = StrataCluster> {
   readonly cluster: Cluster
   readonly gaps: ServiceGaps
@@ -40,7 +40,7 @@ export interface LoadOptions {
 }
 
 /**
- * {@link underLoad} with a placement driver and three stores, a process each. `config` has further lines for the stores, the first ones of
+ * {@link underLoad} with PD and three stores, one process each. `config` has extra TOML for the stores, starting in
  * `[raftstore]`.
  */
 export function underClusterLoad(
@@ -57,8 +57,8 @@ export function underClusterLoad(
 }
 
 /**
- * Starts a cluster and a client-go writer; runs `disturb`; ends the writer, and looks for every write that was acknowledged. Whatever throws
- * fails the suite `name`.
+ * Starts a cluster and a client-go writer, runs `injectFaults`, stops the writer, and verifies every acknowledged
+ * write. Any exception fails the suite `name`.
  */
 export async function underLoad<Cluster extends LoadedCluster>(
   { programs, tally }: SuiteContext,
@@ -86,7 +86,7 @@ export async function underLoad<Cluster extends LoadedCluster>(
       }
     } finally {
       const end = await writer.stop('SIGTERM', maxWriterStopMs)
-      if (end.code !== 0) tally.fail(`${name}/writer`, `ended with ${end.signal ?? end.code}`)
+      if (end.code !== 0) tally.fail(`${name}/writer`, `exited with ${end.signal ?? end.code}`)
     }
     await runChecks(tally, name, programs.get('clientsHead'), ['journal-check', ...target])
     await cluster.stop()

@@ -2,21 +2,21 @@ import { createServer } from 'node:net'
 import { below, type Random, systemRandom } from '@stratakv/core'
 
 /**
- * Below the range from which the system takes ports of outgoing connections: a server that is killed must find its port
- * free again, although its clients keep dialling meanwhile.
+ * Below the ephemeral port range, so that a killed server finds its port free again even though its clients keep
+ * dialing.
  */
 const minPort = 20_000
 const maxPort = 32_000
 const maxAttempts = 200
 
-/** Ports of the loopback interface that nobody listened on a moment ago. */
+/** Loopback ports that were free when checked. */
 export async function freePorts(count: number, random: Random = systemRandom()): Promise<number[]> {
   const ports = new Set<number>()
   for (let attempt = 0; attempt < maxAttempts && ports.size < count; attempt++) {
     const port = minPort + below(random, maxPort - minPort)
     if (await isFree(port)) ports.add(port)
   }
-  if (ports.size < count) throw new Error(`no ${count} free ports in ${minPort}..${maxPort}`)
+  if (ports.size < count) throw new Error(`cannot find ${count} free ports in ${minPort}..${maxPort}`)
   return [...ports]
 }
 

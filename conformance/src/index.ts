@@ -1,7 +1,7 @@
 /**
- * @packageDocumentation
- * Real clients against StrataKV. What is exported is what a benchmark needs too: a node run as users run it, programs
- * that are ended by their id, programs built from pinned modules, and the data that two languages compute alike.
+ * @packageDocumentation Real clients against StrataKV. The exports are shared with the benchmarks: a node run as users
+ * run it, child process helpers, programs built from pinned modules, and test data generated identically in two
+ * languages.
  */
 export { regionKey, splitRegions } from './api-space.ts'
 export { ChildProgram, type ProgramEnd, ProgramFailedError, type ProgramOptions, runProgram } from './child-program.ts'

@@ -12,7 +12,7 @@ export const javaToolchain: Toolchain = {
   advice: 'install a JDK of Java 17 or newer and Maven to run client-java',
   async find() {
     try {
-      // A runtime without a compiler is no help, so both are asked.
+      // A runtime without a compiler is no help, so check both.
       const compiler = await runProgram('javac', ['-version'], 60_000)
       const maven = await runProgram('mvn', ['-B', '-version'], 60_000)
       const version = /^javac ([\w.]+)/m.exec(compiler.lines.join('\n'))?.[1]

@@ -7,7 +7,10 @@ import { onFreshNode, runChecks, type Suite } from './client-suites.ts'
 import type { StrataNode } from './strata-node.ts'
 import type { Api } from './ycsb.ts'
 
-/** Journal lines that a killed node must take after its restart before it is killed again: the load is really going on. */
+/**
+ * Number of writes that a restarted node must acknowledge before it is killed again, to prove that the workload is
+ * running.
+ */
 const minAcknowledged = 300
 /** A client that has lost its store backs off for seconds, not for minutes. */
 const maxProgressMs = 90_000
@@ -25,8 +28,8 @@ interface KillSuiteOptions {
 }
 
 /**
- * SIGKILL in the middle of a load, restart on the same directory and ports, again and again; then look for every acknowledged write.
- * Who looks is always client-go: a second implementation, whoever wrote.
+ * Repeatedly kills the node under load with SIGKILL and restarts it on the same directory and ports, then verifies
+ * every acknowledged write. Verification always uses client-go, regardless of the writer.
  */
 function killSuite({ name, api, language, writer: writerName, slow, ...options }: KillSuiteOptions): Suite {
   return {
@@ -36,7 +39,7 @@ function killSuite({ name, api, language, writer: writerName, slow, ...options }
     run: ({ programs, tally, long }) =>
       onFreshNode(tally, name, async (node) => {
         const killCount = long ? options.killCountLong : options.killCount
-        // Beside the data directory, in the writer's hands: the node knows nothing of it.
+        // The writer keeps the journal outside the data directory, independent of the node.
         const journal = join(node.dataDir, '..', 'journal')
         const target = ['--pd', node.pdAddress, '--mode', api, '--journal', journal]
         const lines: string[] = []
@@ -52,9 +55,9 @@ function killSuite({ name, api, language, writer: writerName, slow, ...options }
           await waitForGrowth(journal, minAcknowledged, writer)
         } finally {
           const end = await writer.stop('SIGTERM', maxWriterStopMs)
-          if (end.code !== 0) tally.fail(`${name}/writer`, `ended with ${end.signal ?? end.code}: ${lines.join(' | ')}`)
+          if (end.code !== 0) tally.fail(`${name}/writer`, `exited with ${end.signal ?? end.code}: ${lines.join(' | ')}`)
         }
-        // The last one hits a node that has had no time to flush in peace.
+        // The last kill hits a node that has had no idle time to flush.
         await node.kill()
         await node.restart()
         tally.pass(`${name}/restarts`, `${killCount + 1} kills, ${await lineCount(journal)} acknowledgements`)
@@ -84,8 +87,8 @@ async function waitForGrowth(
     hasEnded = true
   })
   while ((await lineCount(journal)) < goal) {
-    if (hasEnded) throw new Error('the writer ended early')
-    if (clock.now() > deadline) throw new Error(`no ${lines} writes acknowledged within ${maxProgressMs / 1000} s`)
+    if (hasEnded) throw new Error('the writer exited early')
+    if (clock.now() > deadline) throw new Error(`fewer than ${lines} writes acknowledged within ${maxProgressMs / 1000} s`)
     await sleep(clock, pollMs)
   }
 }
@@ -114,7 +117,7 @@ export const killSuites: readonly Suite[] = [
         writer: language,
         killCount: 1,
         killCountLong: 5,
-        slow: 'what a kill does to the data is the same whoever wrote it',
+        slow: 'crash recovery does not depend on which client wrote the data',
       }),
     ),
   ),

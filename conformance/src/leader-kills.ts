@@ -5,12 +5,12 @@ import type { Api } from './ycsb.ts'
 
 const killEveryMs = 15_000
 const downMs = 3000
-/** The longest that writers may have to wait for the next acknowledgement, whoever was killed. */
+/** Maximum time between two acknowledged writes, whichever store was killed. */
 const maxGapMs = 5000
 
 /**
- * Three stores, a process each, under a load: the leader of all data is killed every 15 s and started again 3 s later. Every
- * acknowledged write must be there in the end, and writers must never have waited long.
+ * Three stores under load, one process each. The leader of all data is killed every 15 s and restarted 3 s later. Every
+ * acknowledged write must survive, and writers must never stall for long.
  */
 function leaderKillSuite(api: Api): Suite {
   const name = `kill-leader-${api}`

@@ -20,7 +20,7 @@ export interface Machine {
   readonly storeAddress: string
 }
 
-/** Three machines that are a whole cluster, with nothing else to install. Each is one command, as an operator would give it. */
+/** A self-contained cluster of three machines, each started with one command as an operator would. */
 export class MachineCluster implements LoadedCluster {
   readonly directory: string
   /** The placement driver of the first machine. Clients learn the others from it. */
@@ -74,11 +74,11 @@ export class MachineCluster implements LoadedCluster {
     })
   }
 
-  /** The machine whose placement driver leads. All machines must run. */
+  /** The machine with the PD leader. All machines must be running. */
   async leading(): Promise<Machine> {
     const leader = (await this.request('leader')) as { readonly client_urls: readonly string[] } | null
     const found = this.machines.find(({ pdAddress }) => leader?.client_urls[0] === `http://${pdAddress}`)
-    if (found === undefined) throw new Error(`no machine leads the placement driver: ${JSON.stringify(leader)}`)
+    if (found === undefined) throw new Error(`no machine is the PD leader: ${JSON.stringify(leader)}`)
     return found
   }
 
@@ -86,11 +86,11 @@ export class MachineCluster implements LoadedCluster {
     return process.start(this.#clock)
   }
 
-  /** One machine after the other, as an operator would. The last ones cannot hand anything over. */
+  /** Stops the machines one at a time, as an operator would. The last ones cannot transfer their leaders. */
   async stop(): Promise<void> {
     for (const { process } of this.machines) {
       const end = await process.end('SIGTERM')
-      if (end !== '0') throw new ProgramFailedError(process.name, `unclean end (${end})`)
+      if (end !== '0') throw new ProgramFailedError(process.name, `unclean shutdown (${end})`)
     }
   }
 

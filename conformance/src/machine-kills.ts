@@ -7,13 +7,13 @@ import type { Api } from './ycsb.ts'
 
 const killEveryMs = 15_000
 const downMs = 3000
-/** The longest that anybody may have to wait for a timestamp, or for the next acknowledgement. */
+/** Maximum wait for a timestamp or for the next acknowledged write. */
 const maxGapMs = 5000
 
 /**
- * Three machines with one command each, under a load of client-go. First the machine whose placement driver leads is killed, again and again,
- * and then each machine in turn. No timestamp may be given twice or go back, every acknowledged write must be there in the end, and nobody may
- * have waited long.
+ * Three machines under a client-go workload. The machine with the PD leader is killed repeatedly, then each machine in
+ * sequence. Timestamps must be unique and monotonic, every acknowledged write must survive, and no client may stall for
+ * long.
  */
 function machineKillSuite(api: Api): Suite {
   const name = `kill-machine-${api}`
@@ -47,7 +47,7 @@ function machineKillSuite(api: Api): Suite {
           if (!judgesTimes || isInTime) tally.pass(`${name}/service`, text)
           else tally.fail(`${name}/service`, text)
           const [first] = watch.faults
-          if (first === undefined) tally.pass(`${name}/timestamps`, `${watch.count}, each once and none going back`)
+          if (first === undefined) tally.pass(`${name}/timestamps`, `${watch.count}, all unique and monotonic`)
           else tally.fail(`${name}/timestamps`, `${watch.faults.length} faults, the first: ${first}`)
         },
       ),

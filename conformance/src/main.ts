@@ -40,16 +40,16 @@ const conformanceDir = fileURLToPath(new URL('..', import.meta.url))
 const toolchains: readonly Toolchain[] = [goToolchain, rustToolchain, javaToolchain, raftEngineToolchain]
 
 /**
- * Number of suites that run at the same time with `--fast`. Clients wait for timeouts, locks and restarts most of the time. Without `--fast`
- * suites run one after another, because they judge how long clients waited.
+ * Number of suites that run at the same time with `--fast`. Clients wait for timeouts, locks and restarts most of the
+ * time. Without `--fast` suites run one after another, because they check latencies.
  */
 const fastAtATime = 2
 
 const usage = `npm run test:clients -- [--fast | --long] [--only NAME]... [--seed N] [--records N]
   --fast   what test:all runs: without kills under the load of the Rust and Java clients
-           (by default: those too, once each), two suites at a time, and without judging how long clients waited
+           (by default: those too, once each), two suites at a time, and without latency checks
   --long   100,000 records, a transactional run of more than 150 s, ten kills and ten rounds of restarts
-  --seed   of what raft-engine draws: a failure names it
+  --seed   random seed of the raft-engine suite; a failure prints it
   --records  keys of online-move-commit and online-move-rollback, by default 10,000, or 1,000,000 with --long
   --only   ${suites.map((suite) => suite.name).join(', ')}`
 
@@ -114,16 +114,19 @@ function wrongArguments(
   fastAndLong: boolean,
 ): string | undefined {
   const unknown = only.find((name) => suites.every((suite) => suite.name !== name))
-  if (unknown !== undefined) return `no suite ${unknown}`
-  if (fastAndLong) return '--fast and --long exclude each other'
-  if (seed !== undefined && !(Number.isSafeInteger(seed) && seed >= 0)) return '--seed takes a whole number from 0'
+  if (unknown !== undefined) return `unknown suite ${unknown}`
+  if (fastAndLong) return '--fast and --long are mutually exclusive'
+  if (seed !== undefined && !(Number.isSafeInteger(seed) && seed >= 0)) return '--seed must be a non-negative integer'
   if (recordCount !== undefined && !(Number.isSafeInteger(recordCount) && recordCount >= 100)) {
-    return '--records takes a whole number from 100'
+    return '--records must be an integer of at least 100'
   }
   return undefined
 }
 
-/** Builds for each language that some suite needs. A missing toolchain is a skip, or a failure in CI. Other languages go on. */
+/**
+ * Builds for each language that some suite needs. A missing toolchain is a skip, or a failure in CI. Other languages
+ * continue.
+ */
 async function buildPrograms(
   tally: Tally,
   needed: ReadonlySet<Language>,

@@ -4,7 +4,7 @@ import type { ClientProgram } from './client-programs.ts'
 /** Clients that a load uses: of API V1, of API V2, or both for the same keys. */
 export type LoadClients = 'v1' | 'v2' | 'both'
 
-/** What a load has met in one phase. */
+/** The results of one phase of the workload. */
 export interface LoadPhase {
   readonly phase: string
   readonly seconds: number
@@ -12,7 +12,7 @@ export interface LoadPhase {
   readonly p50Ms: number
   readonly p99Ms: number
   readonly maxMs: number
-  /** Requests that failed although the client has tried for as long as it does. */
+  /** Requests that failed after the client's retries were exhausted. */
   readonly failed: number
   readonly firstFailure: string
   /** Reads that did not return what was written. */
@@ -40,7 +40,7 @@ export class MoveLoad {
   readonly #program: ChildProgram
   readonly #lines: string[] = []
   #hasBegun = false
-  /** Reports that came before anybody asked for them. */
+  /** Reports that arrived before they were awaited. */
   readonly #reports: Line[] = []
   #waiting: ((line: Line) => void) | undefined
 

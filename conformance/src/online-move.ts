@@ -7,12 +7,12 @@ import { commandPath } from './ready-program.ts'
 import { type ClusterProcess, StrataCluster } from './strata-cluster.ts'
 
 const maxCommandMs = 15 * 60_000
-/** A commit that was given up because a store was away is tried again. */
+/** A commit that was aborted because a store was down is retried. */
 const commitTryCount = 10
-/** Clients of API V1 have to be silent for this long before a commit. */
+/** Clients of API V1 must be idle for this long before a commit. */
 const quietMs = 11_000
 const downMs = 2000
-/** A phase without kills may be this much slower than before the move. */
+/** A phase without kills may be this much slower than before the migration. */
 const maxP99Ratio = 2
 
 interface Size {
@@ -25,7 +25,7 @@ interface Size {
 const short: Size = { recordCount: 10_000, opsPerSecond: 200, steadyMs: 1500 }
 const long: Size = { recordCount: 1_000_000, opsPerSecond: 500, steadyMs: 30_000 }
 
-/** Runs `stratakv migrate api-v2 ...` to its end. */
+/** Runs `stratakv migrate api-v2 ...` to completion. */
 async function migrate(
   pdAddress: string,
   ...words: string[]
@@ -42,8 +42,8 @@ async function killOnce(cluster: StrataCluster, store: ClusterProcess): Promise<
 }
 
 /**
- * Three stores move from API V1 to API V2 while client-go reads and writes, or begin to and go back. A store is killed in each phase, and the
- * command once. No read may be wrong, and in the end every key must have what was written last.
+ * Three stores migrate from API V1 to API V2 while client-go reads and writes, then commit or roll back. A store is
+ * killed in each phase. Every read must be correct, and every key must end up with its last written value.
  */
 function onlineMoveSuite(end: 'commit' | 'rollback'): Suite {
   const name = `online-move-${end}`
@@ -71,7 +71,7 @@ function onlineMoveSuite(end: 'commit' | 'rollback'): Suite {
         await load.next('copying, a store is killed', 'v1')
         await killOnce(cluster, stores[0]!)
         const copied = await begun
-        if (copied.code !== 0) throw new Error(`migrate api-v2 ended with ${copied.code}: ${copied.text}`)
+        if (copied.code !== 0) throw new Error(`migrate api-v2 exited with ${copied.code}: ${copied.text}`)
         const copySeconds = Math.round((clock.now() - begunAt) / 1000)
         tally.pass(`${name}/copied`, `${size.recordCount} keys in ${copySeconds} s`)
 
@@ -89,7 +89,7 @@ function onlineMoveSuite(end: 'commit' | 'rollback'): Suite {
         const ended = end === 'commit' ? commit(pdAddress) : migrate(pdAddress, 'rollback')
         await killOnce(cluster, stores[2]!)
         const { code, text } = await ended
-        if (code !== 0) throw new Error(`migrate api-v2 ${end} ended with ${code}: ${text}`)
+        if (code !== 0) throw new Error(`migrate api-v2 ${end} exited with ${code}: ${text}`)
 
         await load.next('after', last)
         await sleep(clock, size.steadyMs)

@@ -13,7 +13,7 @@ interface ClusterSuiteOptions {
   readonly after?: (cluster: StrataCluster, tally: Tally) => Promise<void>
 }
 
-/** One of our programs against three stores, a process each. */
+/** One of our programs against three stores, one process each. */
 export function clusterSuite(
   name: string,
   argsOf: (long: boolean) => readonly string[],
@@ -33,7 +33,7 @@ export function clusterSuite(
         })
         await Promise.all(killed)
         await after?.(cluster, tally)
-        // A killed store has no clean end.
+        // A killed store cannot shut down cleanly.
         if (killed.length > 0) return
         await cluster.stop()
         tally.pass(`${name}/clean-shutdown`)

@@ -8,7 +8,7 @@ const maxCommandMs = 120_000
 /** No second may pass without an acknowledged write. */
 const maxGapMs = 1000
 
-/** Many small regions, so that each store has leaders to give away. */
+/** Many small regions, so that each store has leaders to transfer. */
 const smallRegions = `split-region-check-tick-interval = "1s"
 region-split-check-diff = "1KiB"
 [coprocessor]
@@ -33,7 +33,7 @@ function plannedRestartSuite(api: Api): Suite {
           const startedAt = clock.now()
           const args = [commandPath(), 'drain', address, '--pd', cluster.pdAddress, how]
           const { code, lines } = await runProgram(process.execPath, args, maxCommandMs)
-          if (code !== 0) throw new Error(`stratakv drain ${how} ended with ${code}: ${lines.join(' | ')}`)
+          if (code !== 0) throw new Error(`stratakv drain ${how} exited with ${code}: ${lines.join(' | ')}`)
           return Math.round(clock.now() - startedAt)
         }
         gaps.takeLongestMs()
@@ -50,7 +50,7 @@ function plannedRestartSuite(api: Api): Suite {
             const isInTime = Math.max(drainGapMs, restartGapMs) <= maxGapMs
             const check = `${name}/round-${round}-${store.name.replace(' ', '-')}`
             if (end === '0' && (!judgesTimes || isInTime)) tally.pass(check, text)
-            else tally.fail(check, `${text}; the store ended with ${end}`)
+            else tally.fail(check, `${text}; the store exited with ${end}`)
           }
         }
       }),

@@ -4,8 +4,8 @@ import type { Toolchain } from './client-programs.ts'
 import { rustToolchain } from './rust-toolchain.ts'
 
 /**
- * The raft-engine crate in two versions. Apart from the Rust clients, because LZ4 needs a C compiler besides. Optimised:
- * `bench raft-engine` measures the same programs.
+ * The raft-engine crate in two versions. Separate from the Rust client because LZ4 also needs a C compiler. Built in
+ * release mode, because `bench raft-engine` measures the same programs.
  */
 export const raftEngineToolchain: Toolchain = {
   language: 'raft-engine',

@@ -5,7 +5,7 @@ import { ChildProgram, ProgramFailedError, type ProgramOptions } from './child-p
 
 /** A process is up in well under a second; a slow machine and a long recovery fit in. */
 export const maxStartMs = 60_000
-/** A clean end flushes; what takes longer is killed, which counts as a failure of the caller's check. */
+/** A graceful shutdown flushes. A process that takes longer is killed, which fails the caller's check. */
 export const maxStopMs = 30_000
 
 /** The built command, found as an installed package would be. */
@@ -19,9 +19,9 @@ export interface ReadyOptions extends ProgramOptions {
 }
 
 /**
- * Starts `node` with these arguments. Resolves when it says that it is ready. `log` gets its last lines.
+ * Starts `node` with these arguments. Resolves when it logs that it is ready. `log` gets its last lines.
  *
- * @throws ProgramFailedError when it ends before
+ * @throws ProgramFailedError if it exits first
  */
 export async function startReady(
   name: string,
@@ -45,7 +45,7 @@ export async function startReady(
   options.onSpawn?.(program)
   const late = clock.after(maxStartMs, () => program.signal('SIGKILL'))
   const ended = program.ended.then((end) => {
-    throw new ProgramFailedError(name, `ended (${end.signal ?? end.code}) before it was ready\n${log.text}`)
+    throw new ProgramFailedError(name, `exited (${end.signal ?? end.code}) before it was ready\n${log.text}`)
   })
   try {
     await Promise.race([serving, ended])
@@ -56,7 +56,7 @@ export async function startReady(
   }
 }
 
-/** Kept of a process's own log, to be shown when something fails. */
+/** The tail of a process's log, shown when something fails. */
 export class LastLines {
   readonly #lines: string[] = []
   readonly #maxCount: number

@@ -4,12 +4,13 @@ import type { Api } from './ycsb.ts'
 
 /** Supervisors such as systemd and Kubernetes wait longer than this before they kill. */
 const maxEndMs = 10_000
-/** Less than an election takes, so leaders must have been handed over. */
+/** Less than an election takes, so leaders must have been transferred. */
 const maxGapMs = 1000
 
 /**
- * Three stores, a process each, under a load. In each round every store in turn is ended by SIGTERM and started again. Each must end
- * cleanly and soon, writers must hardly notice, and every acknowledged write must be there in the end.
+ * Three stores under load, one process each. In each round, every store is stopped with SIGTERM and restarted in
+ * sequence. Each must shut down cleanly and quickly, writers must hardly notice, and every acknowledged write must
+ * survive.
  */
 function rollingRestartSuite(api: Api): Suite {
   const name = `rolling-restart-${api}`
@@ -28,11 +29,11 @@ function rollingRestartSuite(api: Api): Suite {
             const askedAt = clock.now()
             const end = await store.end('SIGTERM')
             endMs.push(Math.round(clock.now() - askedAt))
-            if (end !== '0') unclean.push(`${store.name} ended with ${end}`)
+            if (end !== '0') unclean.push(`${store.name} exited with ${end}`)
             await cluster.restart(store)
           }
           const gapMs = gaps.takeLongestMs()
-          const text = `ended in ${endMs.join(', ')} ms, longest gap ${gapMs} ms`
+          const text = `stopped in ${endMs.join(', ')} ms, longest gap ${gapMs} ms`
           const isInTime = Math.max(...endMs) <= maxEndMs && gapMs <= maxGapMs
           if (unclean.length === 0 && (!judgesTimes || isInTime)) tally.pass(`${name}/round-${round}`, text)
           else tally.fail(`${name}/round-${round}`, [text, ...unclean].join('; '))

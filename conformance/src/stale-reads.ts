@@ -17,9 +17,9 @@ interface ClusterResolvedTs {
   readonly min_resolved_ts: number
 }
 
-/** The placement driver hears from all stores up to when the cluster is complete, and this moves on by itself. */
+/** Checks that PD collects the minimum resolved timestamp from all stores, and that it advances. */
 async function checkClusterResolvedTs({ pdAddress }: StrataCluster, tally: Tally): Promise<void> {
-  const name = 'stale-reads/min-resolved-ts-moves-on'
+  const name = 'stale-reads/min-resolved-ts-advances'
   const clock = systemClock()
   const end = clock.now() + maxWaitMs
   let first = 0
@@ -33,10 +33,10 @@ async function checkClusterResolvedTs({ pdAddress }: StrataCluster, tally: Tally
     if (isKnown && first === 0) first = resolvedTs
     await sleep(clock, pollMs)
   }
-  tally.fail(name, `it is ${first} for ${maxWaitMs / 1000} s`)
+  tally.fail(name, `stuck at ${first} for ${maxWaitMs / 1000} s`)
 }
 
-/** client-go reads older data from any of three stores, without asking the leader. */
+/** client-go reads older data from any of three stores, without contacting the leader. */
 export const staleReadSuites: readonly Suite[] = [
   clusterSuite('stale-reads', () => ['stale-reads'], { config, after: checkClusterResolvedTs }),
 ]

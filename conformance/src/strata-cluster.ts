@@ -45,11 +45,11 @@ export class ClusterProcess {
     })
     void program.ended.then(({ code, signal }) => {
       if (this.#stopped === program) return
-      onUnexpectedExit?.(new ProgramFailedError(this.name, `exited by itself (${signal ?? code})\n${log.text}`))
+      onUnexpectedExit?.(new ProgramFailedError(this.name, `exited unexpectedly (${signal ?? code})\n${log.text}`))
     })
   }
 
-  /** @returns what it ended with */
+  /** @returns the exit code or signal */
   async end(signal: 'SIGTERM' | 'SIGKILL'): Promise<string> {
     this.#stopped = this.#program
     const end = await this.#program?.stop(signal, maxStopMs)
@@ -57,7 +57,7 @@ export class ClusterProcess {
   }
 }
 
-/** Of PD's answer. */
+/** A region in a response of PD's HTTP API. */
 export interface RegionAnswer {
   readonly id: number
   /** Upper-case hex; empty is unbounded. */
@@ -74,7 +74,7 @@ export interface StrataClusterOptions {
   readonly config?: string
 }
 
-/** A placement driver and stores, a process each, as an operator would run them. */
+/** PD and stores, one process each, as an operator would run them. */
 export class StrataCluster {
   readonly pdAddress: string
   readonly directory: string
@@ -111,7 +111,7 @@ export class StrataCluster {
       for (const store of cluster.stores) await store.start(clock)
       const deadline = clock.now() + maxStartMs
       while (voterCount(await cluster.#firstRegion()) < options.storeCount) {
-        if (clock.now() > deadline) throw new Error(`no ${options.storeCount} replicas within ${maxStartMs / 1000} s`)
+        if (clock.now() > deadline) throw new Error(`fewer than ${options.storeCount} replicas after ${maxStartMs / 1000} s`)
         await sleep(clock, pollMs)
       }
       return cluster
@@ -121,12 +121,12 @@ export class StrataCluster {
     }
   }
 
-  /** Which of `stores` leads the first region, as the placement driver has last heard. */
+  /** Which of `stores` leads the first region, as last reported to PD. */
   async leader(): Promise<ClusterProcess> {
     const { leader } = await this.#firstRegion()
     const { store } = (await this.#ask(`store/${leader.store_id}`)) as { store: { address: string } }
     const at = this.#storeAddresses.indexOf(store.address)
-    if (at < 0) throw new Error(`store ${leader.store_id} at ${store.address} is none of this cluster`)
+    if (at < 0) throw new Error(`store ${leader.store_id} at ${store.address} is not part of this cluster`)
     return this.stores[at]!
   }
 
@@ -139,15 +139,15 @@ export class StrataCluster {
     return store.start(this.#clock)
   }
 
-  /** Ends all of them cleanly. @throws when one does not manage it */
+  /** Shuts all processes down gracefully. @throws if one fails to */
   async stop(): Promise<void> {
     for (const one of [...this.stores, this.#pd]) {
       const end = await one.end('SIGTERM')
-      if (end !== '0') throw new ProgramFailedError(one.name, `unclean end (${end})`)
+      if (end !== '0') throw new ProgramFailedError(one.name, `unclean shutdown (${end})`)
     }
   }
 
-  /** Ends what still runs, and deletes the data. */
+  /** Kills the remaining processes and deletes the data. */
   async remove(): Promise<void> {
     for (const one of [...this.stores, this.#pd]) await one.end('SIGKILL').catch(() => {})
     await rm(this.directory, { recursive: true, force: true })
@@ -165,7 +165,7 @@ export class StrataCluster {
   }
 }
 
-/** Of those that have caught up: before that the loss of one can be the loss of a majority. */
+/** Counts only voters that have caught up. Until then, losing one can mean losing the majority. */
 export function voterCount({ peers, pending_peers = [] }: RegionAnswer): number {
   return peers.filter(({ role_name }) => role_name === 'Voter').length - pending_peers.length
 }

@@ -7,7 +7,7 @@ import { freePorts } from './free-ports.ts'
 import { commandPath, LastLines, maxStopMs, startReady } from './ready-program.ts'
 
 export interface StrataNodeOptions {
-  /** Where the temporary data directory is made. Default: the system's temporary directory. */
+  /** Where the temporary data directory is created. Default: the system's temporary directory. */
   readonly parentDir?: string
   /** Arguments for Node itself, for example `--cpu-prof`. */
   readonly nodeArgs?: readonly string[]
@@ -15,7 +15,7 @@ export interface StrataNodeOptions {
   readonly serverArgs?: readonly string[]
   /** Further lines of TOML for the configuration. */
   readonly config?: string
-  /** What goes wrong on purpose, a line each: the node is then a playground. */
+  /** Fault injection rules. If set, the node runs as a playground. */
   readonly faultRules?: readonly string[]
 }
 
@@ -64,22 +64,22 @@ export class StrataNode {
     return this.process?.pid ?? 0
   }
 
-  /** Starts the process again on the same directory and ports. Resolves when the node says that it serves. */
+  /** Starts the process again on the same directory and ports. Resolves when the node reports that it is ready. */
   async restart(clock: Clock = systemClock()): Promise<void> {
     const args = [...(this.options.nodeArgs ?? []), ...this.arguments()]
     this.process = await startReady('stratakv server', args, this.log, clock)
   }
 
-  /** The end that a power button would give the process: nothing is flushed. */
+  /** Kills the process with SIGKILL, so nothing is flushed. */
   async kill(): Promise<ProgramEnd> {
     return this.process!.stop('SIGKILL', maxStopMs)
   }
 
-  /** A clean end; throws when the node does not manage one. The data directory stays. */
+  /** Shuts down gracefully, and throws if that fails. The data directory is kept. */
   async stop(): Promise<void> {
     const end = await this.process!.stop('SIGTERM', maxStopMs)
     if (end.code !== 0) {
-      throw new ProgramFailedError('stratakv server', `unclean end (${end.signal ?? end.code})\n${this.log.text}`)
+      throw new ProgramFailedError('stratakv server', `unclean shutdown (${end.signal ?? end.code})\n${this.log.text}`)
     }
   }
 
@@ -102,7 +102,7 @@ export class StrataNode {
   private arguments(): string[] {
     const { faultRules, serverArgs = [] } = this.options
     const command = faultRules === undefined ? ['server', '--data-dir'] : ['playground', '--dir']
-    // The same seed in every run: a failure is then the client's or the node's, not the dice's.
+    // A fixed seed, so that a failure is reproducible.
     const faults = (faultRules ?? []).flatMap((rule) => ['--fault', rule, '--fault-seed', '7'])
     return [commandPath(), ...command, this.dataDir, '--config', this.configPath, ...faults, ...serverArgs]
   }

@@ -1,4 +1,4 @@
-/** Prints a line a check and counts. The summary repeats the failures, which are far up in a long output by then. */
+/** Prints one line per check and counts the results. The summary repeats the failures, which may have scrolled away. */
 export class Tally {
   private passed = 0
   private readonly failures: string[] = []
@@ -25,7 +25,10 @@ export class Tally {
     this.print(`skip ${check}: ${reason}`)
   }
 
-  /** Takes a line of a client program: `pass NAME`, `fail NAME: reason`, `skip NAME: reason`, `note ...`; others are not ours. */
+  /**
+   * Records a line from a client program: `pass NAME`, `fail NAME: reason`, `skip NAME: reason` or `note ...`. Other
+   * lines are ignored.
+   */
   take(suite: string, line: string): void {
     const [, outcome, rest = ''] = /^(pass|fail|skip|note) (.*)$/.exec(line) ?? []
     if (outcome === undefined) return
@@ -47,7 +50,7 @@ export class Tally {
     )
   }
 
-  /** Nothing failed, and something was tried. */
+  /** 0 if at least one check ran and none failed. */
   get exitCode(): number {
     return this.failures.length === 0 && this.passed + this.skipped > 0 ? 0 : 1
   }

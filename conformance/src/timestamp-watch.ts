@@ -5,8 +5,8 @@ import { PdClient, PdUnavailableError } from '@stratakv/grpc/pd-client'
 const clientCount = 4
 
 /**
- * Asks a placement driver for timestamps all the time, through several clients, and checks them. Each timestamp must be greater than all that
- * anybody was given before it was asked for, and none may be given twice.
+ * Continuously requests timestamps from PD through several clients and checks them. Each must be unique, and greater
+ * than every timestamp returned before it was requested.
  */
 export class TimestampWatch {
   readonly #clock: Clock
@@ -34,7 +34,7 @@ export class TimestampWatch {
     return this.#given.size
   }
 
-  /** What was wrong with timestamps. */
+  /** The violations found. */
   get faults(): readonly string[] {
     return this.#faults
   }
@@ -59,7 +59,7 @@ export class TimestampWatch {
       try {
         this.#take(await client.timestamps(1), greatestBefore)
       } catch (error) {
-        // The gap says it already.
+        // Unavailability already shows up as a gap.
         if (!(error instanceof PdUnavailableError)) this.#faults.push(String(error))
       }
       await sleep(this.#clock, pauseMs)
@@ -70,8 +70,8 @@ export class TimestampWatch {
     const now = this.#clock.now()
     this.#longestGapMs = Math.max(this.#longestGapMs, now - this.#answeredAt)
     this.#answeredAt = now
-    if (timestamp <= greatestBefore) this.#faults.push(`${timestamp} was given after ${greatestBefore}`)
-    if (this.#given.has(timestamp)) this.#faults.push(`${timestamp} was given twice`)
+    if (timestamp <= greatestBefore) this.#faults.push(`${timestamp} was returned after ${greatestBefore}`)
+    if (this.#given.has(timestamp)) this.#faults.push(`${timestamp} was returned twice`)
     this.#given.add(timestamp)
     if (timestamp > this.#greatest) this.#greatest = timestamp
   }

@@ -7,7 +7,10 @@ export type Api = 'raw' | 'txn'
 
 const threadCount = 32
 const maxRunMs = 30 * 60_000
-/** client-go gives up on a safe point that it could not refresh for about 90 s, and a first failure shows later still. */
+/**
+ * client-go fails once it has been unable to refresh the safe point for about 90 s, and the first error appears even
+ * later.
+ */
 const longRunSeconds = 165
 
 /** The proportions of the standard workloads. */
@@ -22,11 +25,11 @@ type Workload = keyof typeof workloads
 
 /** What go-ycsb printed at its end. */
 export interface YcsbOutcome {
-  /** Operations a second over all kinds. */
+  /** Operations per second across all kinds. */
   readonly opsPerSecond: number
   readonly operationCount: number
   readonly seconds: number
-  /** One line an operation that failed. */
+  /** One line per failed operation. */
   readonly errors: readonly string[]
 }
 
@@ -43,7 +46,10 @@ export function readOutcome(lines: readonly string[]): YcsbOutcome | undefined {
   }
 }
 
-/** Two optimistic transactions may meet on a row, and go-ycsb does not try again. Anything else is an error, and so is any in raw mode. */
+/**
+ * Optimistic transactions may conflict on a row, and go-ycsb does not retry. Any other error is unexpected, as is every
+ * error in raw mode.
+ */
 export function unexpectedErrors(api: Api, errors: readonly string[]): readonly string[] {
   return api === 'raw' ? errors : errors.filter((line) => !/write ?conflict/i.test(line))
 }
@@ -81,7 +87,7 @@ async function runYcsb(
   const check = `${suite}/${step.check}`
   const outcome = readOutcome(lines)
   if (code !== 0 || !outcome) {
-    const end = timedOut ? 'did not end in time' : `ended with ${signal ?? code}`
+    const end = timedOut ? 'timed out' : `exited with ${signal ?? code}`
     context.tally.fail(check, `go-ycsb ${end}: ${lines.slice(-3).join(' | ')}`)
     return
   }
@@ -146,7 +152,7 @@ function ycsbSuite(api: Api, space?: ApiSpace): Suite {
             await runYcsb(context, node, name, api, { ...step, properties: { ...step.properties, ...spaceProperties } })
           }
           if (context.long && api === 'txn') {
-            // Slowed to a rate any machine holds, so that the length is known beforehand.
+            // Throttled to a rate that any machine sustains, so that the duration is predictable.
             const target = 200
             await runYcsb(context, node, name, api, runStep('a', recordCount, target * longRunSeconds, target))
           }

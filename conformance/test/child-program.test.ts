@@ -4,7 +4,7 @@ import { ChildProgram, ProgramFailedError, runProgram } from '../src/child-progr
 const node = process.execPath
 
 describe('child program', () => {
-  it('hands over every line of both streams before its end', async () => {
+  it('delivers every line of both streams before it reports the exit', async () => {
     const script = 'console.log("out"); console.error("err"); process.stdout.write("no newline"); process.exitCode = 3'
     const { code, lines, timedOut } = await runProgram(node, ['-e', script], 30_000)
     expect({ code, timedOut, lines: lines.toSorted() }).toEqual({
@@ -14,12 +14,12 @@ describe('child program', () => {
     })
   })
 
-  it('is killed when its time is over', async () => {
+  it('is killed on timeout', async () => {
     const { signal, timedOut } = await runProgram(node, ['-e', 'setInterval(() => {}, 1000)'], 50)
     expect({ signal, timedOut }).toEqual({ signal: 'SIGKILL', timedOut: true })
   })
 
-  it('that ignores a signal is killed after the patience given', async () => {
+  it('that ignores a signal is killed after the grace period', async () => {
     let ready = (): void => {}
     const started = new Promise<void>((resolve) => {
       ready = resolve
@@ -33,7 +33,7 @@ describe('child program', () => {
     expect((await program.stop('SIGTERM', 50)).signal).toBe('SIGKILL')
   })
 
-  it('that does not exist is an error of its own', async () => {
+  it('that does not exist throws a specific error', async () => {
     await expect(runProgram('./no-such-program', [], 1000)).rejects.toThrow(ProgramFailedError)
   })
 })

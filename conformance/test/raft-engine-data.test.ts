@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { dataBytes, dataText, encodeEntry, toHex } from '../src/raft-engine/data.ts'
 
-describe('data by a rule', () => {
-  // The same vectors stand in raft-engine-rs/src/data.rs.
+describe('generated data', () => {
+  // The same vectors are in raft-engine-rs/src/data.rs.
   it('is what the Rust program computes', () => {
     expect(toHex(dataBytes({ kind: 'incompressible', seed: 1, length: 11 }))).toBe('72172d5ef098e414fda10e')
     expect(toHex(dataBytes({ kind: 'incompressible', seed: 2 ** 32 - 1, length: 5 }))).toBe('8a1c72eb34')
@@ -11,7 +11,7 @@ describe('data by a rule', () => {
     )
   })
 
-  it('is named in scripts by its rule', () => {
+  it('is written in scripts by its generator', () => {
     expect(dataText({ kind: 'json', seed: 7, length: 300 })).toBe('json:7:300')
     expect(dataText({ kind: 'bytes', bytes: Uint8Array.of(0, 255) })).toBe('x:00ff')
   })

@@ -32,7 +32,7 @@ describe('the model', () => {
     expect(after({ type: 'put', region: 3, key, value: key }, { type: 'clean', region: 3 })).toEqual([])
   })
 
-  it('begins anew from a dump', () => {
+  it('can be created from a dump', () => {
     const dump = after(append(5, 1, 2), { type: 'put', region: 3, key, value: key })
     expect(LogModel.from(dump).dump()).toEqual(dump)
     expect(LogModel.from(dump).nextIndex(3)).toBe(7)
@@ -52,7 +52,7 @@ describe('a comparison', () => {
     expect(firstDifference(dump, after(append(5, 1, 2)))).toContain('key 52')
   })
 
-  it('lets come back after a purge what was compacted or deleted, and nothing else', () => {
+  it('allows only compacted or deleted data to reappear after a purge', () => {
     const more = after(
       append(4, 7, 1, 2),
       { type: 'put', region: 3, key, value: key },

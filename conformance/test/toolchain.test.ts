@@ -15,12 +15,12 @@ describe('a toolchain', () => {
     [rustToolchain, 'cargo'],
     [javaToolchain, 'javac'],
     [raftEngineToolchain, 'cargo'],
-  ])('that is not on the PATH is named, not tripped over', async (toolchain, command) => {
+  ])('that is not on the PATH is reported without throwing', async (toolchain, command) => {
     vi.stubEnv('PATH', '')
     expect(await toolchain.find()).toEqual({ missing: `no ${command} on the PATH` })
   })
 
-  it('that built nothing leaves a program that cannot be asked for', () => {
+  it('that built nothing makes a request for its program throw', () => {
     const programs = new ClientPrograms({ rust: { command: 'rust-suite', args: [] } })
     expect(programs.get('rust').command).toBe('rust-suite')
     expect(() => programs.get('java')).toThrow('java was not built')

@@ -1,24 +1,24 @@
 import { StrataError } from '@stratakv/core'
 
-/** A decoder asked for far more memory than its input could justify: a length field was believed before it was checked. */
+/** A decoder allocated far more memory than its input justifies: it trusted a length field before checking it. */
 export class AllocationError extends StrataError {
   readonly code = 'FUZZ_ALLOCATION'
   readonly elementCount: number
   readonly maxElementCount: number
   constructor(elementCount: number, maxElementCount: number) {
-    super(`an allocation of ${elementCount} elements, where ${maxElementCount} would be much already`)
+    super(`allocation of ${elementCount} elements exceeds the limit of ${maxElementCount} for this input`)
     this.elementCount = elementCount
     this.maxElementCount = maxElementCount
   }
 }
 
-/** What any input may cost, and what each of its bytes may cost. Elements, whatever their width. */
+/** The allocation limit, in elements of any width: a base amount plus an amount per input byte. */
 const elementsFloor = 64 * 1024
 const elementsPerInputByte = 64
 
 /** Watches every allocation with a length: constructors of arrays and buffers, and `String.prototype.repeat` and its like. */
 export interface AllocationGuard {
-  /** From now on allocations are held against an input of so many bytes. */
+  /** Sets the limit for an input of this many bytes. */
   expect(inputBytes: number): void
 }
 

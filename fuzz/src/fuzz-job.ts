@@ -16,12 +16,12 @@ export type WorkerAnswer =
 
 /** The longest input that can be shown after a hang. */
 const maxInputBytes = 64 * 1024
-/** No decoder works on a few kilobytes for so long, on however busy a machine. */
+/** A decoder that spends this long on a few kilobytes is hanging, even on a busy machine. */
 const hangMs = 20_000
 /** The heap of a worker: decoders of small inputs need a hundredth of it. */
 const maxHeapMegabytes = 512
 
-/** Runs one target in a thread of its own, which is ended when it hangs or runs out of memory. Never rejects. */
+/** Runs one target in a thread of its own, which is terminated when it hangs or runs out of memory. Never rejects. */
 export function runTarget(
   clock: Clock,
   task: Omit<WorkerTask, 'shared'>,
@@ -43,9 +43,9 @@ export function runTarget(
     }
     const watch = () => {
       const doneCount = Atomics.load(header, 0) >>> 0
-      // Starting, which makes the seeds, is not held against it.
+      // Startup, which generates the seeds, does not count as a hang.
       if (doneCount !== 0 && doneCount === seen) {
-        settle({ kind: 'finding', input: current(), message: `no end after ${hangMs} ms`, stack: '' })
+        settle({ kind: 'finding', input: current(), message: `timed out after ${hangMs} ms`, stack: '' })
         return
       }
       seen = doneCount

@@ -9,7 +9,8 @@ const header = new Int32Array(shared, 0, 2)
 const current = new Uint8Array(shared, header.byteLength)
 const target = targets.find(({ name }) => name === targetName)!
 const guard = installAllocationGuard()
-// Most inputs are refused, and a stack nobody reads is half the cost of a refusal. A finding is run again with one.
+// Most inputs are rejected, and capturing a stack is half the cost of a rejection. A finding is rerun with stacks
+// enabled.
 const stackFrameCount = Error.stackTraceLimit
 Error.stackTraceLimit = 0
 
@@ -38,7 +39,7 @@ parentPort!.postMessage(answer)
 function stackOf(input: Uint8Array): string {
   try {
     tryInput(target, input)
-    return 'it did not fail again by itself'
+    return 'the input did not fail when rerun alone'
   } catch (error) {
     const { cause } = error as Error
     return cause instanceof Error ? String(cause.stack) : String(error)

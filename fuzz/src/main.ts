@@ -7,12 +7,12 @@ import { targets } from './targets.ts'
 
 const usage = `npm run fuzz -- [NAME ...] [--runs N] [--seed N]
 
-Feeds decoders with damaged inputs: each must decode them or refuse them with an error of its own, in time and without
-asking for memory that the input cannot justify. NAME is a target or the beginning of some; none = all.
+Feeds corrupted inputs to decoders. Each must decode them or reject them with its own error type, in bounded time and
+memory. NAME is a target or a prefix of target names; the default is all targets.
 
-  --runs N   inputs a target, default 1000000
-  --seed N   default: drawn, and printed
-  --list     the targets
+  --runs N   inputs per target, default 1000000
+  --seed N   default: random, and printed
+  --list     list the targets
 `
 
 const { values, positionals } = parseArgs({
@@ -33,17 +33,17 @@ async function main(): Promise<number> {
   const runCount = Number(values.runs)
   const seed = values.seed === undefined ? clock.unixMs() % 1_000_000 : Number(values.seed)
   if (!Number.isSafeInteger(runCount) || runCount < 1 || !Number.isSafeInteger(seed) || seed < 0) {
-    process.stderr.write('--runs and --seed take whole numbers\n')
+    process.stderr.write('--runs and --seed must be integers\n')
     return 2
   }
   const chosen = targets.filter(
     ({ name }) => positionals.length === 0 || positionals.some((each) => name.startsWith(each)),
   )
   if (chosen.length === 0) {
-    process.stderr.write('no target has such a name; --list shows them\n')
+    process.stderr.write('unknown target; --list shows all targets\n')
     return 2
   }
-  print(`fuzz: seed ${seed}, ${runCount} inputs a target, Node ${process.versions.node}\n`)
+  print(`fuzz: seed ${seed}, ${runCount} inputs per target, Node ${process.versions.node}\n`)
   let findingCount = 0
   for (const { name } of chosen) {
     const startedAt = clock.now()

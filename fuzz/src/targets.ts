@@ -37,7 +37,7 @@ import {
 import { lz4Target } from '../../wasm/test/lz4.fuzz.ts'
 import { memcomparableTarget } from '../../wasm/test/memcomparable.fuzz.ts'
 
-/** Every decoder that faces a wire or a file. A target stands with its package's tests, beside the decoder it feeds. */
+/** Every decoder of network or file input. Each target is defined with the tests of its decoder's package. */
 export const targets: readonly FuzzTarget[] = [
   ...wireTargets,
   lockTarget,

@@ -7,7 +7,7 @@ import { targets } from '../src/targets.ts'
 
 const root = join(import.meta.dirname, '..', '..')
 const corpus = join(root, 'fuzz', 'corpus')
-/** Enough to see that a target works and its decoder is sound; millions are `npm run fuzz`. */
+/** Enough for a smoke test of a target and its decoder. `npm run fuzz` runs millions. */
 const runCount = 3000
 
 describe('fuzz targets', () => {
@@ -24,7 +24,7 @@ describe('fuzz targets', () => {
   for (const target of targets) {
     // The samples of protobuf messages are made from their definitions, which buf reads.
     const tags = target.name.startsWith('proto/') ? ['tools'] : []
-    it(`${target.name} decodes or refuses, also what broke it once`, { tags }, () => {
+    it(`${target.name} decodes or rejects every input, including the regression corpus`, { tags }, () => {
       const report = fuzz(target, { seed: 7, runCount })
       expect(report.acceptedCount).toBeGreaterThan(0)
       const directory = join(corpus, ...target.name.split('/'))

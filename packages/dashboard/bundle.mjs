@@ -1,5 +1,5 @@
-// Bundles the pages for browsers into dist/site: one script, one for the worker that
-// reads profiles, one style sheet and the page that loads them. Users get them built.
+// Bundles the browser code into dist/site: the main script, the profile worker, one style sheet and index.html. The
+// package ships them prebuilt.
 import { copyFile, mkdir, writeFile } from 'node:fs/promises'
 import { join, relative, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -9,10 +9,10 @@ const root = join(import.meta.dirname, '..', '..')
 const pages = join(import.meta.dirname, 'pages')
 
 /**
- * Writes the pages into a directory.
+ * Writes the bundled pages to a directory.
  *
  * @param {string} directory
- * @returns {Promise<string[]>} the files that they were made from, relative to the root of the repository
+ * @returns {Promise<string[]>} the input files, relative to the repository root
  */
 export async function bundlePages(directory) {
   const { metafile, outputFiles } = await build({

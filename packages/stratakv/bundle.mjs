@@ -1,5 +1,5 @@
-// Bundles the command into one file, dist/main.js, from the sources of all packages. So no package has to be built first, and Node loads
-// one file instead of hundreds. `node bundle.mjs` does nothing when no source has changed since the last time.
+// Bundles the CLI into a single file, dist/main.js, from the sources of all packages. No package needs to be built
+// first, and Node loads one file instead of hundreds. `node bundle.mjs` does nothing if no source has changed.
 import { chmod, mkdir, readdir, readFile, rename, stat, utimes, writeFile } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -9,17 +9,17 @@ import { lineTable } from './line-table.mjs'
 const packageDirectory = import.meta.dirname
 const root = join(packageDirectory, '..', '..')
 const output = join(packageDirectory, 'dist', 'main.js')
-/** Lists the files that the bundle was made from. */
+/** Lists the input files of the bundle. */
 const inputsFile = join(root, 'node_modules', '.cache', 'stratakv-bundle.json')
 
 /** Packages that stay outside the bundle, because they have native code. */
 const external = ['classic-level', '@datadog/pprof']
 
-/** Defines `require`, which ES modules do not have. Dependencies that are CommonJS use it to load Node's modules. */
+/** Defines `require`, which ES modules lack. CommonJS dependencies use it to load Node's built-in modules. */
 const banner = `import { createRequire as createRequireOfBundle } from 'node:module'
 const require = createRequireOfBundle(import.meta.url)`
 
-/** Makes the bundle if a source has changed. @returns {Promise<string>} its path */
+/** Builds the bundle if a source has changed. @returns {Promise<string>} the path of the bundle */
 export async function bundleCommand() {
   if (await isCurrent()) return output
   const begunAt = new Date()
@@ -40,7 +40,7 @@ export async function bundleCommand() {
     write: false,
     logLevel: 'warning',
   })
-  // The dashboard looks for its pages beside the file that it is a part of.
+  // The dashboard loads its static assets from the directory of the bundle.
   const site = await bundlePages(join(packageDirectory, 'dist', 'site'))
   const inputs = [...Object.keys(metafile.inputs), ...site, relative(root, join(packageDirectory, 'line-table.mjs'))]
   for (const { path, contents, text } of outputFiles) {
@@ -48,14 +48,14 @@ export async function bundleCommand() {
     if (path === `${output}.map`) await replaceFile(`${output}.lines`, lineTable(text, relative(root, dirname(path))))
   }
   await chmod(output, 0o755)
-  // A source may have changed since it was read. It is then newer than the bundle, which is made again the next time.
+  // Backdate the bundle to the start of the build, so that a source edited during the build triggers a rebuild.
   await utimes(output, begunAt, begunAt)
   await replaceFile(join(packageDirectory, 'dist', 'THIRD-PARTY-LICENSES.txt'), await licensesOf(inputs))
   await replaceFile(inputsFile, JSON.stringify(inputs))
   return output
 }
 
-/** Replaces a file in one step, because another process may run the command or make the bundle at the same time. */
+/** Replaces a file atomically, because another process may be running or building the bundle concurrently. */
 async function replaceFile(path, contents) {
   const partial = `${path}.${process.pid}`
   await mkdir(dirname(path), { recursive: true })
@@ -76,7 +76,7 @@ async function isCurrent() {
   }
 }
 
-/** The license texts of the bundled packages. The licenses require that their text goes with the code. */
+/** Collects the license texts of the bundled packages, which must be distributed with the code. */
 async function licensesOf(inputs) {
   const directories = new Set(
     inputs.map((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0]).filter(Boolean),

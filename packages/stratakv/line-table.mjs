@@ -1,5 +1,5 @@
-// The sources of a bundle, line by line. A source map says the same about every word, and reading one takes a tenth of a second and much memory:
-// too much for a running node, whose profiles shall name the sources.
+// Maps each line of a bundle to its source line, so that profiles can show source locations. A full source map has an
+// entry per token and takes about 100 ms and a lot of memory to load, which is too expensive for a running node.
 import { join, relative } from 'node:path'
 
 const digits = new Map(
@@ -7,17 +7,17 @@ const digits = new Map(
 )
 
 /**
- * A line of JSON with the names of the sources, and then four bytes for each line of the bundle: the number of the source in the upper half, and
- * the line there in the lower one, both little-endian. 0: nothing is known.
+ * Builds the table: one JSON line with the source file names, then a little-endian uint32 per bundle line. The upper 16
+ * bits are the source index and the lower 16 bits the line number. 0 means unknown.
  *
- * @param {string} mapText a source map of version 3
- * @param {string} directory of the map, relative to the root of the repository
+ * @param {string} mapText a version 3 source map
+ * @param {string} directory the directory of the map, relative to the repository root
  */
 export function lineTable(mapText, directory) {
   const { sources, mappings } = JSON.parse(mapText)
   const lines = mappings.split(';')
   const table = new Uint32Array(lines.length)
-  // Every number but the column is relative to the one before, also across lines.
+  // Every field except the column is a delta from the previous segment, even across lines.
   let [source, line] = [0, 0]
   for (const [at, segments] of lines.entries()) {
     for (const [order, segment] of segments.split(',').entries()) {
@@ -25,7 +25,7 @@ export function lineTable(mapText, directory) {
       if (sourceStep === undefined) continue
       source += sourceStep
       line += lineStep
-      // The first one can be left over from the line before.
+      // The first segment may be carried over from the previous line.
       if (order <= 1 && line < 0xffff) table[at] = source * 0x10000 + line + 1
     }
   }
@@ -33,7 +33,10 @@ export function lineTable(mapText, directory) {
   return Buffer.concat([Buffer.from(`${JSON.stringify(names)}\n`), Buffer.from(table.buffer)])
 }
 
-/** Base 64 VLQ: five bits a digit, the lowest first; the sixth says that more follow, and the lowest of all is the sign. */
+/**
+ * Decodes Base64 VLQ: five bits per digit, least significant first, plus a continuation bit. The lowest bit is the
+ * sign.
+ */
 function numbersOf(segment) {
   const numbers = []
   let [value, shift] = [0, 0]

@@ -8,7 +8,7 @@ const npm = process.platform === 'win32' ? 'npm.cmd' : 'npm'
 
 const cargo = spawnSync('cargo', ['--version'], { encoding: 'utf8' })
 if (cargo.status !== 0) {
-  console.log('cargo is not here: the Rust file I/O backend is not built, and node:fs does its work')
+  console.log('cargo not found: skipping the Rust file I/O backend; node:fs is used instead')
 } else {
   const { status } = spawnSync(npm, ['run', '--silent', 'build:native', '-w', 'packages/file-io-native'], {
     cwd: root,

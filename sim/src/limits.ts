@@ -108,7 +108,7 @@ export const tinyLimits: Readonly<Record<string, Readonly<Record<string, readonl
   'storage/src/txn-reads.ts': { pageEntryCount: counts },
 }
 
-/** Values by `file#name`. An absent limit has its production value. */
+/** Values by `file#name`. An omitted limit has its production value. */
 export type LimitValues = Readonly<Record<string, number>>
 
 /** Modules with injected limits register here as they load. */

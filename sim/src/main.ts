@@ -111,7 +111,7 @@ function positiveInteger(name: string, given: string | undefined): number | unde
   if (given === undefined) return undefined
   const value = Number(given)
   if (!Number.isSafeInteger(value) || value < 1)
-    throw new Error(`${name} takes a positive integer, got ${given}\n${usage}`)
+    throw new Error(`${name} expects a positive integer, got ${given}\n${usage}`)
   return value
 }
 

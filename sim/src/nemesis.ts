@@ -14,7 +14,7 @@ export class Nemesis {
   readonly #features: readonly FeatureParts[]
   readonly #only: string | undefined
 
-  /** @param only the name of the one fault to inject; absent: any */
+  /** @param only the name of the one fault to inject; default: any */
   constructor(cluster: SimulatedCluster, random: SeededRandom, features: readonly FeatureParts[], only?: string) {
     this.#features = features
     this.#only = only

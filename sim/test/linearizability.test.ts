@@ -21,22 +21,22 @@ const swap = (
 })
 
 describe('linearizability of a register', () => {
-  it('takes calls that overlap in either order', () => {
+  it('accepts calls that overlap in either order', () => {
     expect(isLinearizable('a', [swap(0, 3, 'a', 'b'), read(1, 2, 'a')])).toBeUndefined()
     expect(isLinearizable('a', [swap(0, 3, 'a', 'b'), read(1, 2, 'b')])).toBeUndefined()
   })
 
-  it('finds a read of what was there before an acknowledged swap', () => {
+  it('finds a stale read after an acknowledged swap', () => {
     expect(isLinearizable('a', [swap(0, 1, 'a', 'b'), read(2, 3, 'a')])).toMatch(
       /1 of 2 operations fit, the value is then b/,
     )
   })
 
-  it('finds a value that goes back between two reads', () => {
+  it('finds a value that reverts between two reads', () => {
     expect(isLinearizable('a', [swap(0, undefined, 'a', 'b'), read(1, 2, 'b'), read(3, 4, 'a')])).toBeDefined()
   })
 
-  it('lets a swap whose answer was lost happen late, or never', () => {
+  it('lets a swap whose response was lost happen late, or never', () => {
     expect(isLinearizable('a', [swap(0, undefined, 'a', 'b'), read(1, 2, 'a'), read(3, 4, 'b')])).toBeUndefined()
     expect(isLinearizable('a', [swap(0, undefined, 'a', 'b'), read(1, 2, 'a')])).toBeUndefined()
   })

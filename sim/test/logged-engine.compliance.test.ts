@@ -34,7 +34,7 @@ describe.each([{ name: 'LoggedEngine' }, { name: 'LoggedEngine with slow reads',
 )
 
 describe('LoggedEngine', () => {
-  it('keeps what was synced over a power cut, and nothing that is torn', async () => {
+  it('keeps synced writes across a power cut, and drops torn ones', async () => {
     const checksum = createTwinChecksum()
     for (let seed = 1; seed <= 100; seed++) {
       // Odd seeds: records of a multiple of eight bytes, as long as a header of zeros.
@@ -52,7 +52,7 @@ describe('LoggedEngine', () => {
       const after = await openLoggedEngine({ fileSystem: disk.clonePowerCut(), checksum }, '/db')
       const found = [1, 2, 3, 4, 5].map((at) => after.get('default', Uint8Array.of(at)))
       for (const at of [1, 2, 3]) expect(found[at - 1]).toEqual(new Uint8Array(valueBytes).fill(at))
-      // Only an end may be missing.
+      // Only a suffix may be missing.
       if (found[3] === undefined) expect(found[4]).toBeUndefined()
       await engine.close()
       await after.close()

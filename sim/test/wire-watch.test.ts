@@ -34,7 +34,7 @@ describe('WireWatch', () => {
     expect(wire.violations).toEqual(['region 7 has two entries at index 10 of term 5'])
   })
 
-  it('does not look into what is said beside Raft', () => {
+  it('ignores tombstone messages', () => {
     const wire = new WireWatch(createTwinChecksum())
     wire.see(1, 2, said(1, { term: 0 }))
     wire.see(2, 1, said(2, { term: 0 }, { isTombstone: true }))

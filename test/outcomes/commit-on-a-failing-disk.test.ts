@@ -7,7 +7,7 @@ import { completeConfig, composeNode } from '../../packages/server/src/index.ts'
 
 const maxCommitMs = 60_000
 
-it('a commit whose sync fails is told as undetermined, and may be there after a restart', async () => {
+it('a commit whose sync fails is reported as undetermined, and may be visible after a restart', async () => {
   const clock = simulatedClock()
   const placementDriver = await openPlacementDriver(
     { fs: createMemoryDisk({ random: seededRandom(1) }), clock, random: seededRandom(1), telemetry: noTelemetry() },

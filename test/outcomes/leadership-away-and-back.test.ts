@@ -26,7 +26,7 @@ async function transferLeaderTo(store: ClusterStore): Promise<void> {
   while (cluster.leaderOf(1)?.store.id !== store.id) await cluster.clock.advance(1)
 }
 
-/** Storage whose commands, once decided, wait for `open` before they write: what a busy disk or flow control does. */
+/** Storage whose commands wait for `open` between processing and writing, as with a busy disk or flow control. */
 function gatedStorage({ kv }: ClusterStore) {
   let open = () => {}
   const opened = new Promise<void>((resolve) => {
@@ -39,7 +39,7 @@ function gatedStorage({ kv }: ClusterStore) {
 const settle = <T>(promise: Promise<T>): Promise<T> => cluster.clock.settle(promise, 5000)
 const storageAt = ({ kv }: ClusterStore) => storageOn(undefined, {}, { kv }).storage
 
-it('lets one of two compare-and-swaps win when leadership is away and back between read and write', async () => {
+it('lets only one of two compare-and-swaps win when leadership moves away and back between read and write', async () => {
   const { storage, open } = gatedStorage(leader)
   const swap = { context, key, previousValue: undefined }
   const first = storage.raw.compareAndSwap({ ...swap, value: text('first') })

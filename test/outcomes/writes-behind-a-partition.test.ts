@@ -4,7 +4,7 @@ import { SimulatedCluster } from '../../packages/raftstore/test/cluster/simulate
 
 const maxElectionMs = 20_000
 
-it('answers every write of a leader that was cut off, although nobody writes to the region after the partition', async () => {
+it('responds to every write on a partitioned leader, even if the region gets no writes after the partition', async () => {
   const cluster = await SimulatedCluster.start(seededRandom(1), { storeCount: 3 })
   const leaderOtherThan = async (storeId?: number) => {
     for (let waitedMs = 0; waitedMs < maxElectionMs; waitedMs += 100) {

@@ -133,7 +133,7 @@ export const rejected: readonly Rejection[] = [
   ['etcdserverpb.RequestOp.request_txn', etcd('Txn'), { success: [{ request_txn: {} }] }, 'not supported'],
 ]
 
-/** Honoured enum fields with a number that a future version might define. It must not be taken for the default. */
+/** Honoured enum fields with a number that a future version might define. It must not be treated as the default. */
 export const unknownEnumValues: readonly Rejection[] = [
   ['kvrpcpb.Context.isolation_level', tikv('KvGet'), { context: { isolation_level: 99 } }, '= 99'],
   ['kvrpcpb.PrewriteRequest.assertion_level', tikv('KvPrewrite'), { ...txn, assertion_level: 99 }, '= 99'],

@@ -1,4 +1,5 @@
-// abandoned-lock.mjs PD: a client that dies between the two phases of a commit. The stores must refuse `KvCommit` meanwhile. The key stays locked on disk.
+// abandoned-lock.mjs PD: a client that crashes between the two phases of a commit. The stores must refuse `KvCommit`
+// meanwhile. The key stays locked on disk.
 import { connect } from '@stratakv/client/grpc'
 import { untilEnd } from './client-program.mjs'
 

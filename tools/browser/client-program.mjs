@@ -1,4 +1,5 @@
-// Runs programs that use the TypeScript client from its sources, for visits in a browser: those are plain JavaScript.
+// Runs programs that use the TypeScript client from its sources, for the browser scenarios, which are plain
+// JavaScript.
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 
@@ -22,7 +23,7 @@ export async function startProgram(name, pd) {
     said += chunk
     if (said.includes('\n')) break
   }
-  if (!said.includes('\n')) throw new Error(`${name} ended with ${await ended}`)
+  if (!said.includes('\n')) throw new Error(`${name} exited with ${await ended}`)
   return {
     said: JSON.parse(said),
     async end() {
@@ -32,7 +33,7 @@ export async function startProgram(name, pd) {
   }
 }
 
-/** For the program: prints what it has to say, and resolves when it should end. */
+/** Called by the program: prints `output` as JSON, and resolves when the program should exit. */
 export async function untilEnd(said) {
   process.stdout.write(`${JSON.stringify(said)}\n`)
   for await (const _ of process.stdin);

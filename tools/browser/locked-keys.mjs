@@ -1,4 +1,5 @@
-// locked-keys.mjs PD: two transactions have a deadlock. Then one keeps a lock, and two others wait in a row behind it until the input ends.
+// locked-keys.mjs PD: two transactions have a deadlock. Then one keeps a lock, and two others are queued behind it
+// until the input ends.
 import { connect } from '@stratakv/client/grpc'
 import { untilEnd } from './client-program.mjs'
 
@@ -9,7 +10,7 @@ const [first, second, third, left, right] = await Promise.all([begin(), begin(),
 
 await left.lock(['left'])
 await right.lock(['right'])
-// One of the two is told to give up.
+// One of the two gets a deadlock error.
 await Promise.allSettled([left.lock(['right'], { lockWaitMs: 5000 }), right.lock(['left'], { lockWaitMs: 5000 })])
 
 await first.lock([key])

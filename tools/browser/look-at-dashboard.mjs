@@ -1,6 +1,7 @@
-// npm run dashboard:look: opens every page of the dashboard in headless Chromium, served by a cluster of three stores, at the widths of a
-// desktop and of a phone, light and dark. No page may be wider than the window, log an error, ask another origin, or have a serious finding
-// of axe. Then the files in `dashboard` use the pages as people do. Screenshots for people go to packages/dashboard/look.
+// npm run dashboard:look: opens every page of the dashboard in headless Chromium, served by a cluster of three stores,
+// at the widths of a desktop and of a phone, light and dark. No page may be wider than the window, log an error, send
+// a request to another origin, or have a serious axe violation. Then the files in `dashboard` run user scenarios.
+// Screenshots go to packages/dashboard/look.
 import { mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
@@ -38,7 +39,7 @@ try {
   await rm(pictures, { recursive: true, force: true })
   await mkdir(pictures, { recursive: true })
   const names = (await readdir(visits)).filter((name) => name.endsWith('.mjs')).sort()
-  // The heat map comes first: what other visits write to the same regions would be on it.
+  // The heatmap comes first: what other visits write to the same regions would be on it.
   names.sort((left, right) => Number(right === 'heat.mjs') - Number(left === 'heat.mjs'))
   const chosen = names.filter((name) => wanted.length === 0 || wanted.includes(name.replace('.mjs', '')))
   // Visits come first: they leave data behind, with which the pages have something to show.
@@ -51,9 +52,9 @@ try {
 }
 for (const fault of faults) console.log(`wrong ${fault}`)
 if (faults.length > 0) process.exitCode = 1
-else console.log('ok    all pages; pictures in packages/dashboard/look')
+else console.log('ok    all pages; screenshots in packages/dashboard/look')
 
-/** A new window. What goes wrong in it is a fault. */
+/** Opens a new window and records its errors as failures. */
 async function openWindow(name, options) {
   const context = await browser.newContext(options)
   const page = await context.newPage()
@@ -61,7 +62,7 @@ async function openWindow(name, options) {
   page.on('pageerror', (error) => say(error.message))
   page.on('console', (message) => message.type() === 'error' && say(message.text()))
   page.on('request', (request) => {
-    if (!request.url().startsWith(origin) && !request.url().startsWith('data:')) say(`it asks for ${request.url()}`)
+    if (!request.url().startsWith(origin) && !request.url().startsWith('data:')) say(`it requests ${request.url()}`)
   })
   return { page, say, close: () => context.close() }
 }
@@ -106,9 +107,9 @@ async function lookAtAll(screen) {
   await close()
 }
 
-/** Checks with axe whether people with a screen reader, a keyboard or weak eyes can use what the page shows now. */
+/** Checks the current page for accessibility with axe. */
 async function checkAccess(page, say) {
-  // The policy of the pages forbids to add a script to them, but not to run one from outside.
+  // The content security policy forbids adding a script to the page, but not evaluating one from outside.
   await page.evaluate(axe)
   const { violations } = await page.evaluate(() => globalThis.axe.run())
   for (const { id, impact, help, nodes } of violations) {

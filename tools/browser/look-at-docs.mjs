@@ -1,6 +1,6 @@
-// npm run docs:look: checks the documentation site in headless Chromium, at the widths of a desktop and of a phone. Build the site before
-// with `npm run docs`. No page may be wider than the window or log an error, the search must find guides and names, and every internal link
-// must lead somewhere. Screenshots for people go to docs/look.
+// npm run docs:look: checks the documentation site in headless Chromium, at the widths of a desktop and of a phone.
+// Build the site before with `npm run docs`. No page may be wider than the window or log an error, the search must
+// find guides and names, and every internal link must lead somewhere. Screenshots go to docs/look.
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { dirname, join, relative, resolve } from 'node:path'
@@ -30,7 +30,7 @@ const searches = [
   { words: 'KvEngine', finds: 'KvEngine' },
 ]
 
-/** Pictures are for people. Chromium needs 2 to 3 seconds for each where it has no graphics card. */
+/** Screenshots are only for manual review. Each takes Chromium 2 to 3 seconds without a GPU. */
 const takesPictures = process.env.CI === undefined
 
 const faults = []
@@ -49,7 +49,7 @@ try {
   }
   page.on('pageerror', (error) => say(error.message))
   page.on('console', (message) => message.type() === 'error' && say(message.text()))
-  // Leaving a page while it loads aborts its requests. That is no fault of the site.
+  // Leaving a page while it loads aborts its requests. That is not an error.
   const isLeft = (request) => request.failure()?.errorText === 'net::ERR_ABORTED'
   page.on('requestfailed', (request) => isLeft(request) || say(`${request.url()} failed`))
   for (const file of ['index.html', ...guides, ...referencePages]) await look(page, file, say)
@@ -69,11 +69,14 @@ for (const fault of faults) console.log(`wrong ${fault}`)
 const seenCount = 1 + guides.length + referencePages.length
 if (faults.length === 0) {
   console.log(
-    `ok    ${seenCount} pages at ${widths.length} widths, ${pages.length} pages' links${takesPictures ? '; pictures in docs/look' : ''}`,
+    `ok    ${seenCount} pages at ${widths.length} widths, ${pages.length} pages' links${takesPictures ? '; screenshots in docs/look' : ''}`,
   )
 } else process.exitCode = 1
 
-/** Opens a page once, and looks at it in windows of all widths: to build its navigation takes Chromium much longer than to arrange it anew. */
+/**
+ * Opens a page once and checks it at all widths, because building its navigation takes Chromium much longer than a
+ * reflow.
+ */
 async function look(page, file, say) {
   try {
     await page.goto(`${server.origin}/${file}`, { waitUntil: 'networkidle' })

@@ -1,4 +1,5 @@
-// odd-keys.mjs PD: writes keys and values that are hard to show: many, large ones, ones that look like HTML, and ones that are no text.
+// odd-keys.mjs PD: writes keys and values that are hard to show: many, large ones, ones that look like HTML, and ones
+// that are binary.
 import { connect } from '@stratakv/client/grpc'
 import { untilEnd } from './client-program.mjs'
 

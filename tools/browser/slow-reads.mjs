@@ -1,4 +1,4 @@
-// slow-reads.mjs PD SECONDS: reads keys for so long, with a pause between reads, as a service does that is not busy.
+// slow-reads.mjs PD SECONDS: reads keys for that long, pausing between reads like a lightly loaded service.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connect } from '@stratakv/client/grpc'
 

@@ -85,12 +85,15 @@ describe('memory disk', () => {
 
 describe('wasm kernels', () => checksumCompliance(t, { create: () => createKernels() }))
 describe('wasm kernels, compiled off the main thread', () => checksumCompliance(t, { create: () => loadKernels() }))
-describe('their twins', () => checksumCompliance(t, { create: createTwinChecksum }))
+describe('their reference implementations', () => checksumCompliance(t, { create: createTwinChecksum }))
 describe('LZ4 kernels', () => compressorCompliance(t, { create: () => createCompressor() }))
-describe('LZ4 twin', () => compressorCompliance(t, { create: createTwinCompressor }))
+describe('LZ4 reference implementation', () => compressorCompliance(t, { create: createTwinCompressor }))
 
 describe('keys', () => {
-  /** Keys and their encoded form (TiKV's memcomparable form): groups of eight bytes, each followed by a byte that tells the padding. */
+  /**
+   * Keys and their encoded form (TiKV's memcomparable form): groups of eight bytes, each followed by a byte that gives
+   * the padding length.
+   */
   const answers = [
     [[], [0, 0, 0, 0, 0, 0, 0, 0, 0xf7]],
     [
@@ -103,7 +106,7 @@ describe('keys', () => {
     ],
   ]
   for (const [plain, encoded] of answers) {
-    it(`of ${plain.length} bytes have their known form, there and back, kernel and twin`, () => {
+    it(`of ${plain.length} bytes round-trip through their known encoding in the kernel and the reference implementation`, () => {
       expect(encodeBytes(Uint8Array.from(plain))).toEqual(Uint8Array.from(encoded))
       expect(decodeBytes(Uint8Array.from(encoded)).key).toEqual(Uint8Array.from(plain))
       const kernels = createKernels()

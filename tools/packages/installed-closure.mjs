@@ -1,7 +1,8 @@
 /**
- * Finds what a project needs that depends on `names` alone. `packages` is the part of this name of npm's file `.package-lock.json`, with the
- * manifest of each installed package by its path. Returns paths of packages directly in `node_modules`; others lie within them.
- * Optional dependencies count when npm could install them, except those between packages of this repository: they are not published yet.
+ * Finds the packages needed by a project that depends only on `names`. `packages` is that section of npm's
+ * `.package-lock.json`: the manifest of each installed package by path. Returns the paths of packages directly in
+ * `node_modules`; others are nested in them. Optional dependencies count if npm could install them, except those
+ * between packages of this repository, which are not published yet.
  */
 export function installedClosure(packages, names) {
   const found = new Set()

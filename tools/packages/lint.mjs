@@ -24,7 +24,7 @@ async function typeFaults(tarball) {
     .map((problem) => `attw: ${problemKindInfo[problem.kind].shortDescription}: ${JSON.stringify(problem)}`)
 }
 
-/** Checks the content of an archive. Resolves to a message for each fault. */
+/** Checks the content of an archive. Resolves to a message for each problem. */
 async function lint({ manifest, path, files, entries }) {
   const faults = []
   for (const wanted of ['LICENSE', 'README.md', 'package.json']) {
@@ -95,7 +95,7 @@ function report(name, faults) {
   if (faults.length > 0) process.exitCode = 1
 }
 
-/** Runs one check and prints its result. An error that it throws counts as a fault. */
+/** Runs one check and prints its result. An error that it throws counts as a failure. */
 async function check(name, body) {
   report(name, await body().catch((error) => [error.message]))
 }

@@ -104,14 +104,14 @@ export function crc32(pointer: usize, length: u32, seed: u32): u32 {
 const minFoldBytes: u32 = 56
 
 /**
- * The greatest distance below, 139 bytes, rounded up to whole steps. This many bytes at the end are left to
- * the tables, and this many zeros stand on both sides of the folded bytes.
+ * The largest distance below, 139 bytes, rounded up to whole steps. This many trailing bytes are left to the tables,
+ * and the folded bytes are padded with this many zeros on both sides.
  */
 const foldTailBytes: usize = 144
 const foldedStart: usize = foldStart + foldTailBytes
-/** Greatest number of bytes that are folded at a time. */
+/** Maximum number of bytes folded at a time. */
 const maxFoldedBytes: usize = (foldBytes - 3 * foldTailBytes) & ~15
-/** Length from which on folding is faster than the tables alone. */
+/** Minimum length at which folding is faster than the tables alone. */
 const minCrc32cFoldBytes: usize = 256
 
 /** Not inlined, so that the module stays small. */
@@ -158,8 +158,8 @@ export function crc32c(pointer: usize, length: u32, seed: u32): u32 {
     for (; base < baseEnd; base += 16) {
       v128.store(base, v128.xor(v128.load(base + shift, 139), flips(base)), 139)
     }
-    // The last bytes are not folded, so they flip nothing: zeros stand where their flips would be read from.
-    // The bytes themselves go behind the zeros.
+    // The last bytes are not folded, so they flip nothing: their flips are read from zeros. The bytes themselves are
+    // stored after the zeros.
     memory.fill(base + 139, 0, foldTailBytes)
     const tailEnd = base + foldTailBytes
     for (; base < tailEnd; base += 16) {

@@ -21,7 +21,7 @@ export const foldBytes: usize = 4 * 1024
 /** Area to which the host copies its bytes, one chunk at a time. */
 export const scratchStart: usize = foldStart + foldBytes
 export const scratchBytes: usize = 11 * 1024
-/** Table of the LZ4 match finder: for each hash of four bytes, the place where such bytes were last seen. */
+/** Hash table of the LZ4 match finder: for each hash of four bytes, the position where they were last seen. */
 export const lz4Table: usize = scratchStart + scratchBytes
 /** The table has 4096 words, so that it fits into a first-level cache together with the data. */
 export const lz4TableBits: u32 = 12

@@ -7,15 +7,15 @@ const minMatchBytes: u32 = 4
 /** The last five bytes of a block are literals, and no match begins among the last twelve. Decoders may rely on both. */
 const lastLiterals: u32 = 5
 const lastMatchStart: u32 = 12
-/** Greatest distance of a match: it is stored in two bytes. */
+/** Maximum distance of a match: it is stored in two bytes. */
 const maxDistance: u32 = 65535
-/** Greatest length in one half of the token. It means that more bytes of the length follow. */
+/** Maximum length in one half of the token. It means that more bytes of the length follow. */
 const lengthMask: u32 = 15
 
 /**
- * Position of the next call's first byte. The table of the match finder holds positions, which go on rising from call
- * to call. Between two calls they jump by more than the greatest distance, so matches with the data of earlier calls
- * are too far away to be used. This saves clearing the table, which would cost as much as compressing half a kilobyte.
+ * Position of the next call's first byte. Positions in the hash table keep increasing across calls. Between two calls
+ * they jump by more than the maximum distance, so matches with data of earlier calls are out of range. This avoids
+ * clearing the table, which would cost as much as compressing half a kilobyte.
  */
 let clock: u32 = maxDistance + 1
 
@@ -39,7 +39,10 @@ function storeLength(target: usize, rest: u32): usize {
 /** Set by `lz4CompressHead`: how many bytes from the end of the source the caller has to append to the block. */
 export let lz4TailBytes: u32 = 0
 
-/** Compresses to `target`, which must have room for the longest block and must not overlap the source. Returns the block's length. */
+/**
+ * Compresses to `target`, which must be large enough for the worst-case block and must not overlap the source. Returns
+ * the block's length.
+ */
 export function lz4Compress(source: usize, length: u32, target: usize, acceleration: u32): u32 {
   const head = lz4CompressHead(source, length, target, acceleration)
   memory.copy(target + head, source + length - lz4TailBytes, lz4TailBytes)
@@ -47,10 +50,10 @@ export function lz4Compress(source: usize, length: u32, target: usize, accelerat
 }
 
 /**
- * Same as `lz4Compress`, but leaves it to the caller to append the last literals: see `lz4TailBytes`. If the
- * data does not compress, they are all of the data, and a host that has it already saves a copy.
+ * Same as `lz4Compress`, but leaves it to the caller to append the last literals: see `lz4TailBytes`. If the data does
+ * not compress, they are all of the data, and a host that has it already saves a copy.
  *
- * The search is greedy: it takes the first match that it finds. After a place without a match it moves on by
+ * The search is greedy: it takes the first match that it finds. After a position without a match it advances by
  * `acceleration` bytes, and by more the longer it finds none.
  */
 export function lz4CompressHead(source: usize, length: u32, target: usize, acceleration: u32): u32 {
@@ -88,8 +91,8 @@ export function lz4CompressHead(source: usize, length: u32, target: usize, accel
       const literals = <u32>(at - anchor)
       const token = target++
       if (literals >= lengthMask) target = storeLength(target, literals - lengthMask)
-      // Copy eight bytes at a time. This copies up to seven bytes too many, but both sides have room: at
-      // least twelve more bytes follow in the source, and the target has room for the longest block.
+      // Copy eight bytes at a time. This overshoots by up to seven bytes, which is safe: at least twelve more bytes
+      // follow in the source, and the target is sized for the worst-case block.
       if (literals > 64) memory.copy(target, anchor, literals)
       else {
         for (let done: u32 = 0; done < literals; done += 8) store<u64>(target + done, load<u64>(anchor + done))
@@ -122,7 +125,8 @@ export function lz4CompressHead(source: usize, length: u32, target: usize, accel
       at = behind
       anchor = at
       probes = acceleration << 6
-      // Only one place within the match goes into the table. This finds most repetitions, at a fraction of the cost of adding them all.
+      // Only one position within the match goes into the table. This finds most repetitions, at a fraction of the cost
+      // of adding them all.
       if (at <= searchEnd) store<u32>(slotOf(load<u32>(at - 2)), <u32>at - 2 + bias)
     }
   }
@@ -133,18 +137,19 @@ export function lz4CompressHead(source: usize, length: u32, target: usize, accel
   return <u32>(target - start)
 }
 
-/** Numbers of the faults. src/lz4-kernels.ts has the same. */
+/** Fault codes. Keep in sync with src/lz4-kernels.ts. */
 const truncated: u32 = 1
 const distant: u32 = 2
 const overlong: u32 = 3
 const short: u32 = 4
 
-/** Offset of the fault in the last block that was refused. */
+/** Offset of the fault in the last block that was rejected. */
 export let lz4FaultOffset: u32 = 0
 
 /**
- * Decompresses a block to the `rawLength` bytes at `target`, which must not overlap the block. The block need not be trusted: whatever
- * it holds, nothing outside of the two ranges is read or written. Returns 0, or a fault; then the bytes at `target` are of no use.
+ * Decompresses a block to the `rawLength` bytes at `target`, which must not overlap the block. The block need not be
+ * trusted: whatever it holds, nothing outside of the two ranges is read or written. Returns 0, or a fault; then the
+ * bytes at `target` are unspecified.
  */
 export function lz4Decompress(source: usize, length: u32, target: usize, rawLength: u32): u32 {
   const end = source + length

@@ -1,4 +1,4 @@
-/** Numbers of the faults. src/kernels.ts has the same. */
+/** Fault codes. Keep in sync with src/kernels.ts. */
 const truncated: i32 = 0
 const marker: i32 = 1
 const padding: i32 = 2

@@ -3,11 +3,11 @@ import { type Kernels, kernelsCheck } from './kernels.ts'
 import { type NativeChecksum, nativeChecksumCheck } from './native-checksum.ts'
 
 /**
- * Length from which on a native library is faster for CRC-32. A native call costs about 100 ns, however short
- * the input is, but then it uses carry-less multiplication. Measured with `bench wasm`: see README.
+ * Minimum length at which a native library is faster for CRC-32. A native call has a fixed cost of about 100 ns, but
+ * then uses carry-less multiplication. Measured with `bench wasm`: see README.
  */
 const minNativeCrc32Bytes = 512
-/** The same for CRC-32C. The kernel for it is faster, so it takes longer inputs until both are about level. */
+/** The same for CRC-32C. Its kernel is faster, so the break-even length is larger. */
 const minNativeCrc32cBytes = 32 * 1024
 
 /** The implementations that {@link createChecksum} chooses from. */
@@ -19,7 +19,7 @@ export interface ChecksumDeps {
 
 const checksumDepsCheck = is.object<ChecksumDeps>({ kernels: kernelsCheck, native: is.optional(nativeChecksumCheck) })
 
-/** Makes checksums of JavaScript byte arrays: with the kernels for short ones, and with the native library for long ones. */
+/** Creates a `Checksum` that uses the kernels for short inputs and the native library for long ones. */
 export function createChecksum(deps: ChecksumDeps): Checksum {
   checkArgument('deps', deps, checksumDepsCheck)
   const { kernels, native } = deps

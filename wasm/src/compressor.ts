@@ -9,16 +9,16 @@ import { webAssembly } from './web-assembly.ts'
 const pageBytes = 65536
 
 /**
- * From this input length on, `compressInto` copies the last literals of a block directly from the input. If
- * the input does not compress, they are all of it, and would otherwise be copied twice.
+ * At or above this input length, `compressInto` copies the last literals of a block directly from the input. If the
+ * input does not compress, they are all of it, and would otherwise be copied twice.
  */
 const minTailApartBytes = 4096
 
-/** What an operator may tune. */
+/** Options of {@link createCompressor}. */
 export interface CompressorOptions {
   /**
-   * Limit of the WebAssembly memory in bytes, at least 128 KiB. Default: 8 MiB. A call needs 80 KiB, its input
-   * and room for its output. If that is above the limit, the call runs in TypeScript, at a fraction of the speed.
+   * Limit of the WebAssembly memory in bytes, at least 128 KiB. Default: 8 MiB. A call needs 80 KiB, its input and
+   * space for its output. If that is above the limit, the call runs in TypeScript, at a fraction of the speed.
    */
   readonly maxMemoryBytes?: number
 }
@@ -26,14 +26,14 @@ export interface CompressorOptions {
 const compressorOptionsCheck = is.options<CompressorOptions>({ maxMemoryBytes: is.nonNegative })
 
 /**
- * Makes an LZ4 compressor for JavaScript byte arrays. It copies them through a WebAssembly memory of its own,
- * which grows to what the largest call needs. Blocks are the same as those of `Kernels` and of the TypeScript
- * twin. Results of up to 1 KiB share a buffer of 16 KiB with others.
+ * Creates an LZ4 compressor for JavaScript byte arrays. It copies them through its own WebAssembly memory, which grows
+ * to fit the largest call. Its output is identical to that of `Kernels` and of the TypeScript reference implementation.
+ * Results of up to 1 KiB share a 16 KiB buffer with others.
  */
 export function createCompressor(options: CompressorOptions = {}): Compressor {
   checkArgument('options', options, compressorOptionsCheck)
   const maxMemoryBytes = options.maxMemoryBytes ?? 8 * 1024 * 1024
-  assert(maxMemoryBytes >= 2 * pageBytes && maxMemoryBytes <= 2 ** 32 - pageBytes, 'maxMemoryBytes is 128 KiB and more')
+  assert(maxMemoryBytes >= 2 * pageBytes && maxMemoryBytes <= 2 ** 32 - pageBytes, 'maxMemoryBytes must be at least 128 KiB and below 4 GiB')
   const api = webAssembly()
   const memory = new api.Memory({ initial: 2 })
   const lz4 = instantiateLz4(new api.Module(lz4Bytes()), memory)
@@ -42,7 +42,7 @@ export function createCompressor(options: CompressorOptions = {}): Compressor {
   const resultOf = createResultSlab()
   let view = new Uint8Array(memory.buffer)
 
-  /** Makes room for an input and its output. Returns false if that would take more memory than the limit. */
+  /** Reserves memory for an input and its output. Returns false if that would take more memory than the limit. */
   const reserve = (inputBytes: number, outputBytes: number): boolean => {
     const neededBytes = source + inputBytes + outputBytes
     if (neededBytes <= view.length) return true
@@ -72,7 +72,7 @@ export function createCompressor(options: CompressorOptions = {}): Compressor {
       checkArgument('acceleration', acceleration, is.numeric)
       assertAcceleration(acceleration)
       const bound = lz4CompressBound(data.length)
-      assert(offset >= 0 && offset + bound <= target.length, 'there is room for the longest block')
+      assert(offset >= 0 && offset + bound <= target.length, 'target must have space for the worst-case block')
       if (!reserve(data.length, bound)) return twin.compressInto(data, target, offset, acceleration)
       view.set(data, source)
       const block = source + data.length

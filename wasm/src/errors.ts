@@ -17,7 +17,7 @@ export class MemcomparableError extends StrataError {
   }
 }
 
-/** The memory of the kernels would have to grow past its limit. It has not grown at all. */
+/** The kernel memory would have to grow beyond its limit. It is unchanged. */
 export class KernelMemoryError extends StrataError {
   readonly code = 'WASM_MEMORY_LIMIT'
   /** Size that the memory would need. */
@@ -26,7 +26,7 @@ export class KernelMemoryError extends StrataError {
   readonly maxMemoryBytes: number
 
   constructor(memoryBytes: number, maxMemoryBytes: number) {
-    super(`kernel memory of ${memoryBytes} bytes is past its limit of ${maxMemoryBytes} bytes`)
+    super(`kernel memory of ${memoryBytes} bytes exceeds its limit of ${maxMemoryBytes} bytes`)
     this.memoryBytes = memoryBytes
     this.maxMemoryBytes = maxMemoryBytes
   }

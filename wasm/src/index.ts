@@ -1,6 +1,6 @@
 /**
- * Checksums, an encoding for keys that keeps their order, and LZ4 compression. Each runs in WebAssembly or in
- * TypeScript, whichever is faster. Importing the package creates no WebAssembly instance and no tables.
+ * Checksums, the memcomparable key encoding, and LZ4 compression. Each runs in WebAssembly or in TypeScript, whichever
+ * is faster. Importing the package creates no WebAssembly instance and no tables.
  *
  * @packageDocumentation
  */

@@ -14,12 +14,12 @@ const pageBytes = 65536
 const minMemoryBytes = 2 * pageBytes
 
 /**
- * Greatest memory that an instance can have. It is one page less than 32-bit pointers reach, because a kernel
- * may compute a pointer a few bytes past the end.
+ * Maximum memory of an instance. It is one page less than the 32-bit address space, because a kernel may compute a
+ * pointer a few bytes past the end.
  */
 const memoryBytesLimit = 2 ** 32 - pageBytes
 
-/** The faults that assembly/memcomparable.ts reports, by its numbers. */
+/** The faults that assembly/memcomparable.ts reports, indexed by fault code. */
 const faults: readonly MemcomparableFault[] = ['truncated', 'marker', 'padding']
 
 /** Exports of the compiled module. Integers are returned as signed. Only the tests check that this type matches assembly/. */
@@ -37,7 +37,7 @@ interface KernelExports {
   compare(left: number, leftLength: number, right: number, rightLength: number): number
 }
 
-/** What an operator may tune. */
+/** Options of {@link createKernels} and {@link loadKernels}. */
 export interface KernelsOptions {
   /** Limit of the linear memory in bytes, from 128 KiB to 4 GiB less 64 KiB. Default: 64 MiB. */
   readonly maxMemoryBytes?: number
@@ -51,11 +51,11 @@ export interface KernelsOptions {
  * Pointers are offsets into `memory`. A range outside of it fails an assertion.
  */
 export interface Kernels {
-  /** Linear memory, for handing to other modules. Growing it detaches every view taken before. */
+  /** Linear memory, for sharing with other modules. Growing it detaches every view taken before. */
   readonly memory: WasmMemory
   /** First byte of the arena. Do not write below it. */
   readonly arenaStart: number
-  /** A view over all of `memory`, good until the memory grows. */
+  /** A view over all of `memory`, valid until the memory grows. */
   view(): Uint8Array<ArrayBuffer>
   /** Makes the arena at least this long. If that takes more than `maxMemoryBytes`, throws `KernelMemoryError` and does not grow at all. */
   reserveArena(arenaBytes: number): void
@@ -67,7 +67,7 @@ export interface Kernels {
   crc32c(data: Uint8Array, seed?: number): number
   crc64(data: Uint8Array, seed?: bigint): bigint
 
-  /** Checksums of bytes that lie in `memory` already: nothing is copied. */
+  /** Checksums of bytes that are already in `memory`: nothing is copied. */
   crc32At(pointer: number, length: number, seed?: number): number
   crc32cAt(pointer: number, length: number, seed?: number): number
   crc64At(pointer: number, length: number, seed?: bigint): bigint
@@ -84,15 +84,15 @@ export interface Kernels {
   compareAt(left: number, leftLength: number, right: number, rightLength: number): number
 
   /**
-   * Compresses the bytes at `source` to an LZ4 block at `target`, and returns its length. The target needs room
-   * for `lz4CompressBound(length)` bytes, which may all be overwritten, and must not overlap the source.
-   * `acceleration` is as in core's `Compressor`. The first call with LZ4 compiles it, in well under a millisecond.
+   * Compresses the bytes at `source` to an LZ4 block at `target`, and returns its length. The target needs space for
+   * `lz4CompressBound(length)` bytes, which may all be overwritten, and must not overlap the source. `acceleration` is
+   * as in core's `Compressor`. The first call with LZ4 compiles it, in well under a millisecond.
    */
   lz4CompressAt(source: number, length: number, target: number, acceleration?: number): number
   /**
-   * Decompresses the block of `length` bytes at `source` to `rawLength` bytes at `target`; the two must not
-   * overlap. Throws core's `CompressedBlockError`; then the bytes at `target` are of no use. Whatever the
-   * block holds, nothing outside of the two ranges is read or written.
+   * Decompresses the block of `length` bytes at `source` to `rawLength` bytes at `target`; the two must not overlap.
+   * Throws core's `CompressedBlockError`; then the bytes at `target` are unspecified. Whatever the block holds, nothing
+   * outside of the two ranges is read or written.
    */
   lz4DecompressAt(source: number, length: number, target: number, rawLength: number): void
 }
@@ -124,7 +124,7 @@ function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: K
   const maxMemoryBytes = options.maxMemoryBytes ?? 64 * 1024 * 1024
   assert(
     maxMemoryBytes >= minMemoryBytes && maxMemoryBytes <= memoryBytesLimit,
-    'maxMemoryBytes is 128 KiB to 4 GiB - 64 KiB',
+    'maxMemoryBytes must be between 128 KiB and 4 GiB - 64 KiB',
   )
   const exports = new (webAssembly().Instance)(module).exports as KernelExports
   exports.initialize()
@@ -140,10 +140,10 @@ function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: K
     return current
   }
   const assertInside = (pointer: number, length: number): void => {
-    assert(pointer >= 0 && length >= 0 && pointer + length <= view().length, 'the range lies in linear memory')
+    assert(pointer >= 0 && length >= 0 && pointer + length <= view().length, 'range must be in linear memory')
   }
   const assertApart = (left: number, leftLength: number, right: number, rightLength: number): void => {
-    assert(left + leftLength <= right || right + rightLength <= left, 'source and target do not overlap')
+    assert(left + leftLength <= right || right + rightLength <= left, 'source and target must not overlap')
   }
   // LZ4 is compiled when it is first used, because most users never compress.
   let lz4Kernels: Lz4Kernels | undefined
@@ -220,7 +220,7 @@ function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: K
       assertInside(source, available)
       // Length of the longest key that this many bytes can encode.
       assertInside(target, Math.floor(available / 9) * 8)
-      assert(available < 2 ** 29, 'an encoding is shorter than 2^29 bytes')
+      assert(available < 2 ** 29, 'an encoding must be shorter than 2^29 bytes')
       const length = decodeBytes(source, available, target)
       if (length < 0) throw new MemcomparableError(~length >>> 2, faults[~length & 3]!)
       return length

@@ -7,12 +7,14 @@ export const lz4LastLiterals = 5
 export const lz4LastMatchStart = 12
 /** How far back a match may begin, in bytes. */
 export const maxLz4Distance = 65535
-/** Greatest length in one half of the token. It means that more bytes of the length follow. */
+/** Maximum length in one half of the token. It means that more bytes of the length follow. */
 export const lz4LengthMask = 15
-/** Greatest acceleration. Greater ones would change nothing. */
+/** Maximum acceleration. Higher values would have no effect. */
 const maxAcceleration = 65537
 
-/** Greatest length of a block with `rawLength` bytes. If no match is found, there is a length byte for every 255 literals. */
+/**
+ * Worst-case size of a block for `rawLength` bytes. Without any match, there is a length byte for every 255 literals.
+ */
 export function lz4CompressBound(rawLength: number): number {
   checkArgument('rawLength', rawLength, is.anyNumber)
   assert(
@@ -25,14 +27,14 @@ export function lz4CompressBound(rawLength: number): number {
 export function assertAcceleration(acceleration: number): void {
   assert(
     Number.isInteger(acceleration) && acceleration >= 1 && acceleration <= maxAcceleration,
-    'an acceleration is 1 to 65537',
+    'acceleration must be an integer from 1 to 65537',
   )
 }
 
 /** Throws when no block of `blockLength` bytes can hold `rawLength` bytes. Call this before allocating memory for them. */
 export function refuseImplausible(blockLength: number, rawLength: number): void {
-  assert(Number.isInteger(rawLength) && rawLength >= 0, 'a raw length is a whole number')
-  // A byte of a block stands for 255 bytes at most, when it adds to the length of a match.
+  assert(Number.isInteger(rawLength) && rawLength >= 0, 'rawLength must be a non-negative integer')
+  // One byte of a block expands to at most 255 bytes, when it extends a match length.
   if (rawLength > blockLength * 255 || rawLength > maxCompressorRawBytes) {
     throw new CompressedBlockError('short', blockLength, blockLength, rawLength)
   }

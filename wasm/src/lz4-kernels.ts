@@ -2,7 +2,7 @@ import { CompressedBlockError, type CompressedBlockFault } from '@stratakv/core'
 import type { WasmGlobal, WasmMemory, WasmModule } from './web-assembly.ts'
 import { webAssembly } from './web-assembly.ts'
 
-/** The faults that assembly/lz4.ts reports, by its numbers from 1 on. */
+/** The faults that assembly/lz4.ts reports, indexed by fault code minus 1. */
 const faults: readonly CompressedBlockFault[] = ['truncated', 'distance', 'overlong', 'short']
 
 /** Exports of the compiled module. Integers are returned as signed. Only the tests check that this type matches assembly/. */
@@ -11,7 +11,7 @@ export interface Lz4Kernels {
   readonly lz4TailBytes: WasmGlobal
   readonly arenaStart: WasmGlobal
   lz4Compress(source: number, length: number, target: number, acceleration: number): number
-  /** Leaves out the last `lz4TailBytes` literals of the block. */
+  /** Omits the last `lz4TailBytes` literals of the block. */
   lz4CompressHead(source: number, length: number, target: number, acceleration: number): number
   lz4Decompress(source: number, length: number, target: number, rawLength: number): number
 }

@@ -3,7 +3,7 @@ import { MemcomparableError, type MemcomparableFault } from './errors.ts'
 
 /** Key bytes in a group. */
 const groupBytes = 8
-/** A group and the marker byte behind it. */
+/** A group and the marker byte after it. */
 const encodedGroupBytes = 9
 /** Marker of a full group that another group follows. A final group's marker is this minus its padding bytes. */
 const fullMarker = 0xff
@@ -18,10 +18,11 @@ export function encodedLength(keyLength: number): number {
 }
 
 /**
- * Encodes `key` into a new array that the caller owns. Encodings sort bytewise as their keys do, and none is a prefix of another.
+ * Encodes `key` into a new array that the caller owns. Encodings sort bytewise as their keys do, and none is a prefix
+ * of another.
  *
- * Most of the cost is the new array. V8 keeps arrays over 64 bytes (keys over 55) outside its heap, at ten
- * times the price. Where that matters, use {@link encodeBytesInto} with a buffer that you reuse.
+ * Most of the cost is the new array. V8 keeps arrays over 64 bytes (keys over 55) outside its heap, at ten times the
+ * cost. Where that matters, use {@link encodeBytesInto} with a buffer that you reuse.
  */
 export function encodeBytes(key: Uint8Array): Uint8Array {
   checkBytes('key', key)
@@ -31,14 +32,14 @@ export function encodeBytes(key: Uint8Array): Uint8Array {
 }
 
 /**
- * Writes the encoding of `key` to `target` at `offset`, and returns the offset behind it. `key` and `target`
- * must not overlap. The encoding must fit: this is asserted before anything is written.
+ * Writes the encoding of `key` to `target` at `offset`, and returns the offset after it. `key` and `target` must not
+ * overlap. The encoding must fit: this is asserted before anything is written.
  */
 export function encodeBytesInto(key: Uint8Array, target: Uint8Array, offset: number): number {
   checkBytes('key', key)
   checkBytes('target', target)
   checkArgument('offset', offset, is.unsigned)
-  assert(offset >= 0 && offset + encodedLength(key.length) <= target.length, 'the encoding fits its target')
+  assert(offset >= 0 && offset + encodedLength(key.length) <= target.length, 'the encoding must fit its target')
   const next = write(key, target, offset)
   const marker = next - 1
   for (let at = marker - (groupBytes - (key.length % groupBytes)); at < marker; at++) target[at] = 0
@@ -75,19 +76,19 @@ function write(key: Uint8Array, target: Uint8Array, offset: number): number {
 export interface DecodedBytes {
   /** A new array; the caller owns it. */
   readonly key: Uint8Array
-  /** Offset of the first byte behind the encoding: a timestamp, another encoding, or the end. */
+  /** Offset of the first byte after the encoding: a timestamp, another encoding, or the end. */
   readonly next: number
 }
 
 /**
- * Decodes the encoding that starts at `offset`, and ignores the bytes behind it. Throws `MemcomparableError`
- * when the encoding is cut short, has an impossible marker, or has padding other than zeros.
+ * Decodes the encoding that starts at `offset`, ignoring any bytes after it. Throws `MemcomparableError` if the
+ * encoding is truncated, has an invalid marker, or has non-zero padding.
  */
 export function decodeBytes(encoded: Uint8Array, offset = 0): DecodedBytes {
   checkBytes('encoded', encoded)
   checkArgument('offset', offset, is.unsigned)
-  assert(offset >= 0, 'an offset is not negative')
-  // First pass: find the final group, so that the key is allocated once and only for sound input.
+  assert(offset >= 0, 'offset must not be negative')
+  // First pass: find the final group, so that the key is allocated once and only for valid input.
   let group = offset
   let marker = 0
   for (; ; group += encodedGroupBytes) {

@@ -1,11 +1,15 @@
-/** Size of a slab. Whoever keeps one result keeps its whole slab in memory. */
+/** Size of a slab. Retaining one result retains its whole slab. */
 const slabBytes = 16 * 1024
-/** Results up to this length share a slab. Each longer one gets an array of its own, for which V8 asks the system for memory anyway. */
+/**
+ * Results up to this length share a slab. Each longer one gets an array of its own, for which V8 allocates off-heap
+ * memory anyway.
+ */
 const maxSharedBytes = 1024
 
 /**
- * Returns a function that copies results out of WebAssembly memory. Short ones share a buffer: V8 keeps arrays over 64 bytes
- * outside its heap, and to allocate one costs more than to compress or decompress half a kilobyte. No two results share a byte.
+ * Returns a function that copies results out of WebAssembly memory. Short ones share a buffer: V8 keeps arrays over 64
+ * bytes outside its heap, and allocating one costs more than compressing or decompressing half a kilobyte. No two
+ * results share a byte.
  */
 export function createResultSlab(): (memory: Uint8Array, start: number, end: number) => Uint8Array {
   let slab = new Uint8Array(0)

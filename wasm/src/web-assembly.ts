@@ -22,7 +22,7 @@ export interface WasmModule {
 /** Linear memory. Growing it detaches `buffer` and every view over it. */
 export interface WasmMemory {
   readonly buffer: ArrayBuffer
-  /** Adds pages of 64 KiB and returns how many there were. Throws `RangeError` past the limit. */
+  /** Adds pages of 64 KiB and returns the previous page count. Throws `RangeError` past the limit. */
   grow(pageCount: number): number
 }
 

@@ -23,7 +23,7 @@ const entry = `
   }
 `
 
-/** Counts the WebAssembly instances that the bundle creates, in a context without anything of Node or a DOM. */
+/** Counts the WebAssembly instances that the bundle creates, in a context without Node or DOM globals. */
 function createBareContext(): { instanceCount: number; instancesAfterImport?: number; run?: () => Promise<unknown> } {
   const context = createContext({ instanceCount: 0 })
   runInContext(
@@ -37,7 +37,7 @@ function createBareContext(): { instanceCount: number; instancesAfterImport?: nu
 }
 
 describe('browser bundle', () => {
-  it('needs nothing of Node, and instantiates nothing on import', async () => {
+  it('does not depend on Node, and instantiates nothing on import', async () => {
     const bundled = await build({
       stdin: { contents: entry, resolveDir: fileURLToPath(new URL('.', import.meta.url)), loader: 'js' },
       bundle: true,

@@ -2,7 +2,7 @@ import { checksumCompliance } from '@stratakv/core/compliance'
 import { describe, expect, it } from 'vitest'
 import { createChecksum, createKernels, createTwinChecksum, findNativeChecksum, loadKernels } from '../src/index.ts'
 
-describe('twin', () => checksumCompliance({ describe, it, expect }, { create: createTwinChecksum }))
+describe('reference implementation', () => checksumCompliance({ describe, it, expect }, { create: createTwinChecksum }))
 
 describe('kernels', () => checksumCompliance({ describe, it, expect }, { create: () => createKernels() }))
 
@@ -10,7 +10,7 @@ describe('kernels compiled off the main thread', () =>
   checksumCompliance({ describe, it, expect }, { create: () => loadKernels() }))
 
 describe('kernels and native by length', () => {
-  it('finds the native library, or the suite below would be the one above again', () => {
+  it('finds the native library; otherwise the suite below would repeat the one above', () => {
     expect(findNativeChecksum()).toBeDefined()
   })
   checksumCompliance(
@@ -25,7 +25,7 @@ describe('kernels on bytes in their own memory', () =>
     {
       create() {
         const kernels = createKernels()
-        // At an odd address, so that nothing can lean on alignment.
+        // At an odd address, so that nothing can rely on alignment.
         const pointer = kernels.arenaStart + 3
         const place = (data: Uint8Array): number => {
           kernels.reserveArena(data.length + 3)

@@ -26,7 +26,7 @@ describe('createChecksum', () => {
     expect(nativeLengths).toEqual({ crc32: [512, 65536], crc32c: [65536] })
   })
 
-  it('gives all of it to the kernels when there is no native library', () => {
+  it('uses the kernels for all lengths if there is no native library', () => {
     const data = new Uint8Array(100_000).fill(7)
     const checksum = createChecksum({ kernels: createKernels(), native: undefined })
     expect(checksum.crc32(data)).toBe(createTwinChecksum().crc32(data))

@@ -3,15 +3,15 @@ import { compressorCompliance } from '@stratakv/core/compliance'
 import { describe, expect, it } from 'vitest'
 import { createCompressor, createKernels, createTwinCompressor, type Kernels, loadKernels } from '../src/index.ts'
 
-describe('twin', () => compressorCompliance({ describe, it, expect }, { create: createTwinCompressor }))
+describe('reference implementation', () => compressorCompliance({ describe, it, expect }, { create: createTwinCompressor }))
 
 describe('kernels on a memory of their own', () =>
   compressorCompliance({ describe, it, expect }, { create: () => createCompressor() }))
 
-describe('kernels, and the twin for what is large', () =>
+describe('kernels, with the reference implementation for large inputs', () =>
   compressorCompliance({ describe, it, expect }, { create: () => createCompressor({ maxMemoryBytes: 131_072 }) }))
 
-describe('kernels on bytes in the memory of others', () =>
+describe('kernels on bytes in a shared arena', () =>
   compressorCompliance({ describe, it, expect }, { create: () => inArena(createKernels()) }))
 
 describe('kernels compiled off the main thread', () =>
@@ -40,7 +40,7 @@ function inArena(kernels: Kernels): Compressor {
       return offset + block.length
     },
     decompress(block, rawLength) {
-      // No block of this length can hold more. The rest is refused before the arena grows.
+      // No block of this length can hold more. Larger lengths are rejected before the arena grows.
       kernels.reserveArena(block.length + Math.min(rawLength, 255 * block.length))
       const source = kernels.arenaStart
       const target = kernels.view().length - Math.min(rawLength, 255 * block.length)

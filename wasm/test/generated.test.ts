@@ -8,7 +8,7 @@ interface KernelTools {
   generate(module: { readonly name: string }): Promise<string>
 }
 
-it('generated kernels are what their sources compile to', { tags: 'tools' }, async () => {
+it('generated kernels match their sources', { tags: 'tools' }, async () => {
   const { modules, generate } = (await import('../../tools/wasm-kernels.mjs' as string)) as KernelTools
   expect(modules).toHaveLength(2)
   for (const module of modules) {
@@ -18,7 +18,7 @@ it('generated kernels are what their sources compile to', { tags: 'tools' }, asy
 })
 
 it.each([kernelBytes(), lz4Bytes()])(
-  'generated kernels fit in what a browser compiles on its main thread',
+  'generated kernels are small enough to compile on a browser main thread',
   (binary) => {
     // What Chrome allowed `new WebAssembly.Module` there for most of its life.
     expect(binary.length).toBeLessThanOrEqual(4096)

@@ -11,7 +11,7 @@ import {
 } from '../src/index.ts'
 
 describe('kernels', () => {
-  it('compute what the twins compute, on any bytes and from any seed', () => {
+  it('match the reference implementations for any bytes and seed', () => {
     const kernels = createKernels()
     const twin = createTwinChecksum()
     const seed64 = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n })
@@ -25,7 +25,7 @@ describe('kernels', () => {
     )
   })
 
-  it('compute what the twins compute at every length around what they fold at a time', () => {
+  it('match the reference implementations at every length around the folding sizes', () => {
     const kernels = createKernels()
     const twin = createTwinChecksum()
     const data = Uint8Array.from({ length: 12_000 }, (_, at) => Math.imul(at, 0x9e3779b1) >>> 24)
@@ -43,7 +43,7 @@ describe('kernels', () => {
     }
   })
 
-  it('find the same fault in broken encodings as the twin', () => {
+  it('report the same fault as the reference implementation for malformed encodings', () => {
     const kernels = createKernels()
     kernels.reserveArena(1024)
     const key = fc.uint8Array({ maxLength: 40 })
@@ -75,7 +75,7 @@ describe('kernels', () => {
     expect(kernels.view().slice(kernels.arenaStart, kernels.arenaStart + 21)).toEqual(key)
   })
 
-  it('write nothing when they refuse to decode', () => {
+  it('write nothing when decoding fails', () => {
     const kernels = createKernels()
     kernels.reserveArena(64)
     const encoded = encodeBytes(Uint8Array.from({ length: 9 }, () => 7))
@@ -105,7 +105,7 @@ describe('kernels', () => {
     ).toBe(true)
   })
 
-  it('go on after the arena has grown, whoever grew it', () => {
+  it('keep working after the arena has grown, even externally', () => {
     const kernels = createKernels()
     const data = Uint8Array.of(0x31, 0x32, 0x33, 0x34, 0x35, 0x36, 0x37, 0x38, 0x39)
     kernels.reserveArena(1)
@@ -121,7 +121,7 @@ describe('kernels', () => {
     expect(kernels.crc64At(kernels.arenaStart, 9)).toBe(0x995dc9bbdf1939fan)
   })
 
-  it('refuse an arena past the limit, and keep what they had', () => {
+  it('reject an arena above the limit, and stay unchanged', () => {
     const kernels = createKernels({ maxMemoryBytes: 3 * 65536 })
     const maxArenaBytes = 3 * 65536 - kernels.arenaStart
     kernels.reserveArena(maxArenaBytes)
@@ -132,7 +132,7 @@ describe('kernels', () => {
     expect(kernels.view().length).toBe(3 * 65536)
   })
 
-  it('refuse a range that is not all in their memory', () => {
+  it('reject a range that is not entirely in their memory', () => {
     const kernels = createKernels()
     kernels.reserveArena(65536)
     const end = kernels.view().length

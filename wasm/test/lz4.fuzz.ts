@@ -5,14 +5,14 @@ import { lz4CompressBound } from '../src/lz4-block.ts'
 import { createTwinCompressor } from '../src/twin/compressor.ts'
 
 const maxInputBytes = 2048
-/** Greatest raw length that an input can ask for: its first two bytes hold thirteen bits of length. */
+/** Maximum raw length that an input can request: its first two bytes hold a 13-bit length. */
 const rawLengthMask = 8191
 /** Bytes around source and target that must stay as they are. A copy in steps could go 31 bytes too far. */
 const guardBytes = 64
 const guardByte = 0xa5
 
 const kernels = createKernels()
-/** The block ends a guard before it. */
+/** The block ends one guard length before the target. */
 const target = kernels.arenaStart + maxInputBytes + 2 * guardBytes
 kernels.reserveArena(target + rawLengthMask + guardBytes - kernels.arenaStart)
 const twin = createTwinCompressor()
@@ -48,7 +48,7 @@ function assertGuards(view: Uint8Array, from: number, to: number): void {
   for (let at = from; at < to; at++) assert(view[at] === guardByte, `nothing is written at ${at}, target ${target}`)
 }
 
-/** Real blocks of JSON-like text, noise and repetitions, behind the length of what is inside. */
+/** Real blocks of JSON-like text, noise and repetitions, prefixed with their uncompressed length. */
 function seeds(random: SeededRandom): Uint8Array[] {
   const raws = [0, 1, 12, 13, 40, 300, 900].flatMap((length) => {
     let text = ''
@@ -80,13 +80,13 @@ export const lz4Target: FuzzTarget<Decompressed> = {
     const found = byKernel(block, rawLength)
     try {
       const raw = twin.decompress(block, rawLength)
-      assert(!(found instanceof CompressedBlockError) && equalBytes(found, raw), 'kernel and twin find the same bytes')
+      assert(!(found instanceof CompressedBlockError) && equalBytes(found, raw), 'kernel and reference find the same bytes')
       return { raw, block }
     } catch (error) {
       if (!(error instanceof CompressedBlockError)) throw error
       assert(
         found instanceof CompressedBlockError && found.reason === error.reason && found.offset === error.offset,
-        `kernel and twin find the same fault: ${error.message}`,
+        `kernel and reference find the same fault: ${error.message}`,
       )
       throw error
     }

@@ -61,7 +61,7 @@ describe.each(implementations)('LZ4 blocks by %s', (_name, create) => {
     )
   })
 
-  it('take an acceleration from 1 to 65537 only, and a target that has room for the longest block', () => {
+  it('require an acceleration from 1 to 65537, and a target with space for the worst-case block', () => {
     for (const wrong of [0, -1, 1.5, 65_538, Number.NaN]) {
       expect(() => compressor.compress(new Uint8Array(20), wrong)).toThrow(AssertionError)
       expect(() => compressor.compressInto(new Uint8Array(20), new Uint8Array(60), 0, wrong)).toThrow(AssertionError)
@@ -97,7 +97,7 @@ describe.each(implementations)('LZ4 blocks by %s', (_name, create) => {
 })
 
 describe('LZ4 kernels', () => {
-  it('make the blocks that the twin makes, at every acceleration', () => {
+  it('produce the same blocks as the reference implementation, at every acceleration', () => {
     const kernel = createCompressor()
     const twin = createTwinCompressor()
     fc.assert(
@@ -108,7 +108,7 @@ describe('LZ4 kernels', () => {
     )
   })
 
-  it('find the same fault in damaged blocks as the twin', () => {
+  it('report the same fault as the reference implementation for corrupt blocks', () => {
     const kernel = createCompressor()
     const twin = createTwinCompressor()
     const change = fc.tuple(fc.nat(4_000), fc.oneof(fc.nat(255), fc.constantFrom(0, 1, 15, 0xf0, 0xff)))
@@ -124,7 +124,7 @@ describe('LZ4 kernels', () => {
     )
   })
 
-  it('touch nothing outside their target, whatever a block says', () => {
+  it('touch nothing outside their target, whatever a block contains', () => {
     const kernels = createKernels()
     kernels.reserveArena(16_384)
     const source = kernels.arenaStart
@@ -161,7 +161,7 @@ describe('LZ4 kernels', () => {
     }
   })
 
-  it('refuse ranges that overlap or are not all in their memory', () => {
+  it('reject ranges that overlap or are not entirely in their memory', () => {
     const kernels = createKernels()
     kernels.reserveArena(65_536)
     const { arenaStart } = kernels
@@ -179,13 +179,13 @@ describe('LZ4 kernels', () => {
       expect(() => kernels.lz4DecompressAt(arenaStart, 1, pointer, length)).toThrow(AssertionError)
     }
     expect(() => kernels.lz4CompressAt(arenaStart, 100, end - lz4CompressBound(100) + 1)).toThrow('in linear memory')
-    expect(() => kernels.lz4CompressAt(arenaStart, 100, arenaStart + 99)).toThrow('do not overlap')
-    expect(() => kernels.lz4CompressAt(arenaStart + 115, 100, arenaStart)).toThrow('do not overlap')
-    expect(() => kernels.lz4DecompressAt(arenaStart, 100, arenaStart + 99, 5)).toThrow('do not overlap')
-    expect(() => kernels.lz4DecompressAt(arenaStart + 4, 100, arenaStart, 5)).toThrow('do not overlap')
+    expect(() => kernels.lz4CompressAt(arenaStart, 100, arenaStart + 99)).toThrow('must not overlap')
+    expect(() => kernels.lz4CompressAt(arenaStart + 115, 100, arenaStart)).toThrow('must not overlap')
+    expect(() => kernels.lz4DecompressAt(arenaStart, 100, arenaStart + 99, 5)).toThrow('must not overlap')
+    expect(() => kernels.lz4DecompressAt(arenaStart + 4, 100, arenaStart, 5)).toThrow('must not overlap')
   })
 
-  it('have a bound for no more than a block holds', () => {
+  it('reject a bound request above the maximum block size', () => {
     expect([0, 1, 254, 255, 510].map(lz4CompressBound)).toEqual([16, 17, 270, 272, 528])
     expect(lz4CompressBound(maxCompressorRawBytes)).toBeGreaterThan(maxCompressorRawBytes)
     for (const wrong of [-1, 0.5, maxCompressorRawBytes + 1]) {
@@ -193,8 +193,9 @@ describe('LZ4 kernels', () => {
     }
   })
 
-  it('keep matching apart from what earlier calls have seen when their scale starts anew', () => {
-    // With this length, the twin's positions pass 2^31 after some thirty calls, and the kernel's pass 2^32 after sixty.
+  it('do not match data of earlier calls when the position counter wraps', () => {
+    // With this length, the reference's positions pass 2^31 after some thirty calls, and the kernel's pass 2^32 after
+    // sixty.
     const length = 70_000_000
     const sample = fromHex('00010203'.repeat(10) + '61'.repeat(60))
     const expected = toHex(createTwinCompressor().compress(sample))
@@ -210,7 +211,8 @@ describe('LZ4 kernels', () => {
       expect(toHex(kernels.view().subarray(target, target + blockLength))).toBe(expected)
     }
 
-    // Byte by byte, the twin is fast only where nothing repeats: here, not within the reach of a distance.
+    // The reference compares byte by byte, so it is fast only on data that does not repeat within the maximum
+    // distance.
     const twin = createTwinCompressor()
     const noise = seededRandom(5)
     const long = new Uint8Array(length)

@@ -96,7 +96,7 @@ describe.each(codecs)('memcomparable bytes by %s', (_name, create) => {
     expect(toHex(decode(fromHex(encoded)).key)).toBe(key)
   })
 
-  it.each(malformed)('refuses %j: %s at %i', (encoded, reason, offset) => {
+  it.each(malformed)('rejects %j: %s at %i', (encoded, reason, offset) => {
     const expected = expect.objectContaining({ code: 'WASM_MEMCOMPARABLE_MALFORMED', reason, offset })
     expect(() => decode(fromHex(encoded))).toThrow(MemcomparableError)
     expect(() => decode(fromHex(encoded))).toThrow(expected)
@@ -119,7 +119,7 @@ describe.each(codecs)('memcomparable bytes by %s', (_name, create) => {
     )
   })
 
-  it('keeps the order of keys, also with a timestamp behind each', () => {
+  it('keeps the order of keys, also with a timestamp after each', () => {
     // Few distinct bytes, so that shared prefixes and lengths around a group are common.
     const key = fc.array(fc.constantFrom(0, 1, 0xfe, 0xff), { maxLength: 20 }).map((bytes) => Uint8Array.from(bytes))
     const timestamp = fc.uint8Array({ minLength: 8, maxLength: 8 })
@@ -166,8 +166,8 @@ describe('encodeBytesInto', () => {
 
   it('writes nothing into a target that is too small', () => {
     const target = new Uint8Array(17)
-    expect(() => encodeBytesInto(new Uint8Array(8).fill(1), target, 0)).toThrow('fits its target')
-    expect(() => encodeBytesInto(new Uint8Array(1).fill(1), target, 9)).toThrow('fits its target')
+    expect(() => encodeBytesInto(new Uint8Array(8).fill(1), target, 0)).toThrow('must fit its target')
+    expect(() => encodeBytesInto(new Uint8Array(1).fill(1), target, 9)).toThrow('must fit its target')
     expect(() => encodeBytesInto(new Uint8Array(1).fill(1), target, -1)).toThrow('offset must be')
     expect(target.every((byte) => byte === 0)).toBe(true)
   })

@@ -20,13 +20,13 @@ import (
 	"github.com/tikv/client-go/v2/rawkv"
 )
 
-// Most regions that one request splits off.
+// Maximum number of regions that one request splits off.
 const splitsMax = 100
 
 // A write that has waited this long in the client is an error of the run, not a latency.
 const writeTimeout = 30 * time.Second
 
-// phase is one part of the output. Latencies count from when a write should have begun.
+// phase is one part of the output. Latencies count from a write's scheduled start.
 type phase struct {
 	Seconds float64 `json:"seconds"`
 	Written int     `json:"written"`
@@ -47,9 +47,9 @@ type options struct {
 
 func main() {
 	var o options
-	flag.StringVar(&o.address, "address", "", "host:port of the placement driver")
-	flag.IntVar(&o.regions, "regions", 0, "split the keys into this many regions, and end")
-	flag.Float64Var(&o.rate, "rate", 0, "writes a second, whether or not earlier ones are answered")
+	flag.StringVar(&o.address, "address", "", "host:port of PD")
+	flag.IntVar(&o.regions, "regions", 0, "split the keys into this many regions, and exit")
+	flag.Float64Var(&o.rate, "rate", 0, "writes per second (open loop)")
 	flag.IntVar(&o.records, "records", 10000, "distinct keys that are written")
 	flag.IntVar(&o.valueSize, "value-size", 1024, "bytes of a value")
 	flag.Int64Var(&o.seed, "seed", 1, "seed of keys and values")

@@ -28,10 +28,11 @@ const retryPause = 20 * time.Millisecond
 func readKey(index int) []byte  { return fmt.Appendf(nil, "r%09d", index) }
 func writeKey(index int) []byte { return fmt.Appendf(nil, "w%09d", index) }
 
-// errRefused: the store is busy and takes no more writes for now.
+// errRefused means that the store is busy and rejects writes for now.
 var errRefused = errors.New("the server is busy")
 
-// cluster sends single requests. client-go would wait and try again when a store is busy, and nobody could count that.
+// cluster sends individual requests. client-go would back off and retry when a store is busy, which would hide the
+// rejections.
 type cluster struct {
 	raw     *rawkv.Client
 	rpc     tikv.Client
@@ -40,11 +41,11 @@ type cluster struct {
 	failure atomic.Value
 }
 
-// route says where the leader of a region is.
+// route is the location of a region's leader.
 type route struct {
 	address string
 	context kvrpcpb.Context
-	// changed tells the cache that the region answered with this error.
+	// changed reports a region error to the region cache.
 	changed func(*errorpb.Error)
 }
 
@@ -112,7 +113,7 @@ func (c *cluster) get(ctx context.Context, key []byte) error {
 	return nil
 }
 
-// send finds the leader and sends the request, again when the leader has moved, until the time is over.
+// send finds the leader and sends the request, retrying after leader changes until the timeout.
 func (c *cluster) send(ctx context.Context, key []byte, command tikvrpc.CmdType, body any) (any, error) {
 	end := time.Now().Add(c.timeout)
 	ctx, cancel := context.WithDeadline(ctx, end)

@@ -16,15 +16,15 @@ const (
 	failed
 )
 
-// request is one request that has ended.
+// request is a completed request.
 type request struct {
-	// due is when it should have begun.
+	// due is its scheduled start.
 	due     time.Time
 	ended   time.Time
 	outcome outcome
 }
 
-// recorder collects requests that end at the same time.
+// recorder collects requests that complete concurrently.
 type recorder struct {
 	mutex    sync.Mutex
 	requests []request
@@ -44,7 +44,8 @@ func (r *recorder) run(due time.Time, send func() error) outcome {
 	return done.outcome
 }
 
-// load writes and reads until the time is over and every request has ended. It returns when counting began.
+// load writes and reads until the duration has elapsed and all requests have completed. It returns the start of the
+// measurement.
 func load(ctx context.Context, o options, c *cluster) (writes, reads []request, begin time.Time) {
 	var written, read recorder
 	var loads sync.WaitGroup

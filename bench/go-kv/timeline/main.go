@@ -1,5 +1,6 @@
-// Command timeline writes to a TiKV-compatible cluster at a steady rate and prints what happened in each second, as one JSON object.
-// A write that the cluster refuses because it is busy is counted and not tried again. Meanwhile, another region is read.
+// Command timeline writes to a TiKV-compatible cluster at a steady rate and prints what happened in each second, as
+// one JSON object. A write that the cluster rejects as busy is counted and not retried. Meanwhile, another region is
+// read.
 package main
 
 import (
@@ -27,13 +28,13 @@ type options struct {
 
 func main() {
 	var o options
-	flag.StringVar(&o.address, "address", "", "host:port of the placement driver")
-	flag.Float64Var(&o.rate, "rate", 0, "writes a second, whether or not earlier ones are answered; 0 = as many as the callers manage")
+	flag.StringVar(&o.address, "address", "", "host:port of PD")
+	flag.Float64Var(&o.rate, "rate", 0, "writes per second (open loop); 0 = closed loop")
 	flag.IntVar(&o.callers, "callers", 32, "with -rate 0: callers, each with one write in flight")
-	flag.Float64Var(&o.readRate, "read-rate", 20, "reads of the other region a second")
-	flag.DurationVar(&o.warmup, "warmup", 0, "how long to load before anything is counted")
-	flag.DurationVar(&o.duration, "duration", 5*time.Second, "how long to count")
-	flag.DurationVar(&o.timeout, "timeout", time.Minute, "a request without an answer after this time has failed")
+	flag.Float64Var(&o.readRate, "read-rate", 20, "reads of the other region per second")
+	flag.DurationVar(&o.warmup, "warmup", 0, "warm-up time before measuring")
+	flag.DurationVar(&o.duration, "duration", 5*time.Second, "how long to measure")
+	flag.DurationVar(&o.timeout, "timeout", time.Minute, "request timeout")
 	flag.IntVar(&o.records, "records", 10000, "distinct keys that are written")
 	flag.IntVar(&o.valueSize, "value-size", 4096, "bytes of a value")
 	flag.Int64Var(&o.seed, "seed", 1, "seed of keys and values")
@@ -55,7 +56,8 @@ func run(ctx context.Context, o options) error {
 	}
 	writes, reads, begin := load(ctx, o, cluster)
 	result := summarize(writes, reads, begin, o.duration)
-	// A cluster that stalls may answer all writes after the counted time, which is a result. One that answers none is broken.
+	// A stalled cluster may acknowledge all writes after the measurement, which is a valid result. One that acknowledges
+	// none is broken.
 	if !slices.ContainsFunc(writes, func(write request) bool { return write.outcome != failed }) {
 		return fmt.Errorf("all %d writes failed: %w", len(writes), cluster.lastFailure())
 	}

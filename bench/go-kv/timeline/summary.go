@@ -10,12 +10,12 @@ type summary struct {
 	// BeganAt is when the first second begins, in milliseconds since 1970.
 	BeganAt int64    `json:"beganAt"`
 	Seconds []second `json:"seconds"`
-	// Written, Refused and Failed count writes that ended while it was counted.
+	// Written, Refused (rejected as busy) and Failed count the writes that completed during the measurement.
 	Written int `json:"written"`
 	Refused int `json:"refused"`
 	Failed  int `json:"failed"`
-	// Latencies are those of writes that were due while it was counted, from then on. Refused ones are left out. One that failed took at
-	// least as long as it was waited for.
+	// Latencies cover the writes scheduled during the measurement, from their scheduled start. Rejected writes are
+	// excluded. A failed write counts with the time until it failed.
 	P99Ms  float64 `json:"p99Ms"`
 	P999Ms float64 `json:"p999Ms"`
 	// LongestGapMs is the longest time in which no write succeeded.
@@ -28,7 +28,7 @@ type second struct {
 	// Written and Refused count writes that ended in this second.
 	Written int `json:"written"`
 	Refused int `json:"refused"`
-	// P99Ms is that of the writes that were due in this second; 0 if all were refused.
+	// P99Ms is that of the writes that were due in this second; 0 if all were rejected.
 	P99Ms float64 `json:"p99Ms"`
 }
 

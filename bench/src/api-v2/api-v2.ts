@@ -13,7 +13,7 @@ const valueBytes = 256
 const callerCounts = [4, 128]
 const loadCallerCount = 64
 
-/** What V2 should reach, as a share of V1: its writes take a timestamp, and its reads look for the newest version. */
+/** Target throughput of V2 relative to V1. V2 writes need a timestamp, and its reads seek the newest version. */
 const operations = [
   { name: 'raw-put', goal: 0.9 },
   { name: 'raw-get', goal: 0.8 },
@@ -45,7 +45,7 @@ async function run(context: BenchContext): Promise<void> {
     roundCount: quick ? 1 : 7,
     durationMs: quick ? 200 : 2_000,
   }
-  report.begin({ ...setting, durability: 'every write synced before it is answered, on both sides' })
+  report.begin({ ...setting, durability: 'every write synced before it is acknowledged, on both sides' })
   if (!(await hasProgram('go', 'version'))) {
     report.note('Skipped: the driver is a Go program, and there is no `go` on this machine.')
     return
@@ -56,12 +56,12 @@ async function run(context: BenchContext): Promise<void> {
   try {
     for (const side of sides) started.push(await start(directory, side, profileDirectory))
     await compare(context, setting, directory, started)
-    report.note('Driver and server share the cores of this machine, on both sides alike. A scan reads 100 keys.')
+    report.note('Driver and server share the cores of this machine in both configurations. A scan reads 100 keys.')
   } finally {
     for (const side of started) await side.stop()
     if (profileDirectory !== undefined) {
       for (const { impl } of started) {
-        report.note(`CPU profile of the node with ${impl}, own time, idle left out:`)
+        report.note(`CPU profile of the node with ${impl}, self time, excluding idle:`)
         for (const line of topOfProfile(join(profileDirectory, impl), 25)) report.note(line)
       }
     }

@@ -10,11 +10,11 @@ import { measureIdle } from './idle-stream.ts'
 import { callerCount, lagsAtHalfLoad, quantile, rowsPerSecond, rowsPerWrite, type Turn, valueBytes } from './turns.ts'
 import { measureWriters } from './writers-cost.ts'
 
-/** Changes as a consumer sees them, against etcd's watch on the same writes, and what a subscriber costs. */
+/** CDC throughput and lag, compared with etcd's watch on the same writes, and the overhead of a subscriber. */
 export const changesBench: Bench = {
   name: 'changes',
   summary:
-    'changes of a store: rows a second, and the time from an acknowledged write to the consumer, against etcd’s watch; what subscribers cost',
+    'change data capture: rows per second and lag from acknowledgement to consumer, against etcd’s watch; subscriber overhead',
   isDivisible: true,
   run,
 }
@@ -28,13 +28,13 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
     rowsPerWrite: [rowsPerWrite, 1],
     roundCount,
     durationMs,
-    durability: 'every write synced before it is answered, on both sides',
+    durability: 'every write synced before it is acknowledged, on both sides',
   })
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-changes-'))
   const servers: ServerUnderTest[] = []
   try {
     mkdirSync(join(directory, 'data'))
-    // Raw keys are what etcd's keys compare to, and they have changes only in API V2.
+    // Raw keys are the equivalent of etcd's keys, and raw CDC requires API V2.
     const configPath = join(directory, 'api-v2.toml')
     writeFileSync(configPath, '[storage]\napi-version = 2\n')
     const profileDirectory = process.env.STRATA_BENCH_PROFILE
@@ -46,7 +46,7 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
     )
     if (wants('changes-throughput') || wants('changes-lag')) {
       if (await hasProgram('etcd', '--version')) servers.push(await startEtcd(join(directory, 'data')))
-      else report.note('No peer: install etcd (Debian: etcd-server) to compare.')
+      else report.note('No baseline: install etcd (Debian: etcd-server) to compare.')
     }
     if (wants('changes-throughput')) await measureThroughput(servers, turns, report)
     if (wants('changes-lag')) await measureLag(servers, turns, report)
@@ -89,19 +89,19 @@ async function measureLag(servers: readonly ServerUnderTest[], turns: readonly T
   lags.tell(report, { name: 'changes-lag/p50', part: 0.5, unit: 'ms', better: 'lower' })
   lags.tell(report, { name: 'changes-lag', part: 0.99, unit: 'ms', better: 'lower' })
   report.note(
-    'changes-lag: p99 from the acknowledgement of a write to the consumer, at half of the writes that the server manages.',
+    'changes-lag: p99 from the acknowledgement of a write to the consumer, at half of the server’s maximum write rate.',
   )
 }
 
 interface Told {
   readonly name: string
-  /** The quantile of the samples that is told. */
+  /** The quantile of the samples to report. */
   readonly part: number
   readonly unit: string
   readonly better: 'higher' | 'lower'
 }
 
-/** What was measured of each server. */
+/** The samples of each server. */
 class Samples {
   readonly #values: ReadonlyMap<string, number[]>
 

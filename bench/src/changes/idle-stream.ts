@@ -24,7 +24,7 @@ export async function measureIdle(
       borders.map((key) => regionKey({ version: 'v2' }, 'raw', 0, key)),
     )
     const percent = async (pid: number) => {
-      // The splits, or the scans of the new subscriptions, leave some work behind.
+      // Let the background work of the splits, or of the incremental scans, finish.
       await pause(seconds * 250)
       const beforeMs = cpuMs(pid)
       await pause(seconds * 1000)
@@ -40,7 +40,7 @@ export async function measureIdle(
     const which = { case: 'changes-idle', unit: '% of a core', better: 'lower' } as const
     report.measure({ ...which, impl: 'subscribed', value: subscribed })
     report.measure({ ...which, impl: 'alone', value: alone })
-    report.note(`changes-idle: CPU time of a store with ${regionCount} regions that nobody writes to.`)
+    report.note(`changes-idle: CPU time of a store with ${regionCount} idle regions.`)
   } finally {
     await server.stop()
   }

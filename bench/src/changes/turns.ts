@@ -5,7 +5,7 @@ import { openWatchedStore, type Position, type WatchedStore, type WriteKind } fr
 import type { Written } from './writer.ts'
 
 export const valueBytes = 256
-/** Rows of one write, where the number of rows is what counts. */
+/** Rows per write in the throughput cases. */
 export const rowsPerWrite = 32
 export const callerCount = 32
 
@@ -15,7 +15,7 @@ export interface Turn {
   readonly directory: string
 }
 
-/** Follows the store while it is written to as fast as it goes, and then reads the same changes again. */
+/** Subscribes while the store is written to at full speed, then reads the same changes again as a catch-up. */
 export async function rowsPerSecond(server: ServerUnderTest, turn: Turn): Promise<{ live: number; catchUp: number }> {
   const store = await openWatchedStore(server.target, server.address)
   try {
@@ -37,7 +37,7 @@ export async function rowsPerSecond(server: ServerUnderTest, turn: Turn): Promis
   }
 }
 
-/** The writer's process takes a while to start, which is not the store's time. */
+/** Excludes the start-up time of the writer process. */
 function firstWriteAt(acknowledgedAtMs: readonly number[], startedAt: number): number {
   return Math.max(startedAt, Math.min(...acknowledgedAtMs.slice(0, callerCount)))
 }
@@ -77,7 +77,7 @@ export function countRows(store: WatchedStore, from: Position, onKey: (key: Uint
     if (seenCount >= wantedCount) finish()
   })
   return {
-    /** Resolves to the time at which so many rows had come. */
+    /** Resolves to the time at which `rowCount` rows had arrived. */
     async reached(rowCount: number): Promise<number> {
       wantedCount = rowCount
       if (seenCount < rowCount) {
@@ -85,7 +85,7 @@ export function countRows(store: WatchedStore, from: Position, onKey: (key: Uint
           finish = resolve
         })
       }
-      if (seenCount > rowCount) throw new Error(`${rowCount} rows were written, and ${seenCount} came`)
+      if (seenCount > rowCount) throw new Error(`${rowCount} rows were written, but ${seenCount} arrived`)
       return lastAt
     },
     live: following.live,

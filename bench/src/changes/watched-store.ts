@@ -9,16 +9,16 @@ export interface Pair {
   readonly value: Uint8Array
 }
 
-/** A place in the history of a store: a timestamp, or etcd's revision. */
+/** A position in a store's history: a timestamp, or etcd's revision. */
 export type Position = bigint
 
 export interface Following {
-  /** Resolves when the store has begun to tell what is written, and has nothing older to read any more. */
+  /** Resolves when the subscription is live and has no older changes left to scan. */
   readonly live: Promise<void>
   stop(): Promise<void>
 }
 
-/** A store that tells what is written to it. Both are called from Node, over the same gRPC client. */
+/** A store with a change feed. Both implementations are called from Node, over the same gRPC client. */
 export interface WatchedStore {
   /** Everything that is written from now on comes after this position. */
   position(): Promise<Position>
@@ -31,7 +31,7 @@ export interface WatchedStore {
 
 export type Target = 'stratakv' | 'etcd'
 
-/** How keys are written to StrataKV: by themselves, or by transactions. */
+/** How keys are written to StrataKV: as raw writes, or in transactions. */
 export type WriteKind = 'raw' | 'txn'
 
 export function openWatchedStore(target: Target, address: string, kind: WriteKind = 'raw'): Promise<WatchedStore> {
@@ -43,7 +43,7 @@ async function openStrata(address: string, kind: WriteKind): Promise<WatchedStor
   return {
     async position() {
       for await (const { checkpoint } of client.changes({ kind }).batches()) return checkpoint
-      throw new Error('changes end only with an error')
+      throw new Error('the change stream ended unexpectedly')
     },
     async write(pairs) {
       if (kind === 'raw') await client.raw.batchPut(pairs)

@@ -1,4 +1,4 @@
-// Writes to a store until its time is over, in a process of its own, and prints what it did as one JSON object.
+// A child process that writes to a store for a fixed duration and prints the results as one JSON object.
 import { parseArgs } from 'node:util'
 import { seededRandom, sleep, systemClock } from '@stratakv/core'
 import { openWatchedStore, type Pair, type Target, type WriteKind } from './watched-store.ts'
@@ -22,7 +22,7 @@ const { values } = parseArgs({
     'rows-per-write': { type: 'string' },
     'value-size': { type: 'string' },
     duration: { type: 'string' },
-    /** Writes a second that are offered, all callers together. 0: as many as the callers manage. */
+    /** Offered writes per second over all callers. 0: unthrottled. */
     rate: { type: 'string' },
     seed: { type: 'string' },
   },

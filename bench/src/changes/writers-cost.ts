@@ -7,13 +7,13 @@ import { openWatchedStore, type WriteKind } from './watched-store.ts'
 
 interface Sample {
   readonly writesPerSecond: number
-  /** CPU time of the store. The consumer's own is not in it. */
+  /** CPU time of the store, excluding the consumer's. */
   readonly cpuMicrosPerWrite: number
 }
 
 /**
- * Writes of one row, with a subscriber that reads all changes and without one. The CPU time of the store says what a subscriber costs. The writes
- * a second say less: the consumer takes its CPU time from the same cores.
+ * Measures single-row writes with and without a subscriber. The store's CPU time shows the subscriber's cost.
+ * Throughput is less meaningful, because the consumer shares the same cores.
  */
 export async function measureWriters(server: SingleServer, turns: readonly Turn[], report: Report): Promise<void> {
   for (const kind of ['raw', 'txn'] as const) {

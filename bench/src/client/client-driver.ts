@@ -1,5 +1,6 @@
-// Drives a cluster through @stratakv/client, as go-kv does through client-go: the same operations, keys and figures, one JSON object at
-// the end. Without --address the node is opened in this process, from --data-dir, and called without sockets.
+// Drives a cluster through @stratakv/client, as go-kv does through client-go: the same operations, keys and metrics,
+// one JSON object at the end. Without --address the node is opened in this process, from --data-dir, and called
+// without sockets.
 import { parseArgs } from 'node:util'
 import type { TikvClient } from '@stratakv/client'
 import { connect } from '@stratakv/client/grpc'
@@ -27,7 +28,7 @@ const operation = values.operation as Operation
 const clock = systemClock()
 const batches = { count: 0, sum: 0 }
 
-/** Only the sizes of BatchCommands messages are looked at. */
+/** Records only the sizes of BatchCommands messages. */
 function batchTelemetry(): Telemetry {
   const none = noTelemetry()
   return {
@@ -53,11 +54,11 @@ async function open(): Promise<Client> {
   return StorageNode.open({ dataDir: values['data-dir']! })
 }
 
-/** What one caller does once. Throws for a miss, and for a value of the wrong length. */
+/** Returns one caller's operation. It throws on a miss, or on a value of the wrong length. */
 function operationOf(client: Client): (index: number, value: Uint8Array) => Promise<void> {
   const { raw } = client
   const checkSize = (found: Uint8Array | undefined) => {
-    if (found?.length !== valueBytes) throw new Error(`a value of ${found?.length} bytes, ${valueBytes} were stored`)
+    if (found?.length !== valueBytes) throw new Error(`read a value of ${found?.length} bytes, expected ${valueBytes}`)
   }
   switch (operation) {
     case 'load':
@@ -81,7 +82,7 @@ function operationOf(client: Client): (index: number, value: Uint8Array) => Prom
   }
 }
 
-/** Keeps `callerCount` operations in flight until the time is over, or a load has written every record. */
+/** Keeps `callerCount` operations in flight until the duration has elapsed, or a load has written every record. */
 async function drive(run: (index: number, value: Uint8Array) => Promise<void>, durationMs: number) {
   const isLoad = operation === 'load' || operation === 'txn-load'
   const startedAt = clock.now()

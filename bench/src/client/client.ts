@@ -27,7 +27,7 @@ const cases: readonly Case[] = [
   { name: 'txn-2keys', operation: 'txn-two', load: 'txn-load' },
 ]
 
-/** The three ways to one and the same node. */
+/** The three ways to access the same node. */
 type Side = 'in-process' | 'grpc' | 'client-go'
 
 /** Clients: ours in the node's process, ours over gRPC, and Go's on the same server. */
@@ -61,26 +61,28 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
     durationMs,
     warmupMs,
     engine: 'level',
-    durability: 'every write synced before it is answered',
+    durability: 'every write synced before it is acknowledged',
   })
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-client-'))
   try {
     const hasGo = await hasProgram('go', 'version')
-    if (!hasGo) report.note('No peer: client-go needs `go`, which is not on this machine.')
+    if (!hasGo) report.note('No baseline: client-go needs `go`, which is not on this machine.')
     const goDriver = hasGo ? await buildDriver(directory) : undefined
     for (const each of cases) {
       await compare(each, { report, directory, goDriver, seed, roundCount, durationMs, warmupMs, recordCount })
     }
     report.note(
-      'ops/cpu-s: operations a second of CPU time of the client process (for in-process: of node and client together).',
+      'ops/cpu-s: operations per second of CPU time of the client process (for in-process: of node and client together).',
     )
-    report.note('Client and server share the cores of this machine, on all sides alike.')
+    report.note('Client and server share the cores of this machine in all configurations.')
   } finally {
     rmSync(directory, { recursive: true, force: true })
   }
 }
 
-/** Fresh data for each case; the sides take turns in each round, so that a drift of the machine meets all. */
+/**
+ * Uses fresh data for each case. The clients alternate within each round, so that machine drift affects all of them.
+ */
 async function compare(each: Case, setting: Setting): Promise<void> {
   const { report, goDriver, seed, roundCount } = setting
   const directory = join(setting.directory, each.name)

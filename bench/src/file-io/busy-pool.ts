@@ -1,9 +1,9 @@
 import { promisify } from 'node:util'
 import { deflate } from 'node:zlib'
 
-/** Work on libuv's threads that goes on until it is told to end. */
+/** Background work that keeps the libuv thread pool busy until it is stopped. */
 export interface BusyPool {
-  /** Resolves when the last piece of work is over. */
+  /** Resolves when the last job has finished. */
   end(): Promise<void>
 }
 

@@ -8,14 +8,17 @@ import { seededRandom } from '@stratakv/testkit'
 import type { Bench, BenchContext } from '../bench.ts'
 import { type BusyPool, keepPoolBusy } from './busy-pool.ts'
 
-/** Written over again and again, as a log does that recycles its files: its blocks are there, so a sync need not write metadata. */
+/**
+ * The file is overwritten repeatedly, like a recycled log file: its blocks are allocated, so a sync need not write
+ * metadata.
+ */
 const fileBytes = 32 * 1024 * 1024
 const sizes = [
   ['4KiB', 4 * 1024],
   ['64KiB', 64 * 1024],
 ] as const
 const surroundings = ['alone', 'beside-zlib'] as const
-/** Deflates at once: as many as libuv has threads. */
+/** Concurrent deflates: one per libuv thread. */
 const deflateCount = 4
 
 /** One backend with its open file. */
@@ -26,16 +29,16 @@ interface Side {
   end(): Promise<void>
 }
 
-/** What the turns of one side gave. */
+/** The samples of all trials of one backend. */
 interface Samples {
   readonly latenciesMs: number[]
-  /** Of each turn. */
+  /** One value per trial. */
   readonly mibPerSecond: number[]
 }
 
 export const fileIoBench: Bench = {
   name: 'file-io',
-  summary: 'a write and its fdatasync: Rust by its own threads, O_DIRECT and io_uring, against node:fs',
+  summary: 'write plus fdatasync: Rust thread pool, O_DIRECT and io_uring, against node:fs',
   run,
 }
 
@@ -48,7 +51,7 @@ async function run({ quick, report, seed }: BenchContext): Promise<void> {
     roundCount,
     turnMs,
     writers: 1,
-    file: 'written whole and synced before, then over again in order',
+    file: 'fully written and synced first, then overwritten sequentially',
     durability: 'writeAt(..., "data") on every side: the write, then fdatasync',
     besideZlib: `${deflateCount} deflates of 1 MiB kept running on libuv's threads`,
   })
@@ -61,7 +64,7 @@ async function run({ quick, report, seed }: BenchContext): Promise<void> {
         sides.push(await openNative(backend, directory))
       } catch (error) {
         if (!(error instanceof NativeUnavailableError)) throw error
-        report.note(`Left out: ${error.message}`)
+        report.note(`Skipped: ${error.message}`)
       }
     }
     const fs = createNodeFileSystem()
@@ -74,12 +77,12 @@ async function run({ quick, report, seed }: BenchContext): Promise<void> {
     }
     for (const { impl, fs: used } of sides) {
       const fallback = 'fallback' in used ? used.fallback : undefined
-      if (typeof fallback === 'string') report.note(`${impl} is not what it says: ${fallback}`)
+      if (typeof fallback === 'string') report.note(`${impl} used a fallback: ${fallback}`)
     }
     report.note(
       'native: pwritev and fdatasync on its own threads. node: the same two calls as two jobs of libuv’s threads.',
     )
-    report.note('p50 and p99 over the writes of all turns, MiB/s the median of the turns.')
+    report.note('p50 and p99 are over the writes of all trials; MiB/s is the median of the trials.')
   } finally {
     for (const side of sides) {
       await side.file.close()
@@ -110,14 +113,14 @@ interface Circumstances {
   readonly random: Random
 }
 
-/** One turn a side and round, in an order drawn anew, so that a drift of the machine or of its disk meets all of them. */
+/** Runs one trial per backend and round, in random order, so that machine or disk drift affects all of them. */
 async function measure(sides: readonly Side[], circumstances: Circumstances): Promise<Map<string, Samples>> {
   const { surrounding, sizeBytes, roundCount, turnMs, random } = circumstances
   const samples = new Map(sides.map(({ impl }) => [impl, { latenciesMs: [], mibPerSecond: [] } as Samples]))
   const data = Uint8Array.from({ length: sizeBytes }, () => below(random, 256))
   const busy: BusyPool | undefined = surrounding === 'beside-zlib' ? keepPoolBusy(deflateCount) : undefined
   try {
-    // A turn that counts for nothing: compiled code, warm threads.
+    // Warm up the JIT and the threads with an unmeasured trial.
     for (const side of sides) await turn(side, data, turnMs / 4)
     for (let round = 0; round < roundCount; round++) {
       for (const side of shuffled(sides, random)) {
@@ -134,7 +137,7 @@ async function measure(sides: readonly Side[], circumstances: Circumstances): Pr
   return samples
 }
 
-/** Writes one after another for that long. @returns how long each took */
+/** Writes sequentially for the given time. @returns the latency of each write */
 async function turn({ file }: Side, data: Uint8Array, turnMs: number): Promise<number[]> {
   const latenciesMs: number[] = []
   const end = process.hrtime.bigint() + BigInt(Math.round(turnMs * 1e6))
@@ -156,7 +159,7 @@ interface Reported {
   readonly samples: ReadonlyMap<string, Samples>
 }
 
-/** Ours is `native`; without it there is nothing to compare, and node stands alone. */
+/** Reports ratios relative to `native`. Without it, only the results of `node` are reported. */
 function reportCase({ report, name, sides, samples }: Reported): void {
   const figures = [
     { figure: 'p50', unit: 'ms', better: 'lower', of: ({ latenciesMs }: Samples) => quantile(latenciesMs, 0.5) },

@@ -9,14 +9,14 @@ import { putAndGetTikv } from '../start/first-request.ts'
 /** What a newcomer and a developer wait for. */
 export const firstMinuteBench: Bench = {
   name: 'first-minute',
-  summary: 'from a fresh clone: install, first answer, tests, build; with --against COMMIT beside another commit',
+  summary: 'from a fresh clone: install, first response, tests, build; with --against COMMIT beside another commit',
   comparesBuilds: true,
   run,
 }
 
 const cases = {
   install: '`npm ci`, with the packages in npm’s cache',
-  'start-to-answer': '`npm start` with nothing built, until a put and a get are answered',
+  'start-to-answer': '`npm start` with nothing built, until a put and a get succeed',
   'start-again': 'the same, when nothing has changed',
   test: '`npm test` on the clone',
   'test-again': 'the same after a change of one file; of this commit alone',
@@ -24,7 +24,7 @@ const cases = {
 } as const
 type Case = keyof typeof cases
 
-/** Much depends on it, and it depends on much. */
+/** A file with many dependents and many dependencies. */
 const changedFile = 'packages/raftstore/src/peer/lease.ts'
 /** The oldest commits build for minutes before they start. */
 const maxStartMs = 600_000
@@ -46,7 +46,7 @@ async function run({ report, quick, against }: BenchContext): Promise<void> {
     })
   }
   for (let round = 0; round < rounds; round++) {
-    // In turns, so that a busy neighbour meets all of them.
+    // Alternate the order, so that a noisy neighbor affects all commits.
     for (const commit of round % 2 === 0 ? commits : commits.toReversed()) {
       await measure(
         await Clone.of(commit),
@@ -70,7 +70,7 @@ async function run({ report, quick, against }: BenchContext): Promise<void> {
   for (const [name, says] of Object.entries(cases)) report.note(`${name}: ${says}.`)
 }
 
-/** @param extent how far to go: what comes later takes longer */
+/** @param extent the last step to run; later steps take longer */
 async function measure(
   clone: Clone,
   seconds: Record<Case, number[]>,
@@ -100,7 +100,7 @@ async function measure(
   await time('build-all', () => clone.npm('run', 'build', '--', '--force'))
 }
 
-/** @returns what stops the node */
+/** @returns a function that stops the node */
 async function startAndAsk(clone: Clone): Promise<() => Promise<void>> {
   const anyPort = '127.0.0.1:0'
   const flags = [

@@ -23,10 +23,10 @@ interface Row {
 }
 
 const rows: readonly Row[] = [
-  { title: 'Writes in a second', series: 'written' },
-  { title: 'p99 of the writes of a second, ms', series: 'p99Ms', isLogarithmic: true },
-  { title: 'Files at level 0 of the fullest store', series: 'level0Files' },
-  { title: 'Refused writes in a second', series: 'refused' },
+  { title: 'Writes per second', series: 'written' },
+  { title: 'p99 write latency per second, ms', series: 'p99Ms', isLogarithmic: true },
+  { title: 'Level-0 files (maximum over stores)', series: 'level0Files' },
+  { title: 'Rejected writes per second', series: 'refused' },
 ]
 
 const style = `
@@ -48,7 +48,10 @@ const style = `
     }
   `
 
-/** Draws a column for each side and a row for each figure, by second. All panels of a row have the same scale. Returns an SVG image. */
+/**
+ * Draws a column for each side and a row for each metric, by second. All panels of a row have the same scale. Returns
+ * an SVG image.
+ */
 export function drawChart(title: string, sides: readonly ChartedSide[]): string {
   const width = margin.left + sides.length * (panel.width + gap.x) - gap.x + margin.right
   const height = margin.top + rows.length * (panel.height + gap.y) - gap.y + margin.bottom
@@ -76,7 +79,7 @@ function drawRow({ title, series, isLogarithmic }: Row, sides: readonly ChartedS
   const panels = sides.map((side, at) => {
     const values = side[series]
     const x = scaleLinear([0, values.length], [0, panel.width])
-    // A second in which all writes were refused has no p99.
+    // A second in which all writes were rejected has no p99.
     const isDrawn = (value: number) => !isLogarithmic || value > 0
     const height = (value: number) => y(isLogarithmic ? Math.max(1, value) : value)
     const curve = line<number>()

@@ -22,7 +22,7 @@ const sides = [
 
 type SideName = (typeof sides)[number]['impl']
 
-/** What is offered, as a multiple of what compaction sustains. */
+/** Offered load, as a multiple of what compaction sustains. */
 const loads = [
   { name: '1.5x', factor: 1.5 },
   { name: '2x', factor: 2 },
@@ -31,8 +31,9 @@ const loads = [
 const storeCountDefault = 3
 
 /**
- * A small and slow disk, for which stores choose memtables of 4 MiB. The engine's brake depends on the number of memtables and not on their
- * size, so it stops writers for as long as with memtables of 32 MiB and 12 MiB a second. But nine stores at once leave some CPU time unused.
+ * A small, slow disk, for which stores choose 4 MiB memtables. Write stalls depend on the number of memtables, not
+ * their size, so they last as long as with 32 MiB memtables at 12 MiB/s. But nine concurrent stores still leave some
+ * CPU idle.
  */
 const diskBytes = MiB(256)
 const tableBytesPerSecond = MiB(1.5)
@@ -42,7 +43,7 @@ const valueBytes = KiB(16)
 /** 64 MiB of values, so that the tree has three levels. */
 const recordCount = 4096
 
-/** LevelDB begins to merge level 0 at this number of files. */
+/** Number of level-0 files that triggers a compaction in LevelDB. */
 const mergedFileCount = 4
 /** A store that still writes to the engine fills a memtable more often than this. */
 const quietMs = 15_000
@@ -85,7 +86,7 @@ const figures: readonly Figure[] = [
 /** Measures what clients see when they write more than compaction can keep up with. */
 export const flowControlBench: Bench = {
   name: 'flow-control',
-  summary: 'More writes than compaction sustains: flow control against the brake of the engine, three replicas each',
+  summary: 'More writes than compaction sustains: flow control against the write stalls of the engine, three replicas each',
   isDivisible: true,
   run,
 }
@@ -110,7 +111,7 @@ async function run(context: BenchContext): Promise<void> {
     warmupSeconds: times.warmup,
     seconds: times.load,
     sides: chosenSides.map(({ impl }) => impl),
-    durability: 'a write is synced by a majority before it is answered',
+    durability: 'a write is synced by a majority before it is acknowledged',
   })
   if (!(await hasProgram('go', 'version'))) {
     report.note('Skipped: the driver is a Go program, and there is no `go` on this machine.')
@@ -121,7 +122,7 @@ async function run(context: BenchContext): Promise<void> {
   try {
     const slowDisk = await buildSlowDisk(directory)
     if (slowDisk === undefined) {
-      report.note('Skipped: it takes a C compiler on Linux to slow down a disk.')
+      report.note('Skipped: throttling the disk needs Linux and a C compiler.')
       return
     }
     const drive = await buildTimelineDriver(directory)
@@ -130,7 +131,7 @@ async function run(context: BenchContext): Promise<void> {
       mkdirSync(place)
       const cluster = await startStrataCluster(place, storeCount, {
         storeEnv: slowDisk.limitTables(tableBytesPerSecond, diskBytes),
-        // Without the balance of leaders, each change of a leader is an election.
+        // With leader balancing off, every leader change is an election.
         config: `[schedule]\nleader-schedule-limit = 0\n[storage.flow-control]\n${config}\n`,
       })
       running.push({ impl, cluster })
@@ -142,7 +143,7 @@ async function run(context: BenchContext): Promise<void> {
       warmupSeconds: times.fill,
       seconds: times.sustained,
     })
-    report.note(`Compaction sustains ${sustained.toFixed(0)} writes a second.`)
+    report.note(`Compaction sustains ${sustained.toFixed(0)} writes per second.`)
     for (const { name, factor } of chosenLoads) {
       if (!quick) await Promise.all(running.map(({ cluster }) => awaitRest(cluster)))
       const load = { ...common, warmupSeconds: times.warmup, seconds: times.load }
@@ -155,21 +156,21 @@ async function run(context: BenchContext): Promise<void> {
       if (!quick && running.length === sides.length) writeFileSync(chartFile, chartOf(name, results))
     }
     report.note(
-      'All sides run at the same time, each with a cluster of its own. Latencies count from when a write was due.',
+      'All sides run at the same time, each with a cluster of its own. Latencies count from the scheduled start of a write.',
     )
     report.note('qps-swing: standard deviation of the writes of each second, divided by their mean.')
   } finally {
-    // To end in order, a store would write all that it has answered to the slow disk.
+    // A graceful shutdown would flush all acknowledged writes to the slow disk.
     for (const { cluster } of running) await cluster.stop('SIGKILL')
     rmSync(directory, { recursive: true, force: true })
   }
 }
 
-/** Fills the trees of all sides, and returns the writes a second that the engine's own brake lets through. */
+/** Fills the LSM trees of all sides, and returns the write rate that the engine's own write stalls allow. */
 async function measureSustained(running: readonly Side[], drive: DriveTimeline, load: TimelineLoad): Promise<number> {
   const timelines = await Promise.all(running.map(({ cluster }) => drive(cluster.address, load)))
   const braked = running.findIndex(({ impl }) => impl === 'off')
-  // A short run may see none at all, and a load of 0 writes a second would mean as many as possible.
+  // A short run may complete no writes, and a rate of 0 would mean unthrottled.
   return Math.max(1, writesPerSecond(timelines[Math.max(0, braked)]!))
 }
 
@@ -217,7 +218,7 @@ function tell({ report, quick }: BenchContext, load: string, results: readonly S
     const count = seconds.filter(({ written }) => written === 0).length
     report.note(`${load}: ${impl} has ${count} of ${seconds.length} seconds without a write.`)
     if (impl === 'off' && count === 0 && !quick)
-      report.note(`${load} does not count: the engine's own brake never stopped all writes for a second.`)
+      report.note(`${load} does not count: the engine's write stalls never stopped all writes for a second.`)
   }
 }
 
@@ -244,7 +245,7 @@ function qpsSwing({ seconds, written }: Timeline): number {
   return mean === 0 ? 0 : Math.sqrt(variance) / mean
 }
 
-/** Begins to watch this machine's cores. The returned function tells how busy they have been since then, from 0 to 1. */
+/** Starts measuring CPU utilization. The returned function reports it since then, from 0 to 1. */
 function busyShareOfCores(): () => number {
   const read = () => {
     const times = cpus().map((core) => core.times)

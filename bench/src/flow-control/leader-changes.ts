@@ -7,8 +7,8 @@ interface RegionsJson {
 }
 
 /**
- * Counts how often a region gets another leader, as the placement driver sees it, until `until` settles. The balance of leaders must be off:
- * then each change is an election.
+ * Counts leader changes as seen by PD, until `until` settles. Leader balancing must be off, so that each change is an
+ * election.
  */
 export async function countLeaderChanges(pdAddress: string, until: Promise<unknown>): Promise<number> {
   const clock = systemClock()

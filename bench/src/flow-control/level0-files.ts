@@ -1,4 +1,4 @@
-/** The number of files at level 0, from a moment on. */
+/** The number of level-0 files, starting at a point in time. */
 export interface Level0Count {
   /** Milliseconds since 1970. */
   readonly at: number
@@ -10,9 +10,9 @@ const flushPattern = /^Level-0 table #\d+: [1-9]\d* bytes OK/
 const compactionPattern = /^compacted to: files\[ (\d+) /
 
 /**
- * Reads from LevelDB's own log (the file `LOG`) how many files were at level 0, and when. LevelDB logs the number after each compaction, and
- * each memtable that it writes to a table. Before the first compaction the number can be too high, because LevelDB puts such a table at a
- * deeper level if it overlaps no other.
+ * Reads the level-0 file count over time from LevelDB's info log (`LOG`), which records the count after each
+ * compaction, and each memtable flush. Before the first compaction the count can be too high, because LevelDB places a
+ * flushed file at a deeper level if it overlaps no other.
  */
 export function level0Counts(log: string): Level0Count[] {
   const counts: Level0Count[] = []

@@ -3,9 +3,9 @@ import { runProgram } from '../kv/process.ts'
 
 /** One run of the driver. */
 export interface TimelineLoad {
-  /** Writes a second, whether or not earlier ones are answered. 0: as many as 32 callers manage. */
+  /** Writes per second (open loop). 0: a closed loop of 32 callers. */
   readonly writesPerSecond: number
-  /** The load runs this long before anything is counted. */
+  /** Warm-up time before measuring. */
   readonly warmupSeconds: number
   readonly seconds: number
   readonly recordCount: number
@@ -16,20 +16,20 @@ export interface TimelineLoad {
 export interface TimelineSecond {
   /** Writes that succeeded in this second. */
   readonly written: number
-  /** Writes that were refused in this second, because the store was busy. */
+  /** Writes that were rejected in this second, because the store was busy. */
   readonly refused: number
-  /** Latency of the writes that were due in this second. 0 if all of them were refused. */
+  /** Latency of the writes that were due in this second. 0 if all of them were rejected. */
   readonly p99Ms: number
 }
 
-/** What the driver saw. Latencies count from when a write should have begun; refused writes have none. */
+/** The driver's results. Latencies count from a write's scheduled start; rejected writes have none. */
 export interface Timeline {
   /** When the first second begins, in milliseconds since 1970. */
   readonly beganAt: number
   readonly seconds: readonly TimelineSecond[]
   readonly written: number
   readonly refused: number
-  /** Writes without an answer for a minute. */
+  /** Writes that timed out after a minute. */
   readonly failed: number
   readonly p99Ms: number
   readonly p999Ms: number
@@ -40,10 +40,10 @@ export interface Timeline {
   readonly failedReads: number
 }
 
-/** Loads the cluster of the placement driver at `address`. */
+/** Runs a load against the cluster whose PD is at `address`. */
 export type DriveTimeline = (address: string, load: TimelineLoad) => Promise<Timeline>
 
-/** @param directory where the program runs */
+/** @param directory the driver's working directory */
 export async function buildTimelineDriver(directory: string): Promise<DriveTimeline> {
   const program = await buildGoProgram('./timeline')
   return async (address, { writesPerSecond, warmupSeconds, seconds, recordCount, valueBytes, seed }) => {

@@ -11,11 +11,11 @@ import type { Bench, BenchContext } from '../bench.ts'
 import { newPlacementDriver } from '../placement-driver.ts'
 import { type IdleStore, newNetwork, openIdleStore } from './idle-store.ts'
 
-/** Regions that nobody asks anything cost ticks, and memory. */
+/** The CPU and memory cost of idle regions. */
 export const idleRegionsBench: Bench = {
   name: 'idle-regions',
   summary:
-    '10,000 regions that nobody asks anything: CPU, memory and the time to open a store; with one replica and with three',
+    '10,000 idle regions: CPU, memory and the time to open a store; with one replica and with three',
   isDivisible: true,
   run,
 }
@@ -46,9 +46,9 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
     }
   }
   report.note(
-    'CPU and the time to open are of one store, of which there are as many in the process as there are replicas.',
+    'CPU and open time are per store. The process runs one store per replica.',
   )
-  report.note('Memory is heap and external together, after a collection, against before the stores were opened.')
+  report.note('Memory is the growth of heap plus external memory from opening the stores, measured after a GC.')
 }
 
 interface IdleCase {
@@ -91,7 +91,7 @@ async function measure({ directory, replicaCount, regionCount, idleSeconds, tick
   return { cpuPercent, bytesPerReplica: bytes / replicaCount / regionCount, openedMs }
 }
 
-/** The first region gets its replicas, and then its parts. */
+/** Adds replicas to the first region, then splits it. */
 async function makeRegions([first, ...others]: readonly IdleStore[], regionCount: number): Promise<void> {
   const store = first!.store
   const peer = [...store.replicas.values()][0]!
@@ -111,7 +111,7 @@ async function makeRegions([first, ...others]: readonly IdleStore[], regionCount
   await peer.propose({ epoch: peer.region.epoch, body: { type: 'split', parts, rightDerive: false } })
 }
 
-/** All regions are led, and nothing is left to do. */
+/** Waits until all regions have a leader and all replicas are idle. */
 async function settle(stores: readonly IdleStore[], regionCount: number): Promise<void> {
   const leaders = () => stores.reduce((sum, { store }) => sum + leaderCount(store), 0)
   await until(() => leaders() === regionCount)

@@ -16,7 +16,7 @@ import { completeConfig, raftStoreOptions } from '@stratakv/server'
 import { createTwinChecksum } from '@stratakv/wasm'
 import { storeAt } from '../placement-driver.ts'
 
-/** A store on disk, with all that a node would give it, and nobody who asks it anything. */
+/** An on-disk store, set up as in a node, that receives no requests. */
 export interface IdleStore {
   readonly store: RaftStore
   readonly openedMs: number

@@ -11,7 +11,7 @@ interface CpuProfile {
   readonly timeDeltas: readonly number[]
 }
 
-/** The `count` functions in which the profiled process spent most of its own time, idle time left out. */
+/** The `count` functions with the highest self time, excluding idle time. */
 export function topOfProfile(directory: string, count: number): readonly string[] {
   const files = readdirSync(directory)
     .filter((name) => name.endsWith('.cpuprofile'))

@@ -19,9 +19,9 @@ export interface Drive {
   /** Each keeps one operation in flight. */
   readonly callerCount: number
   readonly durationMs: number
-  /** Driven so long before anything is counted; absent: not. */
+  /** Warm-up time before measuring. Default: none. */
   readonly warmupMs?: number
-  /** Operations a second that are offered; latencies then count from when each should have started. Absent: as many as the callers manage. */
+  /** Offered operations per second; latencies then count from the scheduled start. Default: unthrottled. */
   readonly ratePerSecond?: number
   readonly recordCount: number
   readonly valueBytes: number
@@ -40,7 +40,7 @@ export interface DriveResult {
   /** For `txn-lock`: the time from the request for a lock until the transaction has the lock. */
   readonly lockP50Ms?: number
   readonly lockP99Ms?: number
-  /** What the driver's process used, on all its threads. */
+  /** CPU time of all threads of the driver process. */
   readonly cpuSeconds: number
 }
 
@@ -48,7 +48,7 @@ export interface Driver {
   drive(server: ServerUnderTest, drive: Drive): Promise<DriveResult>
 }
 
-/** @param directory where the driver runs */
+/** @param directory the driver's working directory */
 export async function buildDriver(directory: string): Promise<Driver> {
   const program = await buildGoProgram('.')
   return {

@@ -3,10 +3,10 @@ import { fileURLToPath } from 'node:url'
 import { runProgram } from './process.ts'
 
 const moduleDirectory = fileURLToPath(new URL('../../go-kv', import.meta.url))
-/** Programs stay here, because Go links one again only when its sources have changed. */
+/** Binaries are kept here, because Go relinks one only when its sources have changed. */
 const programDirectory = fileURLToPath(new URL('../../.bin', import.meta.url))
 
-/** Builds a command of the module `go-kv`, for example `./phases`. @returns the path of the program */
+/** Builds a command of the module `go-kv`, for example `./phases`. @returns the path of the binary */
 export async function buildGoProgram(command: '.' | './phases' | './timeline'): Promise<string> {
   const program = join(programDirectory, command === '.' ? 'go-kv' : command.slice('./'.length))
   await runProgram('go', ['build', '-o', program, command], moduleDirectory)

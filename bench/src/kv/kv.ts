@@ -18,7 +18,7 @@ interface Workload {
   readonly name: 'raw-get' | 'raw-put' | 'txn-rmw'
   /** Prepares the records. */
   readonly load: Operation
-  /** What etcd is asked for the same. */
+  /** The equivalent etcd operation. */
   readonly peerOperation: string
 }
 
@@ -47,14 +47,14 @@ async function run(context: BenchContext): Promise<void> {
     callers: callerCounts,
     roundCount,
     durationMs,
-    durability: 'every write synced before it is answered, on both sides',
+    durability: 'every write synced before it is acknowledged, on both sides',
   })
   if (!(await hasProgram('go', 'version'))) {
     report.note('Skipped: the driver is a Go program, and there is no `go` on this machine.')
     return
   }
   const hasPeer = await hasProgram('etcd', '--version')
-  if (!hasPeer) report.note('No peer: install etcd (Debian: etcd-server) to compare.')
+  if (!hasPeer) report.note('No baseline: install etcd (Debian: etcd-server) to compare.')
   using clone = against === undefined ? undefined : await Clone.built(against)
   const build = clone && { commit: against!, command: clone.command }
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-kv-'))
@@ -63,7 +63,7 @@ async function run(context: BenchContext): Promise<void> {
     for (const workload of workloads) {
       await compare({ workload, directory, driver, report, seed, build, hasPeer, roundCount, durationMs, recordCount })
     }
-    report.note('Driver and server share the cores of this machine, on both sides alike.')
+    report.note('Driver and server share the cores of this machine in all configurations.')
   } finally {
     rmSync(directory, { recursive: true, force: true })
   }
@@ -75,7 +75,7 @@ interface Comparison {
   readonly driver: Driver
   readonly report: Report
   readonly seed: number
-  /** Driven too. */
+  /** Another build to compare with. */
   readonly build: OtherBuild | undefined
   readonly hasPeer: boolean
   readonly roundCount: number
@@ -83,7 +83,9 @@ interface Comparison {
   readonly recordCount: number
 }
 
-/** Fresh servers for each workload, on the same disk, in turns, so that a drift of the machine meets all. */
+/**
+ * Uses fresh servers on the same disk for each workload, and alternates between them so that machine drift affects all.
+ */
 async function compare(comparison: Comparison): Promise<void> {
   const { workload, driver, report, seed, roundCount, durationMs, recordCount } = comparison
   const directory = join(comparison.directory, workload.name)
@@ -115,7 +117,7 @@ async function compare(comparison: Comparison): Promise<void> {
     for (const server of servers) await server.stop()
   }
   if (profileDirectory !== undefined) {
-    report.note(`CPU profile of the node under ${workload.name}, own time, idle left out:`)
+    report.note(`CPU profile of the node under ${workload.name}, self time, excluding idle:`)
     for (const line of topOfProfile(profileDirectory, 10)) report.note(line)
   }
 }

@@ -5,7 +5,7 @@ export interface ServerProcess {
   /** What it printed on standard output up to being ready. */
   readonly output: string
   readonly pid: number
-  /** Sends the signal, SIGTERM by default, and resolves when the server has ended. */
+  /** Sends the signal, SIGTERM by default, and resolves when the server has exited. */
   stop(signal?: 'SIGTERM' | 'SIGKILL'): Promise<void>
 }
 
@@ -13,9 +13,9 @@ export interface ServerStart {
   readonly command: string
   readonly args: readonly string[]
   readonly cwd: string
-  /** Looked for in standard output and standard error. */
+  /** The readiness marker to wait for in stdout and stderr. */
   readonly readyText: string
-  /** A server that is not ready by then will not be. Default: 30 seconds. */
+  /** Start-up timeout. Default: 30 seconds. */
   readonly maxReadyMs?: number
   /** For npm, which runs the server in a process of its own: both are stopped. */
   readonly isGroup?: boolean
@@ -23,7 +23,7 @@ export interface ServerStart {
   readonly env?: Readonly<Record<string, string>>
 }
 
-/** Starts a server and resolves when it says that it is ready. It is stopped by its process id, never by name. */
+/** Starts a server and resolves when it reports that it is ready. It is stopped by its process id, never by name. */
 export async function startServer(start: ServerStart): Promise<ServerProcess> {
   const { command, args, cwd, isGroup = false, env = {} } = start
   const child = spawn(command, args, {
@@ -60,7 +60,7 @@ function readyOutput(child: ChildProcess, start: ServerStart): Promise<string> {
       clearTimeout(timer)
       for (const stream of [child.stdout!, child.stderr!]) {
         stream.off('data', onData)
-        // What comes later is read and dropped: a full pipe would stop the server.
+        // Discard later output: a full pipe would block the server.
         stream.resume()
       }
       finish()
@@ -69,12 +69,12 @@ function readyOutput(child: ChildProcess, start: ServerStart): Promise<string> {
     child.stderr!.on('data', onData)
     child.once('error', (error) => settle(() => reject(error)))
     child.once('exit', (code) =>
-      settle(() => reject(new Error(`${start.command} ended with ${code} before it was ready:\n${output}`))),
+      settle(() => reject(new Error(`${start.command} exited with ${code} before it was ready:\n${output}`))),
     )
   })
 }
 
-/** Runs a program to its end and resolves with its standard output. `env`: added to ours. */
+/** Runs a command to completion and resolves to its standard output. `env` is added to our environment. */
 export function runProgram(
   command: string,
   args: readonly string[],
@@ -94,7 +94,7 @@ export function runProgram(
     child.once('error', reject)
     child.once('close', (code) => {
       if (code === 0) resolve(output)
-      else reject(new Error(`${command} ${args.join(' ')} ended with ${code}:\n${errors}`))
+      else reject(new Error(`${command} ${args.join(' ')} exited with ${code}:\n${errors}`))
     })
   })
 }

@@ -3,14 +3,14 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type ServerProcess, startServer } from './process.ts'
 
-/** A server under load: where the driver finds it, and how to end it. */
+/** A server under load: its address, and how to stop it. */
 export interface ServerUnderTest extends Pick<ServerProcess, 'stop'> {
   readonly target: 'stratakv' | 'etcd'
-  /** How the report calls this one: its target, or the commit that it is built from. */
+  /** Its name in the report: its target, or the commit that it was built from. */
   readonly impl: string
   /** What the driver connects to. */
   readonly address: string
-  /** `storage.api-version`, which clients must know; absent: 1. */
+  /** `storage.api-version`, which clients must know; default: 1. */
   readonly apiVersion?: 2
 }
 
@@ -29,15 +29,15 @@ export interface OtherBuild {
 }
 
 export interface StrataOptions {
-  /** Where a CPU profile goes at the end. */
+  /** Directory in which a CPU profile is written on exit. */
   readonly profileDirectory?: string | undefined
-  /** Absent: the command of this commit. */
+  /** Default: the build of this commit. */
   readonly build?: OtherBuild | undefined
-  /** A file of TOML. */
+  /** Path of a TOML config file. */
   readonly configPath?: string
 }
 
-/** A node on free loopback ports, with its data below `folder`. */
+/** Starts a node on free loopback ports, with its data under `directory`. */
 export async function startStrata(
   directory: string,
   { profileDirectory, build, configPath }: StrataOptions = {},
@@ -62,7 +62,10 @@ export async function startStrata(
   return { target: 'stratakv', impl, address, pid: server.pid, stop: server.stop }
 }
 
-/** etcd with its defaults: every write synced before it is answered. Its port cannot be 0, so a free one is looked up first. */
+/**
+ * Starts etcd with its defaults, which sync every write before acknowledging it. Its port cannot be 0, so a free one is
+ * looked up first.
+ */
 export async function startEtcd(directory: string): Promise<SingleServer> {
   const [client, peer] = [await freeAddress(), await freeAddress()]
   const server = await startServer({

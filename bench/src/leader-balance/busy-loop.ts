@@ -7,8 +7,9 @@ export interface BusyLoop {
 }
 
 /**
- * The event loop of a placement driver for which looking at the cluster takes `passMs` of simulated time. The scheduler counts each look in
- * PD's metric `pd_scheduler_event_count`. From then on the loop is busy: whatever happens meanwhile is handled when the time has passed.
+ * Simulates the event loop of a PD whose scheduling pass takes `passMs` of simulated time. The scheduler counts each
+ * pass in the metric `pd_scheduler_event_count`. The loop is then busy, and events are delayed until that time has
+ * passed.
  */
 export function busyLoop(time: SimulatedClock, passMs: number): BusyLoop {
   let busyUntil = 0

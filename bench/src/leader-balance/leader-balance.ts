@@ -2,10 +2,10 @@ import type { PlacementConfig } from '@stratakv/pd-scheduler'
 import type { Bench, BenchContext } from '../bench.ts'
 import { bringLeadersBack, evenRegions } from './returned-store.ts'
 
-/** After a restart a store leads nothing, and its leaders come back one by one. */
+/** After a restart a store has no leaders, and they are transferred back one by one. */
 export const leaderBalanceBench: Bench = {
   name: 'leader-balance',
-  summary: 'leaders come back to a store after its restart: simulated time, moves and CPU; adaptive and as in PD 6.1',
+  summary: 'leader rebalancing after a store restart: simulated time, transfers and CPU; adaptive and as in PD 6.1',
   isDivisible: true,
   run,
 }
@@ -20,7 +20,10 @@ const limitDefault = 4
 
 const sides: readonly Side[] = [{ impl: 'adaptive', placement: {}, settings: {} }, batched(4), batched(1)]
 
-/** PD 6.1 looks at the limit once for each batch, so up to `limit - 1 + batch` transfers run at a time. Ours would keep to the limit. */
+/**
+ * PD 6.1 checks the limit once per batch, so up to `limit - 1 + batch` transfers run at a time. Ours would enforce the
+ * limit strictly.
+ */
 function batched(batch: number): Side {
   const leaderScheduleLimit = limitDefault - 1 + batch
   return { impl: `batch-${batch}`, placement: { leaderBalance: 'tikv-6.1', leaderScheduleLimit }, settings: { batch } }
@@ -62,8 +65,8 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
       }
     }
   }
-  report.note('Time is simulated. The placement driver is the production one; stores are simulated, without data.')
+  report.note('Time is simulated. PD is the production code; stores are simulated, without data.')
   report.note(
-    'CPU is real: reports of regions, schedulers and the simulation together. Moves are compared with the fewest that make the stores even.',
+    'CPU time is real and covers region heartbeats, schedulers and the simulation. Moves are relative to the minimum that balances the stores.',
   )
 }

@@ -5,13 +5,13 @@ import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { storeAt } from '../placement-driver.ts'
 import { busyLoop } from './busy-loop.ts'
 
-/** A cluster in which a store has come back after a restart: it has replicas, but leads nothing. */
+/** A cluster in which a store has just restarted: it has replicas, but no leaders. */
 export interface ReturnedStoreCase {
   readonly storeCount: number
   readonly regions: readonly Region[]
-  /** Time from the order to move a leader until the new leader has reported, ms. */
+  /** Time from a transfer-leader operator until the new leader's heartbeat, ms. */
   readonly transferMs: number
-  /** Time for which a look at the cluster keeps the placement driver busy, ms. */
+  /** Time for which a scheduling pass keeps PD busy, ms. */
   readonly passMs: number
   readonly placement: Partial<PlacementConfig>
   readonly settings: { readonly batch?: number }
@@ -22,13 +22,13 @@ export interface ReturnedStoreResult {
   /** Simulated time until every store has its share of the leaders, give or take 5%, in seconds. */
   readonly balancedSeconds: number
   readonly moveCount: number
-  /** Fewest moves that make all stores even. */
+  /** Minimum number of transfers that balances all stores. */
   readonly leastMoveCount: number
   /** Regions whose leader was moved more than once. */
   readonly repeatedCount: number
-  /** Most transfers at a time. */
+  /** Maximum number of concurrent transfers. */
   readonly maxInFlight: number
-  /** CPU time of one move, µs: reports of regions, schedulers, and the simulated stores. */
+  /** CPU time of one move, µs: region heartbeats, schedulers, and the simulated stores. */
   readonly usPerMove: number
 }
 
@@ -65,7 +65,7 @@ export function evenRegions(regionCount: number, storeCount: number): Region[] {
   })
 }
 
-/** Runs the production placement driver in simulated time until the leaders do not move any more. */
+/** Runs the production PD in simulated time until leader transfers stop. */
 export async function bringLeadersBack(of: ReturnedStoreCase): Promise<ReturnedStoreResult> {
   const { storeCount, regions, transferMs, seed } = of
   const time = simulatedClock()
@@ -79,7 +79,7 @@ export async function bringLeadersBack(of: ReturnedStoreCase): Promise<ReturnedS
   const first = { id: 1, startKey: new Uint8Array(0), endKey: new Uint8Array(0), epoch: { version: 1, confVer: 1 } }
   await pd.bootstrap({ ...storeAt('store1'), id: 1 }, { ...first, peers: [{ id: 2, storeId: 1, role: 'voter' }] })
   for (const id of stores.slice(1)) await pd.putStore({ ...storeAt(`store${id}`), id })
-  // The others only cost time that is not measured here.
+  // Remove the other schedulers, whose cost is not measured here.
   for (const { name } of pd.scheduler.schedulers.list()) {
     if (name !== scheduler) await pd.scheduler.schedulers.remove(name)
   }
@@ -140,7 +140,7 @@ export async function bringLeadersBack(of: ReturnedStoreCase): Promise<ReturnedS
     })
   }
 
-  // All regions are saved first. A placement driver that has run for a while has nothing to save when leaders move.
+  // Let PD persist all regions first. A long-running PD has nothing to persist when leaders move.
   await time.advance(savedMs)
   const startedAt = time.now()
   const cpuBefore = process.cpuUsage()

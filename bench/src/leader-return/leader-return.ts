@@ -8,10 +8,10 @@ import { buildDriver } from '../kv/driver.ts'
 import { hasProgram } from '../kv/process.ts'
 import { buildPhasedWriter, type Phase } from './phased-writer.ts'
 
-/** The same as `leader-balance` with real processes: what clients feel while leaders come back to a store. */
+/** Like `leader-balance`, with real processes: client latency while leaders are rebalanced to a restarted store. */
 export const leaderReturnBench: Bench = {
   name: 'leader-return',
-  summary: 'a store is restarted under writes of client-go: time until it leads its share again, and latency meanwhile',
+  summary: 'a store restarts under client-go writes: time until leaders are balanced again, and latency meanwhile',
   run,
 }
 
@@ -52,7 +52,7 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
       )
       const writesPerSecond = limit.opsPerSecond / 2
       const writing = writer.write(pdAddress, { writesPerSecond, recordCount, valueBytes, seed })
-      // The client gets to know the regions first.
+      // Let the client fill its region cache first.
       await sleep(clock, steadySeconds * 1000)
       writing.nextPhase()
       await sleep(clock, steadySeconds * 1000)

@@ -4,7 +4,7 @@ import { runProgram } from '../kv/process.ts'
 
 const maxEndMs = 60_000
 
-/** The writes that were due in one part of a run. Latencies count from when a write should have begun. */
+/** The writes scheduled in one phase of a run. Latencies count from a write's scheduled start. */
 export interface Phase {
   readonly seconds: number
   readonly written: number
@@ -21,10 +21,10 @@ export interface SteadyLoad {
   readonly seed: number
 }
 
-/** Writes that go on until `end`. */
+/** A write load that runs until `end`. */
 export interface PhasedWrites {
   nextPhase(): void
-  /** Resolves with all phases when every write has ended. */
+  /** Resolves with all phases when every write has completed. */
   end(): Promise<readonly Phase[]>
 }
 
@@ -34,7 +34,7 @@ export interface PhasedWriter {
   write(pdAddress: string, load: SteadyLoad): PhasedWrites
 }
 
-/** @param directory where the program runs */
+/** @param directory the writer's working directory */
 export async function buildPhasedWriter(directory: string): Promise<PhasedWriter> {
   const program = await buildGoProgram('./phases')
   return {
@@ -54,7 +54,7 @@ export async function buildPhasedWriter(directory: string): Promise<PhasedWriter
         nextPhase: () => writer.signal('SIGUSR1'),
         async end() {
           const { code, signal } = await writer.stop('SIGTERM', maxEndMs)
-          if (code !== 0) throw new ProgramFailedError(program, `ended with ${signal ?? code}: ${lines.join('\n')}`)
+          if (code !== 0) throw new ProgramFailedError(program, `exited with ${signal ?? code}: ${lines.join('\n')}`)
           return JSON.parse(lines.join('\n')) as Phase[]
         },
       }

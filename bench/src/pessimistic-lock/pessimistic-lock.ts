@@ -56,7 +56,7 @@ const figures = [
 /** Measures what a cluster gains when it keeps pessimistic locks in memory. */
 export const pessimisticLockBench: Bench = {
   name: 'pessimistic-lock',
-  summary: 'Pessimistic locks in memory against written ones: three replicas, hot and spread rows',
+  summary: 'Pessimistic locks in memory against persisted ones: three replicas, hot and spread rows',
   isDivisible: true,
   run,
 }
@@ -71,7 +71,7 @@ async function run(context: BenchContext): Promise<void> {
     locksPerTxn: 4,
     tables: tables.map(({ name, recordCount }) => `${name}: ${recordCount} rows`),
     disks: chosen.map(({ name }) => name),
-    durability: 'a transaction is synced by a majority before it is answered',
+    durability: 'a transaction is synced by a majority before it is acknowledged',
   })
   if (!(await hasProgram('go', 'version'))) {
     report.note('Skipped: the driver is a Go program, and there is no `go` on this machine.')
@@ -83,7 +83,7 @@ async function run(context: BenchContext): Promise<void> {
     const slowDisk = await buildSlowDisk(directory)
     for (const { name, delayUs } of chosen) {
       if (delayUs > 0 && slowDisk === undefined) {
-        report.note(`Skipped ${name}: it takes a C compiler on Linux to slow down a disk.`)
+        report.note(`Skipped ${name}: throttling the disk needs Linux and a C compiler.`)
         continue
       }
       const place = join(directory, name)
@@ -151,7 +151,7 @@ async function configure({ stores }: StrataCluster, { pipelined, inMemory }: Sid
   for (const { statusAddress } of stores) {
     const body = JSON.stringify({ 'pessimistic-txn.pipelined': pipelined, 'pessimistic-txn.in-memory': inMemory })
     const answer = await fetch(`http://${statusAddress}/config`, { method: 'POST', body })
-    if (!answer.ok) throw new Error(`the configuration of ${statusAddress} stays: ${await answer.text()}`)
+    if (!answer.ok) throw new Error(`failed to update the configuration of ${statusAddress}: ${await answer.text()}`)
   }
 }
 

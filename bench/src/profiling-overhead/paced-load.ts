@@ -11,12 +11,12 @@ export interface PacedRun {
 
 const keyCount = 10_000
 const valueBytes = 256
-/** Operations that are due are begun together, so often. */
+/** Interval at which due operations are started. */
 const stepMs = 2
 
 /**
- * Reads, writes and transactions in turn, at a fixed rate. Latency counts from the moment at which an operation was due, so a pause of the server
- * is seen by all operations that fall into it.
+ * Issues reads, writes and transactions at a fixed rate. Latency counts from an operation's scheduled start, so a
+ * server pause affects all operations scheduled during it.
  *
  * @returns p50 and p99 in ms
  */

@@ -1,9 +1,9 @@
 import { below, type Random } from '@stratakv/core'
 
-/** How much a figure changed between the two sides of many pairs. 0.01 is 1 % more. */
+/** The relative change of a metric across many paired measurements. 0.01 is 1 % more. */
 export interface Change {
   readonly median: number
-  /** The 95 % interval of the median. */
+  /** The 95 % confidence interval of the median. */
   readonly low: number
   readonly high: number
 }
@@ -14,8 +14,8 @@ export interface Pair {
 }
 
 /**
- * The pair of two turns in which two nodes ran side by side, and each had the change once: the first node in turn `one`, the second in `other`.
- * Means of both nodes are compared. So neither a difference between the nodes counts, nor one between the turns.
+ * Combines two crossover trials in which two nodes ran side by side: the first node had the change in trial `one`, the
+ * second in `other`. Comparing the means of both nodes cancels differences between the nodes and between the trials.
  */
 export function crossed(one: readonly [number, number], other: readonly [number, number]): Pair {
   return { before: Math.sqrt(one[1] * other[0]), after: Math.sqrt(one[0] * other[1]) }
@@ -24,8 +24,8 @@ export function crossed(one: readonly [number, number], other: readonly [number,
 const resampleCount = 4000
 
 /**
- * The median change and how far it can be trusted (bootstrap): the median is taken again and again of as many pairs, drawn with repetition, and
- * the middle 95 % of the results are the interval.
+ * The median change with its bootstrap confidence interval: the pairs are resampled with replacement, and the interval
+ * is the middle 95 % of the resulting medians.
  */
 export function changeOf(pairs: readonly Pair[], random: Random): Change {
   const changes = pairs.map(({ before, after }) => after / before - 1)
@@ -38,7 +38,7 @@ export function changeOf(pairs: readonly Pair[], random: Random): Change {
   return { median: quantile(changes, 0.5), low: quantile(medians, 0.025), high: quantile(medians, 0.975) }
 }
 
-/** Between two values, the one in proportion. */
+/** Returns a quantile, with linear interpolation. */
 export function quantile(values: readonly number[], part: number): number {
   const sorted = values.toSorted((left, right) => left - right)
   const at = (sorted.length - 1) * part

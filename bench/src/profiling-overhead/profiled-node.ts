@@ -1,5 +1,5 @@
-// A node in a process of its own, whose profiler can be switched on and off. `profiled-process.ts` starts it and talks to it over the process
-// channel.
+// A child process with a node whose profiler can be switched on and off. `profiled-process.ts` starts it and controls
+// it over IPC.
 import { join } from 'node:path'
 import { type Histogram, noTelemetry, systemClock } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
@@ -17,16 +17,16 @@ export interface Usage {
   readonly pausesMs: readonly number[]
 }
 
-/** The answer to `stop`. */
+/** The response to `stop`. */
 export interface Farewell {
-  /** Part of the node's CPU time that the recorded profiles show in the code of the profiler itself. */
+  /** Fraction of the node's CPU time that the recorded profiles attribute to the profiler itself. */
   readonly ownShare: number
 }
 
 const [directory, intervalMs] = process.argv.slice(2) as [string, string]
 const clock = systemClock()
 const node = await StorageNode.open({
-  // Compactions and fsyncs would hide what is looked for.
+  // Compactions and fsyncs would mask the overhead.
   config: memoryNodeConfig,
 })
 const { pd } = await node.serve()
@@ -70,7 +70,7 @@ async function ownShareOf(profiles: Profiles): Promise<number> {
   return ownValue(root) / sumOf(root.callees.values(), ({ total }) => total)
 }
 
-/** Sum of the stacks that have a function of the profiler, or of what it is built on. */
+/** Sum of the stacks that have a function of the profiler, or of its dependencies. */
 function ownValue({ callees }: StackNode): number {
   const isOwn = /\/profiler\/|pprof|^node:inspector/
   return sumOf(callees.values(), (callee) => (isOwn.test(callee.file) ? callee.total : ownValue(callee)))

@@ -18,7 +18,7 @@ export class ProfiledProcess {
     this.client = client
   }
 
-  /** @param directory gets a directory with the profiles, named `name` */
+  /** @param directory the profiles are written to its subdirectory `name` */
   static async start(directory: string, name: string, intervalMs: number): Promise<ProfiledProcess> {
     const file = fileURLToPath(new URL('./profiled-node.js', import.meta.url))
     const process = fork(file, [join(directory, name), String(intervalMs)])
@@ -31,7 +31,7 @@ export class ProfiledProcess {
     }
   }
 
-  /** @returns for how long the node was busy with it, ms */
+  /** @returns how long the switch blocked the node, ms */
   async switchProfiler(to: 'on' | 'off'): Promise<number> {
     return (await this.#ask<{ switchedMs: number }>(to)).switchedMs
   }
@@ -50,7 +50,7 @@ export class ProfiledProcess {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.client.close()
-    // A node that has answered `stop` has closed everything already.
+    // A node that has handled `stop` has closed everything already.
     if (this.#process.connected) this.#process.kill()
     if (this.#process.exitCode === null && this.#process.signalCode === null) await once(this.#process, 'exit')
   }

@@ -16,21 +16,21 @@ export const profilingOverheadBench: Bench = {
 }
 
 /**
- * Each turn lasts as long as an interval, so it has one end of an interval, with everything that is encoded and written then. This is the shortest
- * interval that a node allows. By default it is a minute, so these figures are too high for it.
+ * Each trial lasts one profiling interval, so it includes one round of encoding and writing. This is the shortest
+ * interval that a node allows. The default is a minute, so these results overstate the default overhead.
  */
 const intervalMs = 10_000
 
-/** For each of the two nodes. Far below what a node can do: p99 of a full machine says nothing about the node. */
+/** Rate per node. Far below a node's capacity, because p99 on a saturated machine says nothing about the node. */
 const perSecond = 1000
 
-/** V8 goes on for a while with what it has found when a profiler starts. Such a start happens once in the life of a node. */
+/** V8 has extra work for a while after a profiler starts, which happens only once in a node's life. */
 const settleMs = 2000
 
 /** Which node has its profiler on. */
 type Side = 'neither' | 'neither again' | 'first' | 'second'
 
-/** What the two nodes needed in the same time. */
+/** The results of both nodes in one trial. */
 interface Turn {
   readonly cpuMs: readonly [number, number]
   readonly p99Ms: readonly [number, number]
@@ -46,7 +46,7 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
     perSecondAndNode: perSecond,
     engine: 'memory',
     rounds: roundCount,
-    turn: `${operationCount} operations on each node at the same time; profiler on at the first, the second, neither, neither, in an order drawn anew each round`,
+    turn: `${operationCount} operations on each node at the same time; profiler on at the first, the second, neither, neither, in random order each round`,
     statistic: 'median change of the rounds, with its 95 % interval (bootstrap)',
   })
   const clock = systemClock()
@@ -73,7 +73,7 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
       pausesMs.push(...usages.flatMap((usage) => usage.pausesMs))
       return { cpuMs: [usages[0].cpuMs, usages[1].cpuMs], p99Ms }
     }
-    // Compiles the code of both sides.
+    // Warm up the JIT on both nodes.
     for (const side of ['first', 'second'] as const) await turn(side)
     pausesMs.length = 0
     for (let round = 0; round < roundCount; round++) {
@@ -117,9 +117,9 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
   report.measure({ case: 'pause/longest', impl, value: Math.max(...pausesMs), unit: 'ms', better: 'lower' })
   report.measure({ case: 'pause/median', impl, value: quantile(pausesMs, 0.5), unit: 'ms', better: 'lower' })
   report.measure({ case: 'start', impl, value: quantile(startsMs, 0.5), unit: 'ms', better: 'lower' })
-  report.note('start: the node stands still once when the profiler starts. It is in no other figure.')
+  report.note('start: the node pauses once when the profiler starts. No other metric includes this pause.')
   report.note(
-    `A turn stores one interval of ${turnMs} ms; the default is one of 60 s. Nodes and load share the machine.`,
+    `A trial stores one interval of ${turnMs} ms; the default is one of 60 s. Nodes and load share the machine.`,
   )
 }
 

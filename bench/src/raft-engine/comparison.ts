@@ -1,6 +1,6 @@
 import type { Better, Report } from '../report.ts'
 
-/** What ours should reach, as ours / theirs of the measured value. */
+/** Target ratios (ours / theirs) of the measured value. */
 export interface Goals {
   /** Against the better of LevelDB and RocksDB. */
   readonly replaced?: number
@@ -21,7 +21,10 @@ export interface Figure {
 const ours = 'raft-engine'
 const crate = 'raft-engine-rs'
 
-/** Prints each side, ours against the better of those that it replaces, and ours against the crate. Returns what missed its goal. */
+/**
+ * Reports each engine, and the ratios of ours to the better KV engine and to the crate. Returns the goals that were
+ * missed.
+ */
 export function tellFigure(report: Report, figure: Figure): readonly string[] {
   const { unit, better, values } = figure
   for (const [impl, value] of values) {

@@ -7,10 +7,10 @@ import { type ProcessUsage, processUsage } from './process-usage.ts'
 /** As in a node: 20 bytes below one key. */
 const stateKey = Uint8Array.of(0x52)
 const stateBytes = 20
-/** Different data that entries take in turns: more than any batch or block of a peer holds. */
+/** Number of distinct payloads: more than any batch or block of the compared engines holds. */
 const poolCount = 4096
 
-/** Puts the load on a fresh engine and closes it. */
+/** Runs the load on a fresh engine, then closes it. */
 export async function runLoad(engine: RaftLogEngine, load: Load, clock: Clock): Promise<LoadResult> {
   return new LoadRun(engine, load, clock).run()
 }
@@ -84,16 +84,16 @@ class LoadRun {
   private async write(writer: number): Promise<void> {
     const { load, clock, lasts, pool } = this
     const next = splitmix32((load.seed + writer) >>> 0)
-    // Each writer has regions of its own: one region's writes have an order.
+    // Each writer has its own regions, because the writes of one region must be ordered.
     const ownCount = Math.ceil((load.regions - writer) / load.writers)
-    // Used again for each write: buffers belong to the engine until its promise settles, and then to the caller.
+    // Reused for each write: the engine owns the buffers only until its promise settles.
     const arena = Buffer.alloc(load.maxEntries * (maxEntryHeadBytes + load.entryBytes))
     const value = Buffer.alloc(stateBytes)
     for (let turn = 0; ; turn++) {
       const { rate } = load
       const paced = rate === undefined ? undefined : this.beginsAt + ((turn * load.writers + writer) / rate) * 1000
-      // A timer may be a millisecond late, on all sides of Node alike, and that counts: to look at the clock on every turn of the
-      // loop instead was tried, and takes a core from the threads that write.
+      // A timer may fire a millisecond late, equally for all Node engines, and that counts as latency. Busy-polling
+      // the clock instead would take a core from the writing threads.
       if (paced !== undefined && paced > clock.now()) await sleep(clock, paced - clock.now())
       const intended = paced ?? clock.now()
       if (clock.now() >= this.endsAt) return
@@ -122,7 +122,7 @@ class LoadRun {
     }
   }
 
-  /** As a node does: one batch for all regions, which nothing waits for on the disk. */
+  /** Compacts as a node does: one unsynced batch for all regions. */
   private async compact(regions: readonly number[]): Promise<void> {
     const changes = regions.flatMap((region): RaftLogChange[] => {
       const last = this.lasts[region] ?? 0
@@ -138,7 +138,7 @@ class LoadRun {
     const from = this.clock.now()
     const regions = await this.engine.purge()
     delay.disable()
-    // Nothing was sampled in a purge that took no turn of the loop.
+    // There are no samples if the purge finished within one event-loop iteration.
     const loopDelayMs = delay.count === 0 ? 0 : delay.max / 1e6
     this.purges.push({ from, done: this.clock.now(), loopDelayMs })
     await this.compact(regions.map((region) => region - 1))

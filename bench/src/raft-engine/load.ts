@@ -1,18 +1,21 @@
-/** One load on one engine: `conformance/raft-engine-rs/src/bench.rs` puts the same on the crate, with threads as callers. */
+/**
+ * A load for one engine. `conformance/raft-engine-rs/src/bench.rs` runs the same load on the crate, with threads as
+ * callers.
+ */
 export interface Load {
   readonly regions: number
   /** Each keeps one write in flight, and has regions of its own. */
   readonly writers: number
   readonly entryBytes: number
   readonly kind: 'incompressible' | 'json'
-  /** A write takes 1 to so many entries of one region, and a state of 20 bytes. */
+  /** A write has between 1 and this many entries of one region, and a 20-byte state. */
   readonly maxEntries: number
   readonly seed: number
   readonly warmupMs: number
   readonly durationMs: number
-  /** Operations a second that are offered; absent: each writer goes on at once. */
+  /** Offered operations per second. Default: closed loop. */
   readonly rate?: number
-  /** Each region is compacted to so many entries, all in one write, every `compactMs`. */
+  /** Every `compactMs`, each region is compacted to this many entries, all in one write. */
   readonly keep: number
   readonly compactMs: number
   readonly purgeMs: number
@@ -20,13 +23,16 @@ export interface Load {
   readonly purgeThreshold: number
 }
 
-/** What a process tells of its load. The crate's program prints the same names. */
+/** The results of a load. The crate's benchmark program prints the same field names. */
 export interface LoadResult {
   readonly operations: number
   readonly seconds: number
   /** Payloads of entries, keys and values. */
   readonly userBytes: number
-  /** The kernel's account of what this process sent to storage, from the warm-up's end until the engine was closed. */
+  /**
+   * Bytes that this process sent to storage according to the kernel, from the end of the warm-up until the engine was
+   * closed.
+   */
   readonly writtenBytes: number
   /** User and system time of all threads. */
   readonly cpuSeconds: number
@@ -41,7 +47,7 @@ export interface LoadResult {
   readonly purgeLoopDelayMs?: number
 }
 
-/** As arguments of the crate's program. */
+/** Converts a load to arguments for the crate's benchmark program. */
 export function loadArguments(load: Load): readonly string[] {
   const { rate } = load
   return [

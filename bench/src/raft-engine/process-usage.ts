@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
 
-/** The kernel's books about this process, all its threads included. */
+/** The kernel's accounting for this process, including all its threads. */
 export interface ProcessUsage {
   /** User and system time. */
   readonly cpuSeconds: number
-  /** What it made the kernel send to storage. */
+  /** Bytes sent to storage. */
   readonly writtenBytes: number
 }
 
@@ -13,7 +13,7 @@ export function processUsage(): ProcessUsage {
   return { cpuSeconds: (user + system) / 1e6, writtenBytes: writtenBytesOf('self') }
 }
 
-/** What a process made the kernel send to storage. */
+/** Bytes that a process has sent to storage. */
 export function writtenBytesOf(pid: number | 'self'): number {
   return Number(/^write_bytes: (\d+)$/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1])
 }

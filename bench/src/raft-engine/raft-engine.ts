@@ -15,7 +15,7 @@ import { compareWrites, type Disk, shapeName } from './write-cases.ts'
 /** The Raft log: ours, the engines that it replaces, and the crate whose format it writes. */
 export const raftEngineBench: Bench = {
   name: 'raft-engine',
-  summary: 'the multi-Raft log against LevelDB and RocksDB behind the same seam, and against the raft-engine crate',
+  summary: 'the multi-Raft log against LevelDB and RocksDB behind the same interface, and against the raft-engine crate',
   isDivisible: true,
   run,
 }
@@ -27,7 +27,7 @@ const shapes = [256, 4096].flatMap((entryBytes) => {
 const realDisk: Disk = { suffix: '', syncDelayUs: 0 }
 const delayedDisk: Disk = { suffix: '/1ms-sync', syncDelayUs: 1000 }
 
-/** An index of so many live entries must fit into a gibibyte. */
+/** The memtables for this many live entries must fit in 1 GiB. */
 const liveEntries = 10_000_000
 const maxIndexBytes = 2 ** 30
 
@@ -52,16 +52,16 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
     roundCount,
     pageCache,
     ioBackend: await usedBackend(),
-    durability: 'every write synced before it is answered; compactions are not',
+    durability: 'every write synced before it is acknowledged; compactions are not',
   })
   try {
     const crate = await crateSide()
-    if ('missing' in crate) report.note(`No peer raft-engine-rs: ${crate.missing}.`)
+    if ('missing' in crate) report.note(`Skipped raft-engine-rs: ${crate.missing}.`)
     const own = nodeSide('raft-engine')
     const crates = 'missing' in crate ? [] : [crate]
     const sides: readonly Side[] = [own, nodeSide('leveldb'), nodeSide('rocksdb'), ...crates]
     const slowDisk = await buildSlowDisk(directory)
-    if (slowDisk === undefined) report.note('No slowed disk: that takes a C compiler (`cc`) on Linux.')
+    if (slowDisk === undefined) report.note('Skipped the slow disk: it needs Linux and a C compiler (`cc`).')
 
     const missed: string[] = []
     for (const disk of slowDisk === undefined ? [realDisk] : [realDisk, delayedDisk]) {
@@ -101,14 +101,17 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
   }
 }
 
-/** Of ours. */
+/** The I/O backend that our engine uses. */
 async function usedBackend(): Promise<string> {
   const { backend, close } = openFiles()
   await close()
   return backend
 }
 
-/** In proportion to the entries, so that each shape goes through several purges and keeps about as much as it may. */
+/**
+ * Scales the sizes with the entry size, so that each shape goes through several purges and stays near the purge
+ * threshold.
+ */
 function purgeSizes(entryBytes: number, quick: boolean): Pick<Load, 'targetFileSize' | 'purgeThreshold'> {
   const scale = entryBytes / 256
   return { targetFileSize: scale * (quick ? 65_536 : MiB(2)), purgeThreshold: scale * (quick ? 262_144 : MiB(32)) }
@@ -147,10 +150,10 @@ async function measureMemory(
   return [`${liveEntries} live entries take more than ${maxIndexBytes / 2 ** 20} MiB`]
 }
 
-/** Where our time goes, by a run of its own: the profiler costs a few percent. */
+/** Takes a CPU profile in a separate run, because the profiler costs a few percent. */
 async function profile(directory: string, load: Load, report: BenchContext['report']): Promise<void> {
   const profiles = join(directory, 'profile')
   await nodeSide('raft-engine', ['--cpu-prof', `--cpu-prof-dir=${profiles}`]).load(join(directory, 'profiled'), load)
-  report.note(`CPU profile of raft-engine under ${load.entryBytes} B, ${load.kind}; own time, idle left out:`)
+  report.note(`CPU profile of raft-engine under ${load.entryBytes} B, ${load.kind}; self time, excluding idle:`)
   for (const line of topOfProfile(profiles, 12)) report.note(line)
 }

@@ -11,7 +11,7 @@ export interface RecoveryCase {
   readonly name: string
   readonly fill: Fill
   readonly options: SideOptions
-  /** Those that read one format: they open the very same files. */
+  /** The engines that share the file format. They open the same files. */
   readonly sides: readonly Side[]
   readonly roundCount: number
   readonly random: SeededRandom
@@ -21,7 +21,7 @@ export interface RecoveryCase {
 /** Goal: at most twice the crate's time. */
 const crateGoal = 2
 
-/** How long it takes to open a log that was closed in order. Returns what missed its goal. */
+/** Measures the time to open a cleanly closed log. Returns the goals that were missed. */
 export async function compareRecovery(test: RecoveryCase): Promise<readonly string[]> {
   const { fill, options, sides, report } = test
   await runTurn({ type: 'fill', side: 'raft-engine', options, fill })
@@ -47,7 +47,7 @@ export async function compareRecovery(test: RecoveryCase): Promise<readonly stri
 
 const dropCachesPath = '/proc/sys/vm/drop_caches'
 
-/** Whether files have to come from the disk. */
+/** Whether this process may drop the page cache. */
 export function canDropPageCache(): boolean {
   try {
     dropPageCacheNow()
@@ -61,7 +61,7 @@ function dropPageCache(): void {
   try {
     dropPageCacheNow()
   } catch {
-    // Then it is warm for all sides alike, and the header says so.
+    // The cache then stays warm for all engines, and the header reports that.
   }
 }
 

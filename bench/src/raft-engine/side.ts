@@ -14,16 +14,16 @@ export interface SideOptions {
   readonly directory: string
   readonly targetFileSize: number
   readonly purgeThreshold: number
-  /** 0 compresses nothing; absent: the default. */
+  /** 0 disables compression. Default: the engine's default. */
   readonly compressionThreshold?: number
 }
 
-/** Entries of a region that RocksDB drops one by one at most: where a range is the cheaper way, by its page. */
+/** The `maxInlineDropCount` that is recommended for RocksDB. Above it a range delete is cheaper. */
 const maxRocksdbInlineDropCount = 100
 
 /**
- * How ours reaches files: natively where that is built, as a node does, or as `STRATA_BENCH_IO` says (`node`, `native`,
- * `native-direct`, `native-uring`).
+ * Opens the file system for our engine: the native one if it is built, as a node does, or the one named by
+ * `STRATA_BENCH_IO` (`node`, `native`, `native-direct`, `native-uring`).
  */
 export function openFiles(): {
   readonly fileSystem: FileSystem
@@ -41,7 +41,7 @@ export function openFiles(): {
   return { fileSystem: native, backend: native.backend, close: () => native.close() }
 }
 
-/** Opens an engine in `folder`, with the defaults of its package but for the sizes at which ours purges. */
+/** Opens an engine in `directory` with its default options, except for the purge sizes of ours. */
 export async function openSide(name: SideName, clock: Clock, options: SideOptions): Promise<RaftLogEngine> {
   const { directory, targetFileSize, purgeThreshold, compressionThreshold } = options
   mkdirSync(directory, { recursive: true })

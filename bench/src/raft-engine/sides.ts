@@ -6,25 +6,27 @@ import type { SideName, SideOptions } from './side.ts'
 import type { SyncWatch } from './slow-disk.ts'
 import type { RecoverResult, Turn } from './turn.ts'
 
-const turnPath = fileURLToPath(new URL('./turn-process.js', import.meta.url))
+const turnPath = fileURLToPath(new URL('./trial-process.js', import.meta.url))
 const conformanceDir = fileURLToPath(new URL('../../../conformance', import.meta.url))
 
-/** A turn is seconds; one that hangs is ended by its process id. */
+/** A trial takes seconds. One that hangs is killed. */
 const maxTurnMs = 15 * 60_000
 /**
- * What a process may take to end once it has answered. Node 20 can hang there for ever: its main thread waits for a compiler
- * thread that waits for a garbage collection, which the main thread would have to run.
+ * Time allowed for a process to exit after it has printed its result. Node 20 can deadlock on exit: the main thread
+ * waits for a compiler thread, which waits for a garbage collection that the main thread would have to run.
  */
 const maxEndMs = 3_000
 
-/** Who is measured. Each turn is a process of its own, so that what the kernel counts is that side's alone. */
+/**
+ * An engine under test. Each trial runs in its own process, so that the kernel's accounting covers only that engine.
+ */
 export interface Side {
   readonly name: string
   load(directory: string, load: Load, watch?: SyncWatch): Promise<LoadResult>
   recover(options: SideOptions): Promise<RecoverResult>
 }
 
-/** An engine in a process of Node's. */
+/** An engine in a Node process. */
 export function nodeSide(name: SideName, nodeArguments: readonly string[] = []): Side {
   return {
     name,
@@ -42,7 +44,7 @@ export function nodeSide(name: SideName, nodeArguments: readonly string[] = []):
   }
 }
 
-/** The crate, in the program that the real-client suites build as well; or why it is not there. */
+/** The crate, in the program that the real-client suites also build, or the reason why it is unavailable. */
 export async function crateSide(): Promise<Side | { readonly missing: string }> {
   const found = await raftEngineToolchain.find()
   if ('missing' in found) return { missing: `${found.missing}; ${raftEngineToolchain.advice}` }
@@ -63,7 +65,7 @@ export async function crateSide(): Promise<Side | { readonly missing: string }> 
   }
 }
 
-/** Runs a process of Node's for one turn. */
+/** Runs one trial in a Node process. */
 export async function runTurn<T>(
   turn: Turn,
   { nodeArguments = [], env = {} }: { nodeArguments?: readonly string[]; env?: Readonly<Record<string, string>> } = {},
@@ -76,7 +78,7 @@ export async function runTurn<T>(
   )
 }
 
-/** Runs a program whose one line of JSON is its answer. */
+/** Runs a command and parses the JSON line that it prints. */
 async function answerOf<T>(
   name: string,
   command: string,
@@ -99,6 +101,6 @@ async function answerOf<T>(
   })
   const { code, signal } = await program.ended
   deadline.cancel()
-  if (answer === undefined) throw new Error(`${name} ended with ${signal ?? code}:\n${lines.slice(-20).join('\n')}`)
+  if (answer === undefined) throw new Error(`${name} exited with ${signal ?? code}:\n${lines.slice(-20).join('\n')}`)
   return JSON.parse(answer) as T
 }

@@ -5,7 +5,7 @@ import { hasProgram, runProgram } from '../kv/process.ts'
 
 const sourcePath = fileURLToPath(new URL('../../slow-disk/slow-disk.c', import.meta.url))
 
-/** The environment of a process, and what it did there. */
+/** The environment for a process, and a counter of its syncs. */
 export interface SyncWatch {
   readonly env: Readonly<Record<string, string>>
   /** Syncs of the process so far. */
@@ -17,13 +17,14 @@ export interface SlowDisk {
   /** Makes each sync take longer, and counts them. */
   watch(delayUs: number): SyncWatch
   /**
-   * The environment of a process that writes at most so much to LevelDB's tables. Flushes and compaction are slow then, as on the disk of a
-   * cloud. Logs are not. `diskBytes` is how large the disk says it is: a store on a small disk has small memtables.
+   * Returns an environment that limits a process's write rate to LevelDB's SST files. Flushes and compactions become
+   * slow, as on a cloud disk; WAL writes do not. `diskBytes` is the reported disk size: a store on a small disk uses
+   * small memtables.
    */
   limitTables(bytesPerSecond: number, diskBytes: number): Readonly<Record<string, string>>
 }
 
-/** Builds the library that is loaded ahead of libc; undefined without a C compiler, or where nothing is loaded so. */
+/** Builds the LD_PRELOAD library. Returns undefined without a C compiler, or on systems other than Linux. */
 export async function buildSlowDisk(directory: string): Promise<SlowDisk | undefined> {
   if (process.platform !== 'linux' || !(await hasProgram('cc', '--version'))) return undefined
   const library = join(directory, 'slow-disk.so')

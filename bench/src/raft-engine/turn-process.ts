@@ -4,7 +4,7 @@ import { runLoad } from './load-run.ts'
 import { openSide } from './side.ts'
 import type { Fill, MemoryResult, RecoverResult, Turn } from './turn.ts'
 
-/** One write of a fill: as large as the crate's own benchmark of recovery makes them. */
+/** Size of one write of a fill, as in the crate's own recovery benchmark. */
 const fillBatchBytes = 2 ** 20
 const poolCount = 4096
 const clock = systemClock()
@@ -41,7 +41,7 @@ async function main(turn: Turn): Promise<unknown> {
   }
 }
 
-/** Regions take turns, so that each has its entries all over the log. */
+/** Interleaves the regions, so that each has entries throughout the log. */
 async function fill(engine: RaftLogEngine, { regions, entryBytes, entries, seed }: Fill): Promise<void> {
   const pool = Array.from({ length: poolCount }, (_, at) => {
     return dataBytes({ kind: 'incompressible', seed: (seed + at) >>> 0, length: entryBytes })
@@ -70,7 +70,7 @@ function entryCount(engine: RaftLogEngine): number {
 }
 
 function memoryInUse(): { readonly bytes: number; readonly residentBytes: number } {
-  if (globalThis.gc === undefined) throw new Error('this turn needs --expose-gc')
+  if (globalThis.gc === undefined) throw new Error('this trial needs --expose-gc')
   // Twice: what the first frees may hold on to memory outside of the heap.
   globalThis.gc()
   globalThis.gc()

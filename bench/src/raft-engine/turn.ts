@@ -1,13 +1,13 @@
 import type { Load } from './load.ts'
 import type { SideName, SideOptions } from './side.ts'
 
-/** What a process of one side does in its life. */
+/** The task of one benchmark child process. */
 export type Turn =
   | { readonly type: 'load'; readonly side: SideName; readonly options: SideOptions; readonly load: Load }
-  /** Writes a log of so many bytes of entries. */
+  /** Writes a log of the given size. */
   | { readonly type: 'fill'; readonly side: SideName; readonly options: SideOptions; readonly fill: Fill }
   | { readonly type: 'recover'; readonly side: SideName; readonly options: SideOptions }
-  /** Fills, and tells what that took in memory. */
+  /** Fills a log and reports the memory that it uses. */
   | { readonly type: 'memory'; readonly side: SideName; readonly options: SideOptions; readonly fill: Fill }
 
 export interface Fill {
@@ -17,7 +17,7 @@ export interface Fill {
   readonly seed: number
 }
 
-/** How an engine came back. The crate's program prints the same names. */
+/** The result of a recovery. The crate's benchmark program prints the same field names. */
 export interface RecoverResult {
   readonly openMs: number
   readonly regions: number
@@ -29,6 +29,6 @@ export interface MemoryResult {
   readonly entries: number
   /** Growth of the heap, and of memory outside of it that objects hold. */
   readonly bytes: number
-  /** Growth of what the process has in RAM. */
+  /** Growth of the resident set size. */
   readonly residentBytes: number
 }

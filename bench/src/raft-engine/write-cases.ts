@@ -7,9 +7,9 @@ import type { Load, LoadResult } from './load.ts'
 import type { Side } from './sides.ts'
 import type { SlowDisk } from './slow-disk.ts'
 
-/** How the disk is. */
+/** A disk configuration. */
 export interface Disk {
-  /** Behind the names of its cases. */
+  /** Appended to the names of its cases. */
   readonly suffix: string
   readonly syncDelayUs: number
 }
@@ -25,7 +25,9 @@ export interface WriteCase {
   readonly report: Report
 }
 
-/** Offered in the runs that compare latency: half of what the slowest side can do, so that all are below their limits. */
+/**
+ * The offered load in the latency runs, as a fraction of the slowest engine's throughput, so that none is saturated.
+ */
 const rateShare = 0.5
 
 interface Measured extends LoadResult {
@@ -35,8 +37,10 @@ interface Measured extends LoadResult {
 
 interface Metric {
   readonly name: string
-  /** At once: every writer goes on at once. Paced: one offered load for all sides. */
-  readonly runs: 'at-once' | 'paced'
+  /**
+   * `closed-loop`: every writer issues its next write immediately. `fixed-rate`: the same offered load for all engines.
+   */
+  readonly runs: 'closed-loop' | 'fixed-rate'
   readonly unit: string
   readonly better: 'higher' | 'lower'
   readonly goals: Goals
@@ -47,7 +51,7 @@ interface Metric {
 const metrics: readonly Metric[] = [
   {
     name: 'write-throughput',
-    runs: 'at-once',
+    runs: 'closed-loop',
     unit: 'ops/s',
     better: 'higher',
     goals: { replaced: 2, crate: 0.7 },
@@ -56,16 +60,16 @@ const metrics: readonly Metric[] = [
   },
   {
     name: 'write-p99',
-    runs: 'paced',
+    runs: 'fixed-rate',
     unit: 'ms',
     better: 'lower',
     goals: { replaced: 0.5 },
     of: ({ p99Ms }) => p99Ms,
-    shown: ({ p50Ms, operations, seconds }) => ({ 'p50 ms': p50Ms, 'paced ops/s': operations / seconds }),
+    shown: ({ p50Ms, operations, seconds }) => ({ 'p50 ms': p50Ms, 'achieved ops/s': operations / seconds }),
   },
   {
     name: 'bytes-written',
-    runs: 'at-once',
+    runs: 'closed-loop',
     unit: 'B/B',
     better: 'lower',
     goals: { replaced: 0.6 },
@@ -73,7 +77,7 @@ const metrics: readonly Metric[] = [
   },
   {
     name: 'cpu',
-    runs: 'at-once',
+    runs: 'closed-loop',
     unit: 'us/op',
     better: 'lower',
     goals: { replaced: 0.5 },
@@ -81,7 +85,7 @@ const metrics: readonly Metric[] = [
   },
   {
     name: 'purge-pause',
-    runs: 'paced',
+    runs: 'fixed-rate',
     unit: 'ms',
     better: 'lower',
     goals: {},
@@ -96,14 +100,14 @@ export function shapeName({ entryBytes, kind }: Pick<Load, 'entryBytes' | 'kind'
   return `${size}-${kind}${suffix}`
 }
 
-/** All figures of one load on one disk. Returns what missed its goal. */
+/** Reports all metrics of one load on one disk. Returns the goals that were missed. */
 export async function compareWrites(test: WriteCase): Promise<readonly string[]> {
   const atOnce = await measureRounds(test, test.load)
   const slowest = Math.min(...[...atOnce.values()].map((results) => median(results.map(opsPerSecond))))
   const paced = await measureRounds(test, { ...test.load, rate: Math.max(1, Math.floor(slowest * rateShare)) })
   const shape = shapeName(test.load, test.disk)
   return metrics.flatMap((metric) => {
-    const results = metric.runs === 'paced' ? paced : atOnce
+    const results = metric.runs === 'fixed-rate' ? paced : atOnce
     return tellFigure(test.report, figureOf(metric, shape, results))
   })
 }
@@ -133,7 +137,7 @@ function figureOf(metric: Metric, shape: string, results: ReadonlyMap<string, re
   }
 }
 
-/** Each side on a directory of its own, in turns whose order is drawn anew each round. */
+/** Runs each engine in its own directory, in random order each round. */
 async function measureRounds(test: WriteCase, load: Load): Promise<ReadonlyMap<string, readonly Measured[]>> {
   const results = new Map<string, Measured[]>(test.sides.map(({ name }) => [name, []]))
   for (let round = 0; round < test.roundCount; round++) {
@@ -144,13 +148,13 @@ async function measureRounds(test: WriteCase, load: Load): Promise<ReadonlyMap<s
       rmSync(directory, { recursive: true })
       const syncs = watch?.count()
       if (result.operations === 0) throw new Error(`${side.name} did nothing`)
-      // A sync can answer for what all writers wait for, and for no more.
+      // One sync can cover at most one write of each writer.
       if (syncs !== undefined && syncs < result.operations / load.writers) {
-        throw new Error(`${side.name}: ${syncs} syncs that can be watched for ${result.operations} synced writes`)
+        throw new Error(`${side.name}: only ${syncs} syncs were observed for ${result.operations} synced writes`)
       }
       results.get(side.name)!.push({
         ...result,
-        // Of the whole run, warm-up included: a share of it is a close estimate.
+        // The sync count includes the warm-up, so scale it to the measured time.
         ...(syncs === undefined
           ? {}
           : { syncsPerOperation: (syncs / result.operations) * (load.durationMs / (load.durationMs + load.warmupMs)) }),

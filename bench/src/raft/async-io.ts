@@ -6,13 +6,13 @@ import type { Bench, BenchContext } from '../bench.ts'
 import { runProgram } from '../kv/process.ts'
 import { buildSlowDisk } from '../raft-engine/slow-disk.ts'
 
-/** What a turn prints. */
+/** The output of one trial. */
 export interface AsyncTurnResult {
   readonly opsPerSecond: number
   readonly p99Ms: number
-  /** Of the event loop, in which all three stores are. */
+  /** Delay of the event loop, which all three stores share. */
   readonly loopDelayP99Ms: number
-  /** Terms that regions have gone through while they were written to. */
+  /** Total term increases of all regions during the load. */
   readonly elections: number
   readonly failed: number
 }
@@ -24,7 +24,7 @@ interface Disk {
   readonly delayUs: number
   readonly seconds: number
   readonly rounds: number
-  /** Writes a second that are offered for latency. None: half of what the slowest manages. */
+  /** Offered writes per second for the latency runs. Default: half of the slowest configuration's throughput. */
   readonly rate?: number
 }
 
@@ -32,14 +32,14 @@ const disks: readonly Disk[] = [
   { name: 'real', delayUs: 0, seconds: 5, rounds: 3 },
   { name: '2ms', delayUs: 2000, seconds: 5, rounds: 3 },
   { name: '10ms', delayUs: 10_000, seconds: 5, rounds: 3 },
-  // A minute of one kind is enough where a sync takes so long.
+  // With syncs this slow, a single one-minute round is enough.
   { name: '200ms', delayUs: 200_000, seconds: 60, rounds: 1, rate: 20 },
 ]
 
-/** The Raft log off the Raft loop, and what it would be on it. */
+/** Async I/O for the Raft log, compared with writing it inline in the Raft loop. */
 export const asyncIoBench: Bench = {
   name: 'async-io',
-  summary: 'store-io-pool-size 0, 1 and 2: three stores with a hundred regions on disks of different slowness',
+  summary: 'store-io-pool-size 0, 1 and 2: three stores with a hundred regions on disks with different sync latencies',
   isDivisible: true,
   run,
 }
@@ -58,17 +58,17 @@ async function run(context: BenchContext): Promise<void> {
     electionTicks: 10,
     poolSizes,
     disks: chosen.map(({ name }) => name),
-    durability: 'a write is synced by a majority before it is answered',
+    durability: 'a write is synced by a majority before it is acknowledged',
   })
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-async-'))
   try {
     const slowDisk = await buildSlowDisk(directory)
     for (const disk of chosen) {
       if (slowDisk === undefined && disk.delayUs > 0)
-        report.note(`${disk.name}: skipped, as no C compiler is here to slow the disk.`)
+        report.note(`${disk.name}: skipped, because throttling the disk needs a C compiler.`)
       else await measure(context, poolSizes, disk, disk.delayUs === 0 ? {} : slowDisk!.watch(disk.delayUs).env)
     }
-    report.note('inline is pool size 0: the store stands still while its log is written.')
+    report.note('inline is pool size 0: the store blocks while its log is written.')
   } finally {
     rmSync(directory, { recursive: true, force: true })
   }
@@ -81,7 +81,7 @@ async function measure(
   env: Readonly<Record<string, string>>,
 ): Promise<void> {
   const turn = async (poolSize: number, rate: number, round: number): Promise<AsyncTurnResult> => {
-    const script = fileURLToPath(new URL('async-turn.js', import.meta.url))
+    const script = fileURLToPath(new URL('async-trial.js', import.meta.url))
     const { seconds } = disk
     const args = [script, '--pool', poolSize, '--seconds', seconds, '--rate', rate, '--seed', seed + round].map(String)
     return JSON.parse(await runProgram(process.execPath, args, '.', env)) as AsyncTurnResult
@@ -97,7 +97,7 @@ async function measure(
   const managed = [...full.values()].map((results) => median(results.map(({ opsPerSecond }) => opsPerSecond)))
   const offered = disk.rate ?? Math.floor(Math.min(...managed.map((value) => value ?? 0)) / 2)
   await inTurns(paced, offered)
-  report.note(`${disk.name}: latencies at ${offered} writes a second.`)
+  report.note(`${disk.name}: latencies at ${offered} writes per second.`)
   const cases: readonly (readonly [
     string,
     typeof paced,

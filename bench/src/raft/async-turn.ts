@@ -1,4 +1,5 @@
-// One turn of `bench async-io`: three stores with a hundred regions, under a load, in a process of their own. Prints one JSON object.
+// One trial of `bench async-io`: three stores with a hundred regions under load, in their own process. Prints one JSON
+// object.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -102,7 +103,7 @@ async function run(): Promise<AsyncTurnResult> {
     for (let id = 1; id <= storeCount; id++) stores.push(await openStore(directory, id, network, poolSize))
     const leaderOf = (regionId: number) => stores.find(({ store }) => store.replicas.get(regionId)?.isLeader)
     while (regions.some(({ id }) => leaderOf(id) === undefined)) await sleep(clock, 50)
-    // Elections in which nobody could win at once are over, and leases are there.
+    // Wait for any split votes to resolve and for leases to be established.
     await sleep(clock, 3000)
     const termsOf = () => regions.map(({ id }) => Math.max(...stores.map(({ store }) => store.replicas.get(id)!.term)))
     const termsBefore = termsOf()
@@ -141,7 +142,7 @@ async function run(): Promise<AsyncTurnResult> {
       }
       await Promise.all(running)
     }
-    // A process that begins is busy compiling: what waits for that says nothing of the log.
+    // Warm up first: JIT compilation at start-up would distort the latencies.
     await load(warmUpMs)
     latencies.length = 0
     failed = 0

@@ -7,11 +7,11 @@ const anyPort = '127.0.0.1:0'
 const pollMs = 50
 
 export interface StrataClusterOptions {
-  /** Absent: the command of this commit. */
+  /** Default: the build of this commit. */
   readonly build?: OtherBuild | undefined
   /** Environment of the stores. */
   readonly storeEnv?: Readonly<Record<string, string>>
-  /** More of the configuration, as TOML with tables of its own. */
+  /** Additional configuration, as TOML with its own tables. */
   readonly config?: string
 }
 
@@ -26,7 +26,7 @@ export interface StrataCluster extends ServerUnderTest {
   readonly stores: readonly StrataStore[]
 }
 
-/** A placement driver and stores, a process each, once the first region has its replicas. */
+/** Starts PD and the stores, one process each, and resolves once the first region has all its replicas. */
 export async function startStrataCluster(
   directory: string,
   storeCount: number,
@@ -81,7 +81,7 @@ async function voterCount(pdAddress: string): Promise<number> {
   return regions[0]?.peers.filter(({ role_name }) => role_name === 'Voter').length ?? 0
 }
 
-/** Members of an etcd cluster, a process each; the client knows all of them. */
+/** Starts an etcd cluster, one process per member. The client gets all endpoints. */
 export async function startEtcdCluster(directory: string, memberCount: number): Promise<ServerUnderTest> {
   const members: { name: string; client: string; peer: string }[] = []
   for (let at = 0; at < memberCount; at++) {

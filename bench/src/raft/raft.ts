@@ -14,7 +14,7 @@ const valueBytes = 1024
 const replicaCount = 3
 const callerCounts = [32, 256]
 
-/** What replication costs, and against whom. */
+/** The cost of replication, compared with etcd and with an unreplicated store. */
 export const raftBench: Bench = {
   name: 'raft',
   summary: 'Writes to three replicas against a three-member etcd; one replica on Raft against none',
@@ -30,7 +30,7 @@ async function run(context: BenchContext): Promise<void> {
     valueBytes,
     replicaCount,
     callers: callerCounts,
-    durability: 'a write is synced by a majority before it is answered, on both sides',
+    durability: 'a write is synced by a majority before it is acknowledged, on both sides',
   })
   if (context.wants('single-replica-overhead')) await measureOverhead(context)
   if (!context.wants('write-throughput') && !context.wants('write-p99')) return
@@ -39,7 +39,7 @@ async function run(context: BenchContext): Promise<void> {
     return
   }
   const hasPeer = await hasProgram('etcd', '--version')
-  if (!hasPeer) report.note('No peer: install etcd (Debian: etcd-server) to compare.')
+  if (!hasPeer) report.note('No baseline: install etcd (Debian: etcd-server) to compare.')
   using clone = against === undefined ? undefined : await Clone.built(against)
   const build = clone && { commit: against!, command: clone.command }
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-raft-'))
@@ -52,10 +52,10 @@ async function run(context: BenchContext): Promise<void> {
   } finally {
     rmSync(directory, { recursive: true, force: true })
   }
-  if (quick) report.note('Quick: the load that is offered for write-p99 comes of a single short round.')
+  if (quick) report.note('Quick: the offered load for write-p99 is derived from a single short round.')
 }
 
-/** Both clusters on the same disk, in turns; first what each manages, then both at half of what the slower one does. */
+/** Alternates between the clusters on the same disk: first at maximum throughput, then at half of the slower one's. */
 async function compare(
   context: BenchContext,
   driver: Driver,
@@ -102,7 +102,7 @@ async function compare(
     const results = await inTurns(callerCounts.at(-1)!, offered)
     tell(context, 'write-p99', results, 'ms', 'lower', ({ p99Ms }) => p99Ms)
     report.note(
-      `write-p99 is at ${offered} writes a second, half of what the slower side manages, from when each should have begun.`,
+      `write-p99 is at ${offered} writes per second, half of the slower side’s throughput, measured from each scheduled start.`,
     )
   } finally {
     for (const server of servers) await server.stop()

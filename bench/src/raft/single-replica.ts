@@ -24,11 +24,11 @@ import { newPlacementDriver, storeAt } from '../placement-driver.ts'
 
 const valueBytes = 1024
 const keyCount = 10_000
-/** What is done over and over, by so many at a time; after the slash in the name of the case. */
+/** The workloads. `name` follows the slash in the case name. */
 const loads = [
   { name: '1', callerCount: 1, readsBack: false },
   { name: '32', callerCount: 32, readsBack: false },
-  // The engine has to have the write before the next one, which no answer ahead of it can spare.
+  // The read needs the write to be applied, so acknowledging it early saves nothing here.
   { name: '1-read-back', callerCount: 1, readsBack: true },
 ] as const
 type Load = (typeof loads)[number]
@@ -74,7 +74,7 @@ export async function measureOverhead({ report, quick, seed }: BenchContext): Pr
   }
 }
 
-/** @returns milliseconds of each write, and of its reading where it is read back */
+/** @returns the latency of each write in ms, including the read if it is read back */
 async function writeFor(
   { kv, region }: Side,
   { callerCount, readsBack }: Load,
@@ -103,7 +103,7 @@ async function readBack(kv: Kv, region: Region, key: Uint8Array): Promise<void> 
   const snapshot = await kv.snapshot({ regionId: region.id })
   const value = await snapshot.get('default', key)
   snapshot.release()
-  if (value?.length !== valueBytes) throw new Error('a write that was acknowledged is not read back')
+  if (value?.length !== valueBytes) throw new Error('an acknowledged write could not be read back')
 }
 
 const gate = () => new DiskSpaceGate({ reserveBytes: 0 })
@@ -124,7 +124,7 @@ async function openLocal(directory: string): Promise<Side> {
 
 async function openRaft(directory: string): Promise<Side> {
   const { engine, region, storeId } = await prepared(`${directory}-kv`)
-  // As a server chooses: writes and syncs in one call where the binary is.
+  // As in a server: use the native file system if it is built.
   const fileSystem = findNativeFileSystem() ?? createNodeFileSystem()
   const clock = systemClock()
   const logEngine = await openRaftEngine({ fileSystem, clock }, { directory: `${directory}-log` })

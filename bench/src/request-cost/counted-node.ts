@@ -1,4 +1,5 @@
-// A node in a process of its own, which counts what its requests cost. `request-cost.ts` starts it and talks to it over the process channel.
+// A child process with a node that counts the cost of its requests. `request-cost.ts` starts it and controls it over
+// IPC.
 import { createHook } from 'node:async_hooks'
 import { Session } from 'node:inspector/promises'
 import { sep } from 'node:path'
@@ -7,11 +8,11 @@ import { StorageNode } from '@stratakv/server'
 
 /** Everything that the node has done since the count began. */
 export interface Counts {
-  /** Calls of functions of this repository. Those of Node and of other packages are left out. */
+  /** Calls of functions of this repository. Those of Node and of other packages are excluded. */
   readonly callCount: number
   /** Files of this repository with such a function, and how many calls each had. */
   readonly files: readonly (readonly [path: string, callCount: number])[]
-  /** Promises that were made, by anybody. */
+  /** Promises created by any code. */
   readonly promiseCount: number
 }
 

@@ -13,7 +13,7 @@ const valueBytes = 1024
 const keyCount = 100
 const callerCounts = [1, 32]
 
-/** How much code a request passes in the node. Unlike time, this hardly depends on the machine. */
+/** How much code a request executes in the node. Unlike time, this hardly depends on the machine. */
 export const requestCostBench: Bench = {
   name: 'request-cost',
   summary: 'function calls, files and promises of one request in the node',
@@ -34,14 +34,14 @@ async function run({ report, quick }: BenchContext): Promise<void> {
       const requests = await requestsOf(client)
       for (const [name, request] of Object.entries(requests)) {
         for (const callerCount of callerCounts) {
-          // Connections, caches and compiled code are there after the first round.
+          // The first round warms up connections, caches and the JIT.
           await drive(request, callerCount, requestCount)
           node.send('begin')
           await nextMessage(node)
           await drive(request, callerCount, requestCount)
           node.send('end')
           const counts = await nextMessage<Counts>(node)
-          // Ticks and heartbeats call a few functions too. A file counts when most requests pass it.
+          // Ticks and heartbeats call a few functions too. A file counts when most requests execute it.
           const passed = counts.files.filter(([, callCount]) => callCount >= requestCount / callerCount / 2)
           const measured = [
             ['calls', counts.callCount / requestCount],
@@ -80,7 +80,7 @@ async function requestsOf({ raw, txn, snapshot }: Client): Promise<Readonly<Reco
   await txn((writes) => {
     for (const key of txnKeys) writes.put(key, value)
   })
-  // One timestamp for all reads, because the placement driver in the same process would be counted as well.
+  // One timestamp for all reads, because PD in the same process would be counted as well.
   const reads = await snapshot()
   return {
     'raw-put': (index) => raw.put(keys[index % keyCount]!, value),

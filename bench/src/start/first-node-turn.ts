@@ -1,4 +1,4 @@
-// A program: one turn of a node in a process that has had none, as JSON on standard output. Its own imports are what it times first.
+// A child process that runs one node trial from a cold start and prints it as JSON. It first times its own imports.
 const loadingAt = performance.now()
 const [{ systemClock }, { runNodeTurn }] = await Promise.all([import('@stratakv/core'), import('./node-turn.ts')])
 const loadedMs = performance.now() - loadingAt

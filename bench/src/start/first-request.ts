@@ -6,10 +6,10 @@ import { Context, RawGetRequest, RawPutRequest } from '@stratakv/proto/kvrpcpb'
 import { GetMembersRequest, GetRegionRequest, GetStoreRequest, RequestHeader } from '@stratakv/proto/pdpb'
 
 const [key, value] = [Uint8Array.of(107), Uint8Array.of(118)]
-/** A server that has said it is ready and does not answer by then is not. */
+/** Timeout for requests to a server that has reported that it is ready. */
 const options = { timeoutMs: 10_000 }
 
-/** Puts a key and gets it, over a connection of its own, as a client does that knows nothing but the placement driver's address. */
+/** Puts a key and gets it back over a new connection, like a client that knows only PD's address. */
 export function putAndGetTikv(placementDriver: string): Promise<void> {
   return withRpc(async (rpc) => {
     const { header } = await rpc.unary(placementDriver, pdMethods.getMembers, GetMembersRequest.create(), options)
@@ -30,7 +30,7 @@ export function putAndGetTikv(placementDriver: string): Promise<void> {
     const context = Context.create({ regionId: route.region!.id, regionEpoch: route.region!.regionEpoch, peer })
     const put = RawPutRequest.create({ context, key, value })
     const written = await rpc.unary(store!.address, tikvMethods.rawPut, put, options)
-    if (written.error !== '' || written.regionError !== undefined) throw new Error('stratakv did not take the key')
+    if (written.error !== '' || written.regionError !== undefined) throw new Error('stratakv rejected the put')
     const got = await rpc.unary(store!.address, tikvMethods.rawGet, RawGetRequest.create({ context, key }), options)
     expectValue('stratakv', got.value)
   })
@@ -54,5 +54,5 @@ async function withRpc(run: (rpc: Rpc) => Promise<void>): Promise<void> {
 }
 
 function expectValue(server: string, got: Uint8Array | undefined): void {
-  if (got?.length !== 1 || got[0] !== value[0]) throw new Error(`${server} did not give the value back`)
+  if (got?.length !== 1 || got[0] !== value[0]) throw new Error(`${server} did not return the value`)
 }

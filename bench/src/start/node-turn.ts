@@ -4,7 +4,7 @@ import { memoryNodeConfig } from '../memory-node.ts'
 import { putAndGetTikv } from './first-request.ts'
 import type { Turn } from './turn.ts'
 
-/** Opens a node in memory in this process, serves, answers a put and a get over a socket, and closes it. */
+/** Opens an in-memory node in this process, serves a put and a get over a socket, and closes it. */
 export async function runNodeTurn(clock: Clock): Promise<Turn> {
   const startedAt = clock.now()
   const node = await StorageNode.open({

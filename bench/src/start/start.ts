@@ -9,19 +9,19 @@ import { hasProgram } from '../kv/process.ts'
 import type { Turn } from './turn.ts'
 import { commandPath, etcdTurn, firstNodeTurn, playgroundTurn, warmNodeTurn } from './turns.ts'
 
-/** From nothing to nothing again: how long a test waits for a store of its own. */
+/** Start-up and shutdown time: how long a test waits for its own store. */
 export const startBench: Bench = {
   name: 'start',
-  summary: 'start, answer a put and a get over gRPC, stop: in memory, in this process and as one, against etcd',
+  summary: 'start, serve a put and a get over gRPC, stop: in memory, in-process and as a separate process, against etcd',
   comparesBuilds: true,
   run,
 }
 
 /** What is compared with etcd, in the order in which the report shows them. */
 const cases = {
-  'in-process': 'a node in a process that has started some before',
+  'in-process': 'a node in a process that has already run other nodes',
   'in-process-first': 'the first node of a fresh process; loading the packages is not counted',
-  process: '`stratakv playground --memory`, from the start of its process on',
+  process: '`stratakv playground --memory`, including process start-up',
 } as const
 type Case = keyof typeof cases
 
@@ -31,18 +31,18 @@ async function run({ report, quick, seed, against }: BenchContext): Promise<void
   const roundCount = quick ? 2 : 15
   const root = memoryDirectory()
   report.begin({
-    operation: 'start, one put and one get over a new gRPC connection, stop, until it has ended',
+    operation: 'start, one put and one get over a new gRPC connection, stop, until it has exited',
     rounds: roundCount,
-    statistic: 'median of rounds, all sides once a round in an order drawn anew',
-    stratakv: 'in memory; the client asks the placement driver for the region and the store first',
-    etcd: `a process, one member, an empty folder ${root === tmpdir() ? 'on disk' : 'in memory (tmpfs)'}`,
+    statistic: 'median of rounds, all sides once per round in random order',
+    stratakv: 'in memory; the client queries PD for the region and the store first',
+    etcd: `a process, one member, an empty directory ${root === tmpdir() ? 'on disk' : 'in memory (tmpfs)'}`,
   })
   const hasPeer = await hasProgram('etcd', '--version')
-  if (!hasPeer) report.note('No peer: install etcd (Debian: etcd-server) to compare.')
+  if (!hasPeer) report.note('No baseline: install etcd (Debian: etcd-server) to compare.')
   const directory = mkdtempSync(join(root, 'stratakv-bench-start-'))
   using other = against === undefined ? undefined : await Clone.built(against)
   const loadedMs: number[] = []
-  /** Times until the command says that it serves: of this commit, and of the one that `--against` names. */
+  /** Times until the command reports that it is ready, for this commit and for the `--against` commit. */
   const readyMs = { ours: [] as number[], theirs: [] as number[] }
   const sides: Record<Case | 'etcd', () => Promise<Turn>> = {
     'in-process': warmNodeTurn,
@@ -84,7 +84,7 @@ async function run({ report, quick, seed, against }: BenchContext): Promise<void
     report.measure({ case: 'process-ready', impl: against, value: theirs, unit: 'ms', better: 'lower' })
     report.ratio({ case: 'process-ready', ratio: ours / theirs, against, better: 'lower' })
   }
-  report.note('process-ready: the same command, until it says that it serves.')
+  report.note('process-ready: the same command, until it reports that it is ready.')
   for (const [name, says] of Object.entries(cases)) report.note(`${name}: ${says}.`)
   report.note(
     `Loading the packages in a fresh process took ${median(loadedMs).toFixed(0)} ms. etcd is a process in every case.`,
@@ -93,7 +93,7 @@ async function run({ report, quick, seed, against }: BenchContext): Promise<void
   function tell(name: Case, impl: string, measured: readonly Turn[]): number {
     const value = median(measured.map(({ answeredMs, stoppedMs }) => answeredMs + stoppedMs))
     const shown = {
-      'answered ms': median(measured.map(({ answeredMs }) => answeredMs)).toFixed(1),
+      'responded ms': median(measured.map(({ answeredMs }) => answeredMs)).toFixed(1),
       'stopped ms': median(measured.map(({ stoppedMs }) => stoppedMs)).toFixed(1),
       'slowest ms': Math.max(...measured.map(({ answeredMs, stoppedMs }) => answeredMs + stoppedMs)).toFixed(1),
     }

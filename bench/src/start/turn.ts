@@ -1,7 +1,7 @@
 /** One start, first request and stop. Milliseconds. */
 export interface Turn {
-  /** From the start to the answers of one put and one get. */
+  /** From the start until one put and one get have completed. */
   readonly answeredMs: number
-  /** From there until it has ended. */
+  /** From then until it has stopped. */
   readonly stoppedMs: number
 }

@@ -11,30 +11,33 @@ import type { Turn } from './turn.ts'
 const clock = systemClock()
 /** The built command of this commit. */
 export const commandPath = fileURLToPath(new URL('../../../packages/stratakv/dist/main.js', import.meta.url))
-const firstTurnPath = fileURLToPath(new URL('./first-node-turn.js', import.meta.url))
+const firstTurnPath = fileURLToPath(new URL('./first-node-trial.js', import.meta.url))
 
-/** A node in this process, which has started some before. */
+/** Runs a node in this process, which has already run others. */
 export async function warmNodeTurn(): Promise<Turn> {
   return runNodeTurn(clock)
 }
 
-/** What a process of its own tells of its first turn. */
+/** The first trial of a fresh process. */
 export interface NodeTurn extends Turn {
-  /** Loading the packages, before the turn. */
+  /** Time to load the packages, before the trial. */
   readonly loadedMs: number
 }
 
-/** The first node of a process that has loaded the packages and nothing else: what the first test of a file meets. */
+/** Runs the first node of a process that has only loaded the packages, as the first test of a file does. */
 export async function firstNodeTurn(): Promise<NodeTurn> {
   return JSON.parse(await runProgram(process.execPath, [firstTurnPath], '.')) as NodeTurn
 }
 
 export interface ProcessTurn extends Turn {
-  /** From the start until the process says that it serves. */
+  /** From the start until the process reports that it is ready. */
   readonly readyMs: number
 }
 
-/** `stratakv playground --memory`: a process of its own, from its start on. @param command the built command's file */
+/**
+ * Runs `stratakv playground --memory` as a separate process, including its start-up. @param command path of the built
+ * command
+ */
 export async function playgroundTurn(command: string): Promise<ProcessTurn> {
   const startedAt = clock.now()
   const server = await startServer({
@@ -52,7 +55,7 @@ export async function playgroundTurn(command: string): Promise<ProcessTurn> {
   return { readyMs, answeredMs: answeredAt - startedAt, stoppedMs: clock.now() - answeredAt }
 }
 
-/** An etcd of one member below `folder`, which is empty at first, as the node is. */
+/** Runs a single-member etcd under `directory`. It starts empty, like the node. */
 export async function etcdTurn(directory: string): Promise<Turn> {
   const data = mkdtempSync(join(directory, 'etcd-'))
   const startedAt = clock.now()

@@ -1,4 +1,4 @@
-// A placement driver in a process of its own, which tells what its requests cost. `tso.ts` starts it and talks to it over the process channel.
+// A child process with a PD that reports its resource usage. `tso.ts` starts it and controls it over IPC.
 import { MiB, noTelemetry, systemClock, systemRandom } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { startRpcServer } from '@stratakv/grpc'
@@ -8,9 +8,9 @@ import { countingFileSystem } from '@stratakv/testkit'
 
 /** What the process has used since it started. */
 export interface Usage {
-  /** Processor time of all threads, in system calls too. */
+  /** User and system time of all threads. */
   readonly cpuSeconds: number
-  /** Writes that the disk was told to make durable. */
+  /** Number of syncs. */
   readonly durableWriteCount: number
 }
 

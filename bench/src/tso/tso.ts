@@ -16,19 +16,19 @@ const callerCount = 1000
 const clientCounts = [1, 10]
 
 /**
- * Timestamps for callers that each want one at a time, as transactions do. A client combines callers that wait at the same moment into one
- * request, as client-go does. So the placement driver answers far fewer requests than there are callers.
+ * TSO throughput for callers that each request one timestamp at a time, as transactions do. A client batches concurrent
+ * callers into one request, as client-go does, so PD serves far fewer requests than timestamps.
  */
 export const tsoBench: Bench = {
   name: 'tso',
-  summary: 'timestamps for 1,000 callers over gRPC, by CPU time of the placement driver, and its durable writes',
+  summary: 'timestamps for 1,000 callers over gRPC, per CPU second of PD, and its durable writes',
   run,
 }
 
 interface Round {
-  /** Timestamps that callers were given in a second. */
+  /** Timestamps allocated per second. */
   readonly perSecond: number
-  /** Timestamps that callers were given for a second of the placement driver's processor time. */
+  /** Timestamps allocated per second of PD's CPU time. */
   readonly perCpuSecond: number
   readonly durableWritesPerMinute: number
   /** Time until a caller had its timestamp, ms. */
@@ -45,7 +45,7 @@ async function run({ report, quick }: BenchContext): Promise<void> {
     rounds: roundCount,
     roundMs,
     statistic: 'median of rounds',
-    placementDriver: 'one member, a process of its own, a folder on disk',
+    placementDriver: 'one member, a process of its own, a directory on disk',
   })
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-tso-'))
   const placementDriver = fork(fileURLToPath(new URL('./counted-placement-driver.js', import.meta.url)), [directory])
@@ -53,7 +53,7 @@ async function run({ report, quick }: BenchContext): Promise<void> {
     const { address } = await nextMessage<{ address: string }>(placementDriver)
     for (const clientCount of clientCounts) {
       await using clients = openClients(address, clientCount)
-      // Compiled code and connections are there after the first round.
+      // The first round warms up the JIT and the connections.
       await measure(clients.all, placementDriver, roundMs / 2)
       const rounds: Round[] = []
       for (let round = 0; round < roundCount; round++) {
@@ -62,7 +62,7 @@ async function run({ report, quick }: BenchContext): Promise<void> {
       tell(report, `clients-${clientCount}`, rounds)
     }
     report.note(
-      'timestamps/CPU s: what one core of the placement driver can give. timestamps/s: what this run asked for;',
+      'timestamps/CPU s: the capacity of one PD core. timestamps/s: the rate that this run requested;',
     )
     report.note('the callers share one process, which is the bottleneck.')
   } finally {
@@ -123,8 +123,9 @@ async function measure(
   const caller = async (index: number) => {
     for (let askedAt = performance.now(); askedAt < endsAt; ) {
       const timestamp = await clients[index]!.timestamps(1)
-      // Callers of one client are answered in order, so each timestamp is greater than the one before, whoever got that.
-      if (timestamp <= greatest[index]!) throw new Error(`timestamp ${timestamp} was given after ${greatest[index]}`)
+      // A client serves its callers in order, so each timestamp must exceed the previous one, whichever caller
+      // received it.
+      if (timestamp <= greatest[index]!) throw new Error(`timestamp ${timestamp} was returned after ${greatest[index]}`)
       greatest[index] = timestamp
       const now = performance.now()
       waitsMs.push(now - askedAt)

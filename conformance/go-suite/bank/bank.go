@@ -1,5 +1,5 @@
 // Package bank moves money between contended accounts with pessimistic transactions, while the leader of the accounts
-// changes all the time. Nothing may be lost, and every look at a timestamp sees all the money.
+// changes all the time. Nothing may be lost, and every snapshot must contain all the money.
 package bank
 
 import (
@@ -85,7 +85,7 @@ func (b *bank) run(ctx context.Context, driver leaders.Driver, open time.Duratio
 	if err := b.openAccounts(ctx); err != nil {
 		return err
 	}
-	// Ends everybody when the time is over, or when one has failed.
+	// Stops all workers when time is up or one has failed.
 	closing, closeBank := context.WithTimeout(ctx, open)
 	defer closeBank()
 	var group sync.WaitGroup
@@ -150,7 +150,7 @@ func (b *bank) openAccounts(ctx context.Context) error {
 	return txn.Commit(ctx)
 }
 
-// transfer moves money once, or gives way to others.
+// transfer moves money once, or aborts on a conflict.
 func (b *bank) transfer(ctx context.Context, dice *rand.Rand) error {
 	from := dice.Intn(accountCount)
 	if dice.Float64() < hotShare {

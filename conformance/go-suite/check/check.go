@@ -17,8 +17,8 @@ import (
 // Timeout bounds one check. Far above what any of them needs: it only turns a hang into a failure.
 const Timeout = 90 * time.Second
 
-// Skipped is returned by a check whose subject the server may decline, and does. What the server must do instead has
-// been checked by then.
+// Skipped is returned by a check of an optional feature that the server declines. The required fallback has been
+// checked by then.
 type Skipped struct{ Reason string }
 
 func (s Skipped) Error() string { return s.Reason }
@@ -51,8 +51,8 @@ func (l *List) RunFor(name string, timeout time.Duration, body func(ctx context.
 	select {
 	case err = <-ended:
 	case <-time.After(timeout + 5*time.Second):
-		// The client did not honour its context: the goroutine is left behind, the program goes on.
-		err = fmt.Errorf("no answer within %s", timeout)
+		// The client ignored its context: the goroutine is leaked and the program continues.
+		err = fmt.Errorf("no response within %s", timeout)
 	}
 	var skipped Skipped
 	if errors.As(err, &skipped) {

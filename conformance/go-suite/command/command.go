@@ -44,12 +44,12 @@ func Main(rev revision.Revision) {
 	pd := flags.String("pd", "127.0.0.1:2379", "the placement driver")
 	version := flags.String("api", "v1", "the server's API version: v1, v1ttl or v2; for raw, txn, pessimistic and verify")
 	keyspace := flags.String("keyspace", "", "of an application in V2; by default DEFAULT")
-	mode := flags.String("mode", "raw", "raw or txn; for counters-worker, how to bump")
-	seconds := flags.Int("seconds", 5, "how long each mode of bumping lasts, or the bank is open")
-	seed := flags.Int64("seed", 1, "feeds a worker's choices")
+	mode := flags.String("mode", "raw", "raw or txn; for counters-worker, how to increment")
+	seconds := flags.Int("seconds", 5, "how long each increment mode lasts, or the bank is open")
+	seed := flags.Int64("seed", 1, "seed for a worker's random choices")
 	worker := flags.String("other-worker", "", "the second process of counters; by default this program again")
 	journalPath := flags.String("journal", "", "the file of acknowledged writes")
-	callers := flags.Int("callers", 16, "writers at once")
+	callers := flags.Int("callers", 16, "number of concurrent writers")
 	opsPerSecond := flags.Int("ops-per-second", 1000, "requests of move-load")
 	var shape ycsbtable.Shape
 	flags.StringVar(&shape.Table, "table", "usertable", "go-ycsb's table")
@@ -102,7 +102,7 @@ func Main(rev revision.Revision) {
 			PD: *pd, RecordCount: shape.RecordCount, OpsPerSecond: *opsPerSecond, Callers: *callers, Seed: *seed,
 		}))
 	default:
-		fmt.Fprintf(os.Stderr, "no command %q\n%s\n", os.Args[1], usage)
+		fmt.Fprintf(os.Stderr, "unknown command %q\n%s\n", os.Args[1], usage)
 		os.Exit(2)
 	}
 }

@@ -14,13 +14,13 @@ import (
 	"stratakv/conformance/go-suite/revision"
 )
 
-// callersPerWorker bump at once in each process.
+// callersPerWorker is the number of concurrent callers in each process.
 const callersPerWorker = 8
 
-// patience is how long a caller goes on after the end until it has bumped once.
+// patience is how long a caller keeps trying after the end for its first successful increment.
 const patience = 30 * time.Second
 
-// bumper knows one way to bump.
+// bumper implements one way to increment counters.
 type bumper struct {
 	mode string
 	rev  revision.Revision
@@ -42,7 +42,7 @@ func open(pd, mode string, rev revision.Revision) (*bumper, error) {
 			return nil, err
 		}
 	default:
-		return nil, fmt.Errorf("no mode %q: %v", mode, Modes)
+		return nil, fmt.Errorf("unknown mode %q: %v", mode, Modes)
 	}
 	return b, nil
 }
@@ -142,7 +142,7 @@ func (b *bumper) bumpUntil(end time.Time, seed int64) (outcome, error) {
 	return total, <-failures
 }
 
-// bumpTwo bumps two different counters in one transaction, once. A conflict is the caller's to try again.
+// bumpTwo increments two different counters in one transaction. The caller retries on a conflict.
 func (b *bumper) bumpTwo(ctx context.Context, dice *rand.Rand, own *outcome) error {
 	txn, err := b.txn.Begin()
 	if err != nil {
@@ -171,13 +171,13 @@ func (b *bumper) bumpTwo(ctx context.Context, dice *rand.Rand, own *outcome) err
 	case tikverr.IsErrorUndetermined(err):
 		own.undetermined += 2
 	default:
-		// The client says that the transaction did not happen; nothing else may be its outcome.
+		// The client reports that the transaction failed, so it must not have been applied.
 		own.conflicts++
 	}
 	return nil
 }
 
-// bumpOne bumps one counter by compare-and-swap, once. A swap that failed in transit may have happened.
+// bumpOne increments one counter by compare-and-swap, once. A swap that failed in transit may have happened.
 func (b *bumper) bumpOne(ctx context.Context, dice *rand.Rand, own *outcome) error {
 	key := b.key(dice.Intn(counterCount))
 	held, err := b.raw.Get(ctx, key)

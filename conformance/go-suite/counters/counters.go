@@ -1,4 +1,4 @@
-// Package counters lets two client processes bump shared counters and looks for lost updates.
+// Package counters lets two client processes increment shared counters and checks for lost updates.
 package counters
 
 import (
@@ -17,7 +17,7 @@ import (
 // counterCount is small, so that callers collide all the time.
 const counterCount = 4
 
-// Modes are the ways to bump: three commit protocols of transactions, and raw compare-and-swap.
+// Modes are the ways to increment: three commit protocols of transactions, and raw compare-and-swap.
 var Modes = []string{"two-phase", "async-commit", "one-phase", "raw-cas"}
 
 // Options of one run over all modes.

@@ -7,7 +7,7 @@ import (
 	"stratakv/conformance/go-suite/check"
 )
 
-// Check reads everything back. Writes that were never acknowledged may be there or not, but never damaged.
+// Check reads everything back. Writes that were never acknowledged may be there or not, but never corrupted.
 func Check(pd, mode, path string) int {
 	var list check.List
 	list.Run("acknowledged-writes", func(ctx context.Context) error { return checkAll(ctx, pd, mode, path) })

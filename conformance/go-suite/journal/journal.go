@@ -1,5 +1,5 @@
 // Package journal proves that acknowledged writes survive a server that is killed. The writer keeps a journal, outside
-// of the server, of what was acknowledged; the checker reads it back and asks the server for every line.
+// of the server, of what was acknowledged; the checker reads it back and verifies every line against the server.
 package journal
 
 import (
@@ -19,8 +19,8 @@ const (
 	latestPrefix = "journal/latest/"
 )
 
-// contentOf derives a key's value from the key and a number, so that any value read back can be judged.
-// The length varies round the border of 255 bytes, where values change their place on disk.
+// contentOf derives a key's value from the key and a number, so that any value read back can be verified. The length
+// varies around the boundary of 255 bytes, where values change their place on disk.
 //
 // Writers in other languages (rust-suite, java-suite) produce the same bytes: FNV-1a of "KEY NUMBER" seeds a splitmix64
 // generator; its first output decides the length of the filler, and the top byte of each further one is a byte of it.

@@ -26,7 +26,7 @@ func open(pd, mode string) (store, error) {
 		client, err := txnkv.NewClient([]string{pd})
 		return txnStore{client}, err
 	}
-	return nil, fmt.Errorf("no mode %q: raw, txn", mode)
+	return nil, fmt.Errorf("unknown mode %q: raw, txn", mode)
 }
 
 type rawStore struct{ client *rawkv.Client }

@@ -49,7 +49,7 @@ func Write(pd, mode, path string, callers int) error {
 
 // writeAs ends with an error only when the journal itself fails; a failed write is what this is about.
 func writeAs(ctx context.Context, caller int, target store, journal *acknowledgements, failures *atomic.Int64) error {
-	// After a failure the fate of that write is unknown: it may even arrive late. So its key is left alone.
+	// After a failure the outcome of that write is unknown: it may even arrive late. So its key is left alone.
 	latest := 0
 	for number := 1; ctx.Err() == nil; number++ {
 		key := fmt.Sprintf("%s%03d/%08d", uniquePrefix, caller, number)

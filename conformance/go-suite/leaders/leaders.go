@@ -26,13 +26,13 @@ type region struct {
 	Leader peer   `json:"leader"`
 }
 
-// Leader returns the store that leads the first region, as the placement driver has last heard.
+// Leader returns the store that leads the first region, as last reported to PD.
 func (d Driver) Leader(ctx context.Context) (uint64, error) {
 	first, err := d.firstRegion(ctx)
 	return first.Leader.StoreID, err
 }
 
-// Transfer makes the next store of the first region its leader, and returns when the placement driver has heard of it.
+// Transfer makes the next store of the first region its leader, and returns when PD has seen the change.
 func (d Driver) Transfer(ctx context.Context) error {
 	first, err := d.firstRegion(ctx)
 	if err != nil {

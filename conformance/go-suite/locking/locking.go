@@ -22,8 +22,8 @@ func Begin(client *txnkv.Client) (*transaction.KVTxn, error) {
 	return txn, nil
 }
 
-// ForUpdate locks keys and returns their newest values. A key that does not exist has no entry. After a write
-// conflict it tries again with a new timestamp, because client-go leaves that to the application.
+// ForUpdate locks keys and returns their newest values. A key that does not exist has no entry. After a write conflict
+// it retries with a new timestamp, because client-go leaves that to the application.
 //
 // wait is kv.LockNoWait, kv.LockAlwaysWait, or a number of milliseconds.
 func ForUpdate(
@@ -47,7 +47,7 @@ func ForUpdate(
 		for _, key := range keys {
 			answer, found := request.Values[string(key)]
 			if !found {
-				return nil, fmt.Errorf("no answer for the locked key %q", key)
+				return nil, fmt.Errorf("no result for the locked key %q", key)
 			}
 			if answer.Exists {
 				values[string(key)] = answer.Value

@@ -71,7 +71,7 @@ func (l *load) call(ctx context.Context, caller int) {
 		err, wrong := l.request(ctx, dice, number, at)
 		phaseStartedAt := l.note(time.Since(due), err, wrong)
 		due = due.Add(interval)
-		// What a phase has held up must not burden the next one.
+		// Requests delayed in one phase must not carry over into the next.
 		if due.Before(phaseStartedAt) {
 			due = phaseStartedAt
 		}
@@ -105,7 +105,7 @@ func (l *load) request(ctx context.Context, dice *rand.Rand, number, at int) (fa
 	return nil, nil
 }
 
-// resolve finds out what has become of a failed write, so that the key can be checked from then on.
+// resolve determines the outcome of a failed write, so that the key can be checked from then on.
 func (l *load) resolve(ctx context.Context, at int, written uint32, cause error) error {
 	for try := 0; try < 10; try++ {
 		client := l.clients.pick(0)

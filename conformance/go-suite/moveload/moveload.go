@@ -1,5 +1,5 @@
-// Package moveload reads and writes raw keys at a steady rate while a cluster moves from API V1 to API V2 or back. It
-// knows what every key must have, and checks each read and in the end all keys.
+// Package moveload reads and writes raw keys at a steady rate while a cluster migrates from API V1 to API V2 or back.
+// It knows what every key must have, and checks each read and in the end all keys.
 package moveload
 
 import (
@@ -19,7 +19,7 @@ import (
 	"github.com/tikv/client-go/v2/rawkv"
 )
 
-// Options say how much to do.
+// Options set the size of the workload.
 type Options struct {
 	PD          string
 	RecordCount int
@@ -29,7 +29,7 @@ type Options struct {
 	Seed         int64
 }
 
-// Run loads the records and then obeys the lines of standard input:
+// Run loads the records and then executes the commands on standard input:
 //
 //	phase NAME VERSION   from now on use clients of v1, v2 or both; report the phase before
 //	end VERSION          stop, report the last phase, and compare all keys through a client of this version
@@ -71,7 +71,7 @@ func Run(options Options) error {
 			say(map[string]any{"checked": checked})
 			return nil
 		default:
-			return fmt.Errorf("no command %q", lines.Text())
+			return fmt.Errorf("unknown command %q", lines.Text())
 		}
 	}
 	return fmt.Errorf("standard input ended without the command end")
@@ -103,7 +103,7 @@ type clients struct {
 	inUse  []*client
 }
 
-// use changes over to other clients. It returns when the last requests of those before have ended.
+// use switches to other clients. It returns when the last requests of the previous ones have ended.
 func (c *clients) use(ctx context.Context, pd, version string) error {
 	before := c.inUse
 	if err := c.replace(ctx, pd, version); err != nil {
@@ -140,7 +140,7 @@ func (c *clients) replace(ctx context.Context, pd, version string) error {
 	return nil
 }
 
-// pick returns a client for one request. The caller says when the request has ended.
+// pick returns a client for one request. The caller reports when the request has ended.
 func (c *clients) pick(number int) *client {
 	c.mutex.RLock()
 	defer c.mutex.RUnlock()

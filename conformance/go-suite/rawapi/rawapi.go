@@ -184,7 +184,7 @@ func (s suite) emptyValue(ctx context.Context) error {
 	err := s.client.Put(ctx, key("empty", 1), nil)
 	if !s.rev.PutsEmptyRawValues {
 		if err == nil {
-			return errors.New("this client refuses an empty value, yet it was put")
+			return errors.New("this client rejects an empty value, yet it was put")
 		}
 		return nil
 	}
@@ -206,7 +206,7 @@ func (s suite) longestKey(ctx context.Context) error {
 		return err
 	}
 	if err := s.client.Put(ctx, append(longest, 'k'), value(1)); err == nil {
-		return fmt.Errorf("a key of %d bytes was taken", maxKeyBytes+1)
+		return fmt.Errorf("a key of %d bytes was accepted", maxKeyBytes+1)
 	}
 	return nil
 }
@@ -261,7 +261,7 @@ func (s suite) scanLimits(ctx context.Context) error {
 			return err
 		}
 	}
-	// An open end reaches past this check's keys, so only the start of the answer is known.
+	// An open end reaches past this check's keys, so only the start of the result is known.
 	got, _, err := s.client.Scan(ctx, key("scan-limits", 18), nil, 2)
 	if err := check.First(err, check.All("open end", keys[18:], got)); err != nil {
 		return err
@@ -329,21 +329,21 @@ func (s suite) columnFamily(ctx context.Context) error {
 		return err
 	}
 	if err := s.client.Put(ctx, key("cf", 1), value(3), rawkv.SetColumnFamily("nowhere")); err == nil {
-		return errors.New("a put into an unknown column family was taken")
+		return errors.New("a put into an unknown column family was accepted")
 	}
 	return s.client.Delete(ctx, key("cf", 1), inWrite)
 }
 
 func (s suite) columnFamilyIsRefused(ctx context.Context) error {
 	if err := s.client.Put(ctx, key("cf", 1), value(1), rawkv.SetColumnFamily("default")); err == nil {
-		return errors.New("a put that names a column family was taken")
+		return errors.New("a put that names a column family was accepted")
 	}
 	return s.isAbsent(ctx, key("cf", 1))
 }
 
 func (s suite) ttlIsRefused(ctx context.Context) error {
 	if err := s.client.PutWithTTL(ctx, key("ttl", 1), value(1), 100); err == nil {
-		return errors.New("API V1 without ttl took a value that should expire")
+		return errors.New("API V1 without ttl accepted a value that should expire")
 	}
 	return s.isAbsent(ctx, key("ttl", 1))
 }

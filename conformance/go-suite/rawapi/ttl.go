@@ -62,7 +62,7 @@ func (s suite) ttlOfBatch(ctx context.Context) error {
 	)
 }
 
-// expired lets a value expire that lies between others, and asks for it in every way.
+// expired lets a value expire that lies between others, and reads it with every method.
 func (s suite) expired(ctx context.Context) error {
 	keys, values, err := s.fill(ctx, "expired", 3)
 	if err != nil {

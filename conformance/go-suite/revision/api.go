@@ -14,7 +14,7 @@ type API struct {
 	Keyspace string
 }
 
-// ParseAPI takes v1, v1ttl or v2, and the name of a keyspace.
+// ParseAPI accepts v1, v1ttl or v2, and the name of a keyspace.
 func ParseAPI(version, keyspace string) (API, error) {
 	versions := map[string]kvrpcpb.APIVersion{
 		"v1":    kvrpcpb.APIVersion_V1,
@@ -23,7 +23,7 @@ func ParseAPI(version, keyspace string) (API, error) {
 	}
 	known, ok := versions[version]
 	if !ok {
-		return API{}, fmt.Errorf("no API version %q: v1, v1ttl, v2", version)
+		return API{}, fmt.Errorf("unknown API version %q: v1, v1ttl, v2", version)
 	}
 	if keyspace != "" && known != kvrpcpb.APIVersion_V2 {
 		return API{}, fmt.Errorf("there are no keyspaces in %s", version)
@@ -31,7 +31,7 @@ func ParseAPI(version, keyspace string) (API, error) {
 	return API{Version: known, Keyspace: keyspace}, nil
 }
 
-// ClientVersion is what a client says in its requests. Servers of V1TTL expect V1.
+// ClientVersion is what a client sends in its requests. Servers of V1TTL expect V1.
 func (a API) ClientVersion() kvrpcpb.APIVersion {
 	if a.Version == kvrpcpb.APIVersion_V2 {
 		return kvrpcpb.APIVersion_V2
@@ -39,5 +39,5 @@ func (a API) ClientVersion() kvrpcpb.APIVersion {
 	return kvrpcpb.APIVersion_V1
 }
 
-// HasTTL says whether raw values can expire.
+// HasTTL reports whether raw values can expire.
 func (a API) HasTTL() bool { return a.Version != kvrpcpb.APIVersion_V1 }

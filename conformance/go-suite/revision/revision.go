@@ -26,7 +26,7 @@ type Iterator interface {
 type Revision struct {
 	// Name is printed, and chosen by the program.
 	Name string
-	// PutsEmptyRawValues says whether rawkv sends an empty value or refuses it itself.
+	// PutsEmptyRawValues reports whether rawkv sends an empty value or refuses it itself.
 	PutsEmptyRawValues bool
 
 	// ConnectRaw and ConnectTxn fail when this revision does not know the API or its keyspaces.

@@ -95,7 +95,7 @@ func (s suite) rollback(ctx context.Context) error {
 	)
 }
 
-// valueSizes goes round the border of 255 bytes, beyond which a value leaves the lock record.
+// valueSizes tests around the boundary of 255 bytes, beyond which a value leaves the lock record.
 func (s suite) valueSizes(ctx context.Context) error {
 	for i, size := range []int{1, 2, 254, 255, 256, 257, 4096, 1 << 16, 1 << 20} {
 		content := bytes.Repeat([]byte{byte('a' + i)}, size)
@@ -108,7 +108,7 @@ func (s suite) valueSizes(ctx context.Context) error {
 	return nil
 }
 
-// binaryKeys goes round the border of 8 bytes, the group length of encoded keys.
+// binaryKeys tests around the boundary of 8 bytes, the group length of encoded keys.
 func (s suite) binaryKeys(ctx context.Context) error {
 	keys := [][]byte{{0}, {0, 0}, {0, 0xff}, {0x80}, {0xff}, {0xff, 0}}
 	for length := 7; length <= 17; length++ {

@@ -125,7 +125,7 @@ func (s suite) deadAfterPrimary(ctx context.Context) error {
 	)
 }
 
-// deadAsyncCommit: with every key prewritten the transaction counts as committed, although nobody said so.
+// deadAsyncCommit: with every key prewritten the transaction counts as committed, even without a commit request.
 func (s suite) deadAsyncCommit(ctx context.Context) error {
 	txn, err := s.abandon(ctx, "async", 4)
 	if err != nil {

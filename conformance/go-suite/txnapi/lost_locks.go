@@ -12,7 +12,8 @@ import (
 	"stratakv/conformance/go-suite/revision"
 )
 
-// RunLeaderChange takes pessimistic locks and looks what becomes of them when the leader changes. The cluster needs three stores.
+// RunLeaderChange acquires pessimistic locks and checks what happens to them when the leader changes. The cluster
+// needs three stores.
 //
 // The program prints "note kill-leader" when the caller is to kill the process that leads the first region.
 func RunLeaderChange(pd string, rev revision.Revision) int {
@@ -83,7 +84,7 @@ func (s suite) lostLocks(ctx context.Context, driver leaders.Driver) error {
 		undisturbed.Commit(ctx),
 		s.readsAs(ctx, keys[0], value(100)),
 		s.readsAs(ctx, keys[1], value(101)),
-		// Nobody keeps this transaction out any more.
+		// No lock blocks this transaction any more.
 		s.increments(ctx, keys[2])); err != nil {
 		return err
 	}

@@ -56,7 +56,7 @@ func (s suite) locked(ctx context.Context, keys ...[]byte) (*transaction.KVTxn, 
 	return txn, nil
 }
 
-// isFree takes a lock without waiting and gives it back.
+// isFree acquires a lock without waiting and releases it.
 func (s suite) isFree(ctx context.Context, keys ...[]byte) error {
 	txn, err := locking.Begin(s.client)
 	if err != nil {
@@ -66,10 +66,10 @@ func (s suite) isFree(ctx context.Context, keys ...[]byte) error {
 	return check.First(err, txn.Rollback())
 }
 
-// isRefused looks that somebody holds a key.
+// isRefused checks that another transaction holds the key's lock.
 func (s suite) isRefused(ctx context.Context, name []byte) error {
 	if err := s.isFree(ctx, name); !errors.Is(err, tikverr.ErrLockAcquireFailAndNoWaitSet) {
-		return fmt.Errorf("a request for the locked key %q: want a refusal, got %v", name, err)
+		return fmt.Errorf("a request for the locked key %q: want a rejection, got %v", name, err)
 	}
 	return nil
 }
@@ -178,7 +178,7 @@ func (s suite) readersPassPessimisticLock(ctx context.Context) error {
 		return err
 	}
 	if took := time.Since(began); took > time.Second {
-		return fmt.Errorf("readers waited %s for a lock that is not theirs to wait for", took)
+		return fmt.Errorf("readers waited %s for a pessimistic lock", took)
 	}
 	return txn.Rollback()
 }
@@ -201,7 +201,7 @@ func (s suite) pessimisticCommitModes(ctx context.Context) error {
 			txn.Commit(ctx),
 			s.readsAs(ctx, names[0], value(i)),
 			s.readsAs(ctx, names[1], value(i)),
-			// The locks of the second phase may still be on their way out, so this one waits.
+			// The locks of the second phase may not be removed yet, so this one waits.
 			s.increments(ctx, names[0])); err != nil {
 			return fmt.Errorf("%s: %w", mode.name, err)
 		}
@@ -341,7 +341,7 @@ func (txn *abandoned) lock(ctx context.Context, lifetime time.Duration) error {
 	return err
 }
 
-// offerLocks says in a prewrite that all its keys are locked.
+// offerLocks marks all keys of a prewrite as pessimistically locked.
 func (txn *abandoned) offerLocks(request *kvrpcpb.PrewriteRequest) {
 	request.ForUpdateTs = txn.startTS
 	txn.s.rev.SetLocked(request)

@@ -60,7 +60,7 @@ func (s suite) waitTimeout(ctx context.Context) error {
 // wokenByCommit: the waiter gets the lock soon after the commit, and sees what was committed.
 func (s suite) wokenByCommit(ctx context.Context) error {
 	name := key("woken", 1)
-	// Less than the node's timeout of one second, after which the client would ask again anyway.
+	// Less than the node's timeout of one second, after which the client would retry anyway.
 	const heldFor, wakeUpMax = 300 * time.Millisecond, 400 * time.Millisecond
 	var fastest time.Duration
 	for attempt := range 5 {
@@ -141,7 +141,8 @@ func (s suite) addOne(ctx context.Context, name []byte, mode int) error {
 	return check.First(err, txn.Set(name, strconv.AppendInt(nil, count+1, 10)), txn.Commit(ctx))
 }
 
-// deadlock: in a ring of transactions each waits for the next one's key. One of them is told, and the others go on.
+// deadlock: in a ring of transactions each waits for the next one's key. One gets a deadlock error, and the others
+// proceed.
 func (s suite) deadlock(ctx context.Context) error {
 	for round := range 6 {
 		count := 2 + round%3
@@ -170,7 +171,7 @@ func (s suite) ring(ctx context.Context, prefix []byte, count int) error {
 			_, err := locking.ForUpdate(ctx, s.client, txn, kv.LockAlwaysWait, nameOf(i+1))
 			outcomes[i] = err
 			if err != nil {
-				// The victim gives way.
+				// The victim rolls back.
 				outcomes[i] = errors.Join(err, txn.Rollback())
 				return
 			}

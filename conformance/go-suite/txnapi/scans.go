@@ -12,7 +12,7 @@ import (
 // scanned is more than two pages of 256 keys, so that scans are continued.
 const scanned = 700
 
-// drain collects an iterator until its end or until more says no.
+// drain collects an iterator until its end or until more returns false.
 func drain(found revision.Iterator, more func(key []byte) bool) (keys, values [][]byte, err error) {
 	defer found.Close()
 	for found.Valid() && more(found.Key()) {

@@ -16,7 +16,7 @@ import (
 
 const stalePoll = 20 * time.Millisecond
 
-// RunStaleReads reads older data from any replica, without asking the leader. The cluster needs three stores.
+// RunStaleReads reads older data from any replica, without contacting the leader. The cluster needs three stores.
 func RunStaleReads(pd string, rev revision.Revision) int {
 	var list check.List
 	client, err := txnkv.NewClient([]string{pd})
@@ -32,7 +32,7 @@ func RunStaleReads(pd string, rev revision.Revision) int {
 	return list.ExitCode()
 }
 
-// staleReads: the client chooses a store for each snapshot. So followers have to answer, and with the old value.
+// staleReads: the client chooses a store for each snapshot. So followers must respond, with the old value.
 func (s suite) staleReads(ctx context.Context) error {
 	name := key("stale", 1)
 	before, err := s.overwritten(ctx, name)
@@ -79,7 +79,8 @@ func (s suite) staleReadOfLocked(ctx context.Context) error {
 	}
 }
 
-// staleReadOfPresent: no replica is complete up to now. The client notices this by the answer, and the leader serves the read.
+// staleReadOfPresent: no replica's safe timestamp has reached the present. The client sees this in the response and
+// falls back to the leader.
 func (s suite) staleReadOfPresent(ctx context.Context) error {
 	name := key("stale", 3)
 	if err := s.set(ctx, name, value(1)); err != nil {

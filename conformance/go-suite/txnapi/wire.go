@@ -29,7 +29,7 @@ func (s suite) abandon(ctx context.Context, area string, count int) (*abandoned,
 	return txn, err
 }
 
-// send needs keys that lie in one region, which a fresh node has.
+// send needs keys that are in one region, which a fresh node has.
 func send[Response any](ctx context.Context, txn *abandoned, kind tikvrpc.CmdType, request any) (Response, error) {
 	var none Response
 	backoff := tikv.NewBackofferWithVars(ctx, 20000, nil)
@@ -47,7 +47,7 @@ func send[Response any](ctx context.Context, txn *abandoned, kind tikvrpc.CmdTyp
 	}
 	response, ok := answer.Resp.(Response)
 	if !ok {
-		return none, fmt.Errorf("%s: answered with %T", kind, answer.Resp)
+		return none, fmt.Errorf("%s: responded with %T", kind, answer.Resp)
 	}
 	return response, nil
 }
@@ -57,7 +57,7 @@ func (txn *abandoned) prewrite(ctx context.Context, lifetime time.Duration) erro
 	return err
 }
 
-// prewriteAs lets offer ask for more than two phases; the answer says what the server took.
+// prewriteAs lets offer request async or one-phase commit; the response shows what the server accepted.
 func (txn *abandoned) prewriteAs(
 	ctx context.Context, lifetime time.Duration, offer func(*kvrpcpb.PrewriteRequest),
 ) (*kvrpcpb.PrewriteResponse, error) {
@@ -89,7 +89,7 @@ func (txn *abandoned) commit(ctx context.Context, commitTS uint64, keys ...[]byt
 	return response.Error, nil
 }
 
-// heartbeat returns the lifetime in force afterwards.
+// heartbeat returns the resulting TTL.
 func (txn *abandoned) heartbeat(ctx context.Context, lifetime time.Duration) (time.Duration, error) {
 	response, err := send[*kvrpcpb.TxnHeartBeatResponse](ctx, txn, tikvrpc.CmdTxnHeartBeat, &kvrpcpb.TxnHeartBeatRequest{
 		PrimaryLock: txn.keys[0], StartVersion: txn.startTS, AdviseLockTtl: uint64(lifetime.Milliseconds()),
@@ -103,7 +103,7 @@ func (txn *abandoned) heartbeat(ctx context.Context, lifetime time.Duration) (ti
 	return time.Duration(response.LockTtl) * time.Millisecond, nil
 }
 
-// status asks as a reader would that met the lock at currentTS.
+// status checks the transaction like a reader that encountered the lock at currentTS.
 func (txn *abandoned) status(ctx context.Context, currentTS uint64) (*kvrpcpb.CheckTxnStatusResponse, error) {
 	return send[*kvrpcpb.CheckTxnStatusResponse](ctx, txn, tikvrpc.CmdCheckTxnStatus, &kvrpcpb.CheckTxnStatusRequest{
 		PrimaryKey: txn.keys[0], LockTs: txn.startTS, CallerStartTs: currentTS, CurrentTs: currentTS,

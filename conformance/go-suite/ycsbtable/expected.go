@@ -1,5 +1,5 @@
 // Package ycsbtable scans the table that go-ycsb loads and checks that it is complete and has the right contents.
-// go-ycsb itself counts a missing row as a success, so its own figures prove nothing about that.
+// go-ycsb itself counts a missing row as a success, so its own statistics prove nothing about that.
 package ycsbtable
 
 import (
@@ -9,7 +9,7 @@ import (
 	"hash/fnv"
 )
 
-// Shape of the table: what go-ycsb was told to load with data integrity on and hashed insert order.
+// Shape of the table: what go-ycsb was configured to load with data integrity on and hashed insert order.
 type Shape struct {
 	Table       string
 	RecordCount int
@@ -31,7 +31,7 @@ func rowName(record int) string {
 	return fmt.Sprintf("user%d", signed)
 }
 
-// fieldContent is a chain: name and field, then again and again a colon and the hash of all before it, cut to size.
+// fieldContent is a chain: name and field, then repeatedly a colon and the hash of all before it, cut to size.
 func fieldContent(name string, field, size int) []byte {
 	content := fmt.Appendf(nil, "%s:field%d", name, field)
 	for len(content) < size {
@@ -63,10 +63,10 @@ func checkRow(shape Shape, name string, row []byte) error {
 			return err
 		}
 		if length < 0 || length > int64(len(afterLength)) {
-			return fmt.Errorf("field of %d bytes in a rest of %d", length, len(afterLength))
+			return fmt.Errorf("field of %d bytes, but only %d remain", length, len(afterLength))
 		}
 		if column < 0 || column >= int64(shape.FieldCount) || seen[column] {
-			return fmt.Errorf("column %d is unknown or there twice", column)
+			return fmt.Errorf("column %d is unknown or duplicated", column)
 		}
 		seen[column] = true
 		if want := fieldContent(name, int(column), shape.FieldBytes); !bytes.Equal(want, afterLength[:length]) {

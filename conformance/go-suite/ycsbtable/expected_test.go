@@ -8,7 +8,7 @@ import (
 
 var small = Shape{Table: "t", RecordCount: 1, FieldCount: 2, FieldBytes: 40}
 
-// stored builds a row the long way round: zigzag of a small number n is 2n.
+// stored builds a row by hand: zigzag of a small number n is 2n.
 func stored(name string, columns ...int) []byte {
 	var row []byte
 	for _, column := range columns {
@@ -36,10 +36,10 @@ func TestCheckRow(t *testing.T) {
 	}{
 		{"columns in any order", whole, ""},
 		{"a missing field", stored("user1", 1), "field 0 is missing"},
-		{"a field twice", stored("user1", 1, 1), "there twice"},
+		{"a field twice", stored("user1", 1, 1), "duplicated"},
 		{"another row's contents", stored("user2", 0, 1), "field 0: want"},
 		{"a flipped bit", damaged, "field 0: want"},
-		{"a cut row", whole[:len(whole)-1], "bytes in a rest of"},
+		{"a truncated row", whole[:len(whole)-1], "bytes, but only"},
 		{"an empty row", nil, "field 0 is missing"},
 	} {
 		err := checkRow(small, "user1", each.row)

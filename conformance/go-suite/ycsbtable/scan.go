@@ -11,7 +11,7 @@ import (
 	"stratakv/conformance/go-suite/revision"
 )
 
-// page is how many rows of a raw scan are asked for at once: about 1 MiB.
+// page is how many rows of a raw scan are requested at a time: about 1 MiB.
 const page = 1000
 
 // Run checks the table in mode "raw" or "txn". go-ycsb has transactions in V1 only.
@@ -48,7 +48,7 @@ func verify(ctx context.Context, pd string, scan scanner, shape Shape) error {
 	var previous []byte
 	each := func(key, row []byte) error {
 		if previous != nil && bytes.Compare(previous, key) >= 0 {
-			return fmt.Errorf("scan gave %q after %q", key, previous)
+			return fmt.Errorf("scan returned %q after %q", key, previous)
 		}
 		previous = bytes.Clone(key)
 		name := string(key[len(prefix):])

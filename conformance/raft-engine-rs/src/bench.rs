@@ -1,4 +1,4 @@
-//! The load of `bench raft-engine`, as `bench/src/raft-engine/load.ts` puts it on our engines: threads here, callers there.
+//! The workload of `bench raft-engine`, as in `bench/src/raft-engine/load.ts`, with threads in place of async callers.
 
 use std::io::Write;
 use std::path::Path;
@@ -14,7 +14,7 @@ use crate::store::{Change, Options, Store};
 /// As in a node: 20 bytes below one key.
 const STATE_KEY: &[u8] = b"R";
 const STATE_BYTES: usize = 20;
-/// Different data that entries take in turns: more than any batch or block of a peer holds.
+/// Number of distinct payloads that entries cycle through: more than any batch or block of a peer holds.
 const POOL_COUNT: usize = 4096;
 
 struct Load {
@@ -26,7 +26,7 @@ struct Load {
     seed: u32,
     warmup: Duration,
     duration: Duration,
-    /// Operations a second that are offered; none: each writer goes on at once.
+    /// Offered operations per second. If none, each writer runs as fast as it can.
     rate: Option<f64>,
     keep: u64,
     compact_every: Duration,
@@ -52,8 +52,8 @@ impl Load {
             options: Options::default(),
         };
         for setting in settings {
-            let (name, value) = setting.split_once('=').ok_or_else(|| format!("no NAME=VALUE: {setting}"))?;
-            let number = || value.parse::<u64>().map_err(|_| format!("{name} takes a whole number, got {value}"));
+            let (name, value) = setting.split_once('=').ok_or_else(|| format!("expected NAME=VALUE: {setting}"))?;
+            let number = || value.parse::<u64>().map_err(|_| format!("{name} must be an integer, got {value}"));
             match name {
                 "regions" => load.regions = number()?,
                 "writers" => load.writers = number()?,
@@ -63,13 +63,13 @@ impl Load {
                 "seed" => load.seed = number()? as u32,
                 "warmup-ms" => load.warmup = Duration::from_millis(number()?),
                 "duration-ms" => load.duration = Duration::from_millis(number()?),
-                "rate" => load.rate = Some(value.parse().map_err(|_| format!("no rate: {value}"))?),
+                "rate" => load.rate = Some(value.parse().map_err(|_| format!("invalid rate: {value}"))?),
                 "keep" => load.keep = number()?,
                 "compact-ms" => load.compact_every = Duration::from_millis(number()?),
                 "purge-ms" => load.purge_every = Duration::from_millis(number()?),
                 _ => {
                     if !load.options.set(name, value)? {
-                        return Err(format!("no setting {name}"));
+                        return Err(format!("unknown setting {name}"));
                     }
                 }
             }
@@ -78,7 +78,7 @@ impl Load {
     }
 }
 
-/// One write that was waited for: when it should have begun, and how long it took from then on.
+/// One awaited write: its scheduled start time and its latency from then.
 struct Sample {
     intended: Instant,
     elapsed: Duration,
@@ -222,7 +222,7 @@ fn write_until<S: Store>(
     Ok(result)
 }
 
-/// As a node: one batch for all regions, which nothing waits for on the disk.
+/// Like a node: one unsynced batch for all regions.
 fn compact<S: Store>(
     store: &S,
     lasts: &[AtomicU64],
@@ -263,7 +263,7 @@ fn recover<S: Store>(dir: &Path, options: &Options) -> Result<String, String> {
     Ok(format!(r#"{{"openMs":{},"regions":{},"entries":{entries}}}"#, elapsed.as_secs_f64() * 1e3, regions.len()))
 }
 
-/// The kernel's books about this process.
+/// The kernel's resource accounting for this process.
 #[derive(Default)]
 struct Usage {
     /// User and system time of all threads.
@@ -285,7 +285,7 @@ impl Usage {
         let seconds = |time: libc::timeval| time.tv_sec as f64 + time.tv_usec as f64 / 1e6;
         Ok(Self {
             cpu_seconds: seconds(usage.ru_utime) + seconds(usage.ru_stime),
-            written_bytes: written.parse().map_err(|_| "write_bytes is no number")?,
+            written_bytes: written.parse().map_err(|_| "write_bytes is not a number")?,
         })
     }
 }

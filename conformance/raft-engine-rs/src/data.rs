@@ -1,4 +1,4 @@
-//! Data by a rule instead of by value: `conformance/src/raft-engine/data.ts` and the benchmark compute the same bytes.
+//! Generated test data: `conformance/src/raft-engine/data.ts` and the benchmark compute the same bytes.
 
 /// Splitmix with 32 bits: a counter in steps of the golden ratio, mixed by multiply and shift.
 pub struct Splitmix32(u32);
@@ -51,10 +51,10 @@ pub fn parse(spec: &str) -> Result<Vec<u8>, String> {
         ["x", hex] => parse_hex(hex),
         [kind, seed, length] => of_kind(
             kind,
-            seed.parse().map_err(|_| format!("no seed: {seed}"))?,
-            length.parse().map_err(|_| format!("no length: {length}"))?,
+            seed.parse().map_err(|_| format!("invalid seed: {seed}"))?,
+            length.parse().map_err(|_| format!("invalid length: {length}"))?,
         ),
-        _ => Err(format!("no data: {spec}")),
+        _ => Err(format!("invalid data: {spec}")),
     }
 }
 
@@ -62,24 +62,24 @@ pub fn of_kind(kind: &str, seed: u32, length: usize) -> Result<Vec<u8>, String> 
     match kind {
         "incompressible" => Ok(incompressible(seed, length)),
         "json" => Ok(json(seed, length)),
-        _ => Err(format!("no kind of data: {kind}")),
+        _ => Err(format!("unknown kind of data: {kind}")),
     }
 }
 
 pub fn parse_hex(hex: &str) -> Result<Vec<u8>, String> {
     if !hex.len().is_multiple_of(2) || !hex.is_ascii() {
-        return Err(format!("no whole bytes: {hex}"));
+        return Err(format!("odd number of hex digits: {hex}"));
     }
     (0..hex.len())
         .step_by(2)
-        .map(|at| u8::from_str_radix(&hex[at..at + 2], 16).map_err(|_| format!("no hex: {hex}")))
+        .map(|at| u8::from_str_radix(&hex[at..at + 2], 16).map_err(|_| format!("invalid hex: {hex}")))
         .collect()
 }
 
 pub fn to_hex(bytes: &[u8]) -> String {
     use std::fmt::Write;
     bytes.iter().fold(String::with_capacity(bytes.len() * 2), |mut text, byte| {
-        write!(text, "{byte:02x}").expect("a string takes all");
+        write!(text, "{byte:02x}").expect("writing to a string cannot fail");
         text
     })
 }

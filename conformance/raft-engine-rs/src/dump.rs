@@ -1,4 +1,4 @@
-//! All that an engine holds, in a form that can be compared: a JSON line a region, in the order of their numbers.
+//! Dumps an engine's contents for comparison: one JSON line per region, ordered by ID.
 
 use std::io::Write;
 

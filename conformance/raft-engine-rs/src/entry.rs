@@ -1,4 +1,4 @@
-//! An entry as the crate sees one: bytes that it must not look into, and an index that they carry.
+//! An entry as the crate sees it: opaque bytes that carry an index.
 
 use std::any::Any;
 use std::sync::OnceLock;
@@ -21,7 +21,7 @@ impl Payload {
         Self { bytes, index, ..Self::default() }
     }
 
-    /// What the bytes name; an index that no entry has when they are no `eraftpb.Entry`.
+    /// The index in the bytes; an impossible index if they are not an `eraftpb.Entry`.
     pub fn index(&self) -> u64 {
         self.index.unwrap_or(u64::MAX)
     }
@@ -66,7 +66,7 @@ pub fn take_varint(bytes: &mut &[u8]) -> Option<u64> {
     None
 }
 
-/// Field 3, zero when the message has none; `None` when the bytes are no message.
+/// Field 3, zero when the message has none; `None` when the bytes are not a message.
 fn index_of(mut bytes: &[u8]) -> Option<u64> {
     let mut index = 0;
     while !bytes.is_empty() {

@@ -31,7 +31,7 @@ pub fn main<S: Store>() -> ExitCode {
 }
 
 fn dump_dir<S: Store>(dir: &Path, output: &mut impl Write) -> Result<(), String> {
-    // The crate would make it, and what is not there would look empty.
+    // The crate would create it, so a missing directory would look empty.
     if !dir.is_dir() {
         return Err(format!("no directory {}", dir.display()));
     }

@@ -30,7 +30,7 @@ pub fn run<S: Store>(dir: &Path, script: &str, output: &mut impl Write) -> Resul
         }
         runner.step(&words, output).map_err(|error| format!("line {}: {line}: {error}", number + 1))?;
     }
-    if runner.changes.is_empty() { Ok(()) } else { Err("changes that no write sent".into()) }
+    if runner.changes.is_empty() { Ok(()) } else { Err("changes without a following write".into()) }
 }
 
 struct Runner<'a, S: Store> {
@@ -93,16 +93,16 @@ impl<S: Store> Runner<'_, S> {
 fn parse_options(words: &[&str]) -> Result<Options, String> {
     let mut options = Options::for_exchange();
     for word in words {
-        let (name, value) = word.split_once('=').ok_or_else(|| format!("no OPTION=VALUE: {word}"))?;
+        let (name, value) = word.split_once('=').ok_or_else(|| format!("expected OPTION=VALUE: {word}"))?;
         if !options.set(name, value)? {
-            return Err(format!("no option {name}"));
+            return Err(format!("unknown option {name}"));
         }
     }
     Ok(options)
 }
 
 fn number(word: &str) -> Result<u64, String> {
-    word.parse().map_err(|_| format!("no number: {word}"))
+    word.parse().map_err(|_| format!("invalid number: {word}"))
 }
 
 fn bytes(word: &str) -> Result<Vec<u8>, String> {

@@ -24,19 +24,20 @@ pub struct Options {
 }
 
 impl Options {
-    /// To compare what is found, entry for entry: files are replayed in one thread, one after the other.
+    /// Options for comparing contents entry by entry: files are replayed sequentially in one thread.
     ///
-    /// With more, 0.2.0 panics over files that it wrote itself: files that begin in the middle of a log and then replace
-    /// entries from before look to it like a write into what was compacted (fixed in 0.3). And 0.4.2 finds other remains of
-    /// what was compacted, depending on where its threads divide the files: a hole between two rewritten runs says that all
-    /// before it is gone, and a thread does not tell the one that has the files before.
+    /// With more threads, 0.2.0 panics on files that it wrote itself: it mistakes files that begin in the middle of a
+    /// log and then replace earlier entries for a write into the compacted range (fixed in 0.3). And 0.4.2 recovers
+    /// different remnants of compacted entries depending on how its threads divide the files: a hole between two
+    /// rewritten runs means that everything before it is gone, but a thread does not pass that on to the one with the
+    /// earlier files.
     pub fn for_exchange() -> Self {
         Self { recovery_threads: Some(1), ..Self::default() }
     }
 
-    /// Takes `NAME=VALUE`. False when the name is none of an option.
+    /// Parses `NAME=VALUE`. Returns false for an unknown option.
     pub fn set(&mut self, name: &str, value: &str) -> Result<bool, String> {
-        let number = || value.parse::<u64>().map_err(|_| format!("{name} takes a whole number, got {value}"));
+        let number = || value.parse::<u64>().map_err(|_| format!("{name} must be an integer, got {value}"));
         match name {
             "format-version" => self.format_version = Some(number()?),
             "recycle" => self.recycle = Some(value == "true"),
@@ -55,14 +56,14 @@ pub type Pairs = Vec<(Vec<u8>, Vec<u8>)>;
 
 pub trait Store: Send + Sync + Sized {
     fn open(dir: &Path, options: &Options) -> Result<Self, String>;
-    /// Returns the bytes that the log took.
+    /// Returns the bytes written to the log.
     fn write(&self, changes: Vec<Change>, sync: bool) -> Result<usize, String>;
     fn sync(&self) -> Result<(), String>;
     /// Returns the regions that should compact.
     fn purge(&self) -> Result<Vec<u64>, String>;
-    /// Copies all that lives in the append queue into the rewrite queue.
+    /// Copies all live data in the append queue into the rewrite queue.
     fn rewrite_append_queue(&self) -> Result<(), String>;
-    /// Copies all that lives in the rewrite queue within it: what passes a batch becomes an atomic group.
+    /// Rewrites all live data within the rewrite queue. Data larger than a batch becomes an atomic group.
     fn rewrite_rewrite_queue(&self) -> Result<(), String>;
     fn regions(&self) -> Vec<u64>;
     /// First and last index.

@@ -1,4 +1,5 @@
-//! Money moves between accounts while others count it: nothing is lost, nothing appears, and every look at a timestamp agrees.
+//! Money moves between accounts while others count it: nothing is lost, nothing appears, and every snapshot is
+//! consistent.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -57,10 +58,10 @@ fn sums(pairs: &[KvPair]) -> Checked<(i64, u64)> {
 
 async fn run(client: TransactionClient, area: &'static str, options: TransactionOptions) -> Checked {
     open_accounts(&client, area).await?;
-    // One transfer alone tells whether the server takes part at all.
+    // One transfer shows whether the server supports this commit protocol.
     let mut dice = Dice(1);
     if let Ending::Declined = transfer(&client, area, &options, &mut dice).await? {
-        equal("after the refusal", (TOTAL, 0), sums(&scan_when_unlocked(&client, area).await?)?)?;
+        equal("after the rejection", (TOTAL, 0), sums(&scan_when_unlocked(&client, area).await?)?)?;
         return skipped("the server declines this way to commit; nothing was moved");
     }
     let (moved, declined) = (Arc::new(AtomicU64::new(1)), Arc::new(AtomicU64::new(0)));
@@ -78,7 +79,8 @@ async fn run(client: TransactionClient, area: &'static str, options: Transaction
                             done += 1;
                             moved.fetch_add(1, Ordering::Relaxed);
                         }
-                        // A server may take one commit and decline the next. The bank goes on without that transfer.
+                        // A server may accept one commit and decline the next. The bank continues without that
+                        // transfer.
                         Ending::Declined => {
                             done += 1;
                             declined.fetch_add(1, Ordering::Relaxed);
@@ -141,13 +143,13 @@ async fn transfer(
         outcome => ending(outcome)?,
     };
     if !matches!(ending, Ending::Committed) {
-        // Leaves nothing for others to wait for; after a reported success there is nothing to take back.
+        // Leaves nothing for others to wait for; after a reported success there is nothing to roll back.
         let _ = txn.rollback().await;
     }
     Ok(ending)
 }
 
-/// Adds to an account. A deadlock, or a lock in the way that lives longer than this client waits, counts as a conflict.
+/// Adds to an account. A deadlock, or a lock that outlasts this client's wait, counts as a conflict.
 async fn add(txn: &mut Transaction, account: Key, change: i64, locks: bool) -> Checked<Ending> {
     let read = if locks { txn.get_for_update(account.clone()).await } else { txn.get(account.clone()).await };
     let stored = match read {
@@ -161,7 +163,7 @@ async fn add(txn: &mut Transaction, account: Key, change: i64, locks: bool) -> C
     Ok(Ending::Committed)
 }
 
-/// Looks again and again until the bank closes; returns how often. Every look sees all the money.
+/// Audits repeatedly until the bank closes, and returns the number of audits. Each must see all the money.
 async fn audit(client: TransactionClient, area: &'static str, closed: Arc<AtomicBool>) -> Checked<u64> {
     let mut looks = 0;
     while !closed.load(Ordering::Relaxed) {

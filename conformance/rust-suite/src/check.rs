@@ -13,7 +13,7 @@ const CHECK_TIME_MAX: Duration = Duration::from_secs(90);
 #[derive(Debug)]
 pub enum Unmet {
     Failed(String),
-    /// The server may decline the subject of the check, and does. What it must do instead has been checked by then.
+    /// The server declines an optional feature. The required fallback has been checked by then.
     Skipped(String),
 }
 
@@ -69,7 +69,7 @@ impl List {
         let outcome = match tokio::time::timeout(CHECK_TIME_MAX, tokio::spawn(body)).await {
             Ok(Ok(outcome)) => outcome,
             Ok(Err(panic)) => failed(format!("{panic}")),
-            Err(_) => failed(format!("no end within {} s", CHECK_TIME_MAX.as_secs())),
+            Err(_) => failed(format!("timed out after {} s", CHECK_TIME_MAX.as_secs())),
         };
         match outcome {
             Ok(()) => {

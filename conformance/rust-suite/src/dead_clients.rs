@@ -1,4 +1,4 @@
-//! What a client leaves behind that dies between its prewrite and its commit.
+//! What a client leaves behind if it crashes between prewrite and commit.
 
 use std::time::Duration;
 
@@ -25,17 +25,17 @@ async fn abandon(
         txn.put(key(area, i), value(100 + i)).await?;
     }
     {
-        // With the region in the cache, the first poll reaches the point at which the requests are on their way.
+        // With the region in the cache, the first poll reaches the point at which the requests are in flight.
         let commit = txn.commit();
         tokio::pin!(commit);
-        holds("the commit ended at once", poll!(&mut commit).is_pending())?;
+        holds("the commit finished immediately", poll!(&mut commit).is_pending())?;
     }
     drop(txn);
     for _ in 0..ATTEMPTS_MAX {
         let now = client.current_timestamp().await?;
         match client.scan_locks(&now, key(area, 0)..key(area, 999_999), 10_000).await {
             Ok(locks) if locks.len() == count => return Ok(locks),
-            // A lock of an async commit is in the way of the search until it is written.
+            // A lock of an async commit blocks the lock scan until it is written.
             Ok(_) | Err(Error::MultipleKeyErrors(_)) => {}
             Err(error) => return Err(error.into()),
         }
@@ -70,8 +70,8 @@ pub async fn many_locks(client: TransactionClient) -> Checked {
     equal("locks left", 0, locks_of(&client, "dead-many").await?.len())
 }
 
-/// With every key prewritten the transaction counts as committed, although nobody said so. Readers of this client do not look
-/// at the secondaries of such a lock; cleaning up does.
+/// With every key prewritten the transaction counts as committed, even without a commit request. Readers of this client
+/// do not check the secondaries of such a lock; cleaning up does.
 pub async fn async_commit(client: TransactionClient) -> Checked {
     let old = fill(&client, "dead-async", 4).await?;
     let locks = abandon(&client, "dead-async", 4, optimistic().use_async_commit()).await?;
@@ -90,7 +90,7 @@ pub async fn async_commit(client: TransactionClient) -> Checked {
 pub async fn cleaned_up(client: TransactionClient) -> Checked {
     let old = fill(&client, "clean-a", 300).await?;
     abandon(&client, "clean-a", 300, optimistic()).await?;
-    // A lock younger than the timestamp is none of its business.
+    // A lock newer than the timestamp must be left alone.
     let earlier = begin(&client).await?.start_timestamp();
     abandon(&client, "clean-b", 1, optimistic()).await?;
     let range = key("clean-a", 0)..key("clean-b", 999_999);

@@ -1,6 +1,6 @@
-//! Writes until it is told to stop, through kills and restarts of the server, and keeps a journal of what was acknowledged.
-//! The Go programs' `journal-check` reads it and asks the server for every line: names of keys, contents of values and lines of
-//! the journal are those of `go-suite/journal`.
+//! Writes until it is stopped, through kills and restarts of the server, and keeps a journal of what was acknowledged.
+//! The Go programs' `journal-check` reads it and verifies every line against the server: names of keys, contents of
+//! values and lines of the journal are those of `go-suite/journal`.
 
 use std::fs::File;
 use std::io::Write;
@@ -42,7 +42,7 @@ impl Target {
         match mode {
             "raw" => Ok(Target::Raw(RawClient::new_with_config(vec![pd], config()).await?)),
             "txn" => Ok(Target::Txn(TransactionClient::new_with_config(vec![pd], config()).await?)),
-            _ => failed(format!("no mode {mode}: raw, txn")),
+            _ => failed(format!("unknown mode {mode}: raw, txn")),
         }
     }
 
@@ -65,7 +65,8 @@ pub async fn write(pd: &str, mode: &str, path: &str) -> Checked {
             let (target, journal, stopped) = (target.clone(), journal.clone(), stopped.clone());
             let (acknowledged, refused) = (acknowledged.clone(), refused.clone());
             tokio::spawn(async move {
-                // After a failure the fate of that write is unknown: it may even arrive late. So its key is left alone.
+                // After a failure the outcome of that write is unknown: it may even arrive late. So its key is left
+                // alone.
                 let mut latest = 0;
                 for number in 1.. {
                     if stopped.load(Ordering::Relaxed) {
@@ -79,7 +80,7 @@ pub async fn write(pd: &str, mode: &str, path: &str) -> Checked {
                     };
                     if target.put(&key, content_of(&key, number)).await.is_ok() {
                         acknowledged.fetch_add(1, Ordering::Relaxed);
-                        let mut file = journal.lock().expect("no caller panics with the journal in hand");
+                        let mut file = journal.lock().expect("no caller panics while holding the journal");
                         writeln!(file, "{key} {number}").map_err(broken)?;
                     } else {
                         refused.fetch_add(1, Ordering::Relaxed);

@@ -22,7 +22,7 @@ const USAGE: &str = "usage: strata-rust-suite COMMAND --pd HOST:PORT [--keyspace
   txn            optimistic transactions, what dead clients leave behind, a bank
   journal-write  write until SIGTERM, and keep a journal of what was acknowledged";
 
-/// Twice the largest value that is written, and time for a machine that does other things as well.
+/// Twice the largest value that is written, and a timeout that suits a busy machine.
 fn config() -> Config {
     Config::default().with_grpc_max_decoding_message_size(16 << 20).with_timeout(Duration::from_secs(20))
 }
@@ -78,7 +78,7 @@ async fn main() -> ExitCode {
             }
         },
         other => {
-            eprintln!("no command {other}\n{USAGE}");
+            eprintln!("unknown command {other}\n{USAGE}");
             ExitCode::from(2)
         }
     }

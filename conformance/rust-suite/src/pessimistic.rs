@@ -34,7 +34,7 @@ pub fn is_deadlock(error: &Error) -> bool {
     }
 }
 
-/// Locks a key and reads its newest value, as often as it takes: this client leaves that to the application.
+/// Locks a key and reads its newest value, retrying as needed: this client leaves that to the application.
 async fn read_locked(txn: &mut Transaction, name: &Key) -> Checked<Option<Value>> {
     loop {
         match txn.get_for_update(name.clone()).await {
@@ -94,7 +94,7 @@ pub async fn locked_keys(client: TransactionClient) -> Checked {
     Ok(())
 }
 
-/// Two transactions wait for each other. One is told, gives way, and the other commits.
+/// Two transactions wait for each other. One gets a deadlock error and rolls back, and the other commits.
 pub async fn deadlock(client: TransactionClient) -> Checked {
     fill(&client, "deadlock", 2).await?;
     let (mut first, mut second) = (begin(&client).await?, begin(&client).await?);
@@ -102,13 +102,13 @@ pub async fn deadlock(client: TransactionClient) -> Checked {
     second.lock_keys([key("deadlock", 1)]).await?;
     let outcomes = futures::future::join(crossed(first, 1), crossed(second, 0)).await;
     let committed = [outcomes.0?, outcomes.1?];
-    equal("transactions that went on", 1, committed.iter().filter(|committed| **committed).count())?;
+    equal("transactions that proceeded", 1, committed.iter().filter(|committed| **committed).count())?;
     let written = usize::from(committed[0]);
     reads_as(&client, &key("deadlock", written), Some(value(100))).await?;
     reads_as(&client, &key("deadlock", 1 - written), Some(value(1 - written))).await
 }
 
-/// Locks and writes the key that the other transaction holds. Returns false when it was told of a deadlock.
+/// Locks and writes the key that the other transaction holds. Returns false on a deadlock error.
 async fn crossed(mut txn: Transaction, other: usize) -> Checked<bool> {
     loop {
         match txn.get_for_update(key("deadlock", other)).await {

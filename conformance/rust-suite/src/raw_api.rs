@@ -131,7 +131,7 @@ async fn longest_key(client: RawClient, bytes_max: usize) -> Checked {
     client.put(longest.clone(), value(1)).await?;
     reads_as(&client, &longest.clone().into(), Some(value(1))).await?;
     longest.push(b'k');
-    holds("a key that is too long was taken", client.put(longest, value(1)).await.is_err())
+    holds("a key that is too long was accepted", client.put(longest, value(1)).await.is_err())
 }
 
 async fn batch_put_get(client: RawClient) -> Checked {
@@ -148,7 +148,7 @@ async fn large_batches(client: RawClient) -> Checked {
     let pairs: Vec<_> = (0..8_000).map(|i| KvPair::new(key("large", i), vec![b'a' + (i % 26) as u8; 1024])).collect();
     client.batch_put(pairs.clone()).await?;
     let mut got = Vec::new();
-    // An answer must stay below the client's own limit on a message.
+    // A response must stay below the client's own limit on a message.
     for part in pairs.chunks(2_000) {
         got.extend(client.batch_get(part.iter().map(|pair| pair.key().clone())).await?);
     }
@@ -176,7 +176,7 @@ async fn column_family(client: RawClient) -> Checked {
 
 async fn column_family_is_refused(client: RawClient) -> Checked {
     let in_default = client.with_cf(ColumnFamily::Default);
-    holds("a put that names a column family was taken", in_default.put(key("cf", 1), value(1)).await.is_err())?;
+    holds("a put that names a column family was accepted", in_default.put(key("cf", 1), value(1)).await.is_err())?;
     reads_as(&client, &key("cf", 1), None).await
 }
 
@@ -198,7 +198,7 @@ async fn ttl(client: RawClient) -> Checked {
 
 async fn ttl_is_refused(client: RawClient) -> Checked {
     if client.put_with_ttl(key("ttl", 1), value(1), 100).await.is_ok() {
-        return failed("API V1 without ttl took a value that should expire");
+        return failed("API V1 without ttl accepted a value that should expire");
     }
     reads_as(&client, &key("ttl", 1), None).await
 }

@@ -1,8 +1,8 @@
 //! Scans and ranges of the raw API.
 //!
-//! A limit above the number of keys in the range is left out here on purpose: in the last region of a cluster, whose end is
-//! open, this client takes the open end for the next key to ask for and begins again at the first key of all, with any
-//! server. `batch_scan` goes another way and has no such flaw.
+//! A limit above the number of keys in the range is left out here on purpose: in the last region of a cluster, whose
+//! end is open, this client mistakes the open end for the next key to request and restarts at the first key of all,
+//! with any server. `batch_scan` does not have this bug.
 
 use tikv_client::{KvPair, RawClient};
 
@@ -40,7 +40,7 @@ pub async fn reverse_scan(client: RawClient) -> Checked {
     equal("limit 3", pairs[10..13].to_vec(), got)
 }
 
-/// Ranges that hold more, fewer and none of the keys that are asked for.
+/// Ranges that hold more, fewer and none of the keys requested.
 pub async fn batch_scan(client: RawClient) -> Checked {
     let pairs = fill(&client, "batch-scan", 100).await?;
     let range = |from, to| key("batch-scan", from)..key("batch-scan", to);
@@ -50,7 +50,8 @@ pub async fn batch_scan(client: RawClient) -> Checked {
     equal("keys", [90, 91, 92, 0, 1].map(|i| key("batch-scan", i)).to_vec(), keys)
 }
 
-/// What a scan reads, page by page, has the digest of what was written: nothing missing, twice, out of order or damaged.
+/// What a scan reads, page by page, has the digest of what was written: nothing missing, duplicated, out of order or
+/// corrupted.
 pub async fn scanned_contents(client: RawClient) -> Checked {
     const PAGE: usize = 1_000;
     const COUNT: usize = 20 * PAGE;

@@ -141,7 +141,8 @@ async fn rollback(client: TransactionClient) -> Checked {
 }
 
 async fn value_sizes(client: TransactionClient) -> Checked {
-    // Round the border of 255 bytes, where values change their place on disk, and up to what one Raft entry takes.
+    // Around the boundary of 255 bytes, where values move to the default column family, and up to the Raft entry size
+    // limit.
     for (i, size) in [1, 254, 255, 256, 4096, 1 << 16, 1 << 20, 4 << 20].into_iter().enumerate() {
         let big = vec![b'a' + i as u8; size];
         set(&client, &key("sizes", i), big.clone()).await?;
@@ -240,7 +241,7 @@ async fn gc(client: TransactionClient) -> Checked {
     let earlier = client.current_timestamp().await?;
     set(&client, &key("gc", 0), value(100)).await?;
     let safe_point = client.current_timestamp().await?;
-    holds("the safe point was not taken", client.gc(safe_point).await?)?;
+    holds("the safe point was not accepted", client.gc(safe_point).await?)?;
     holds("the safe point went back", !client.gc(earlier).await?)?;
     let mut want = pairs;
     want[0].set_value(value(100));

@@ -1,4 +1,4 @@
-//! Transactions that meet, and the protocols that a server may decline.
+//! Conflicting transactions, and the protocols that a server may decline.
 
 use std::time::Duration;
 
@@ -16,10 +16,10 @@ pub fn is_conflict(error: &Error) -> bool {
     }
 }
 
-/// Whether the client gave up on a lock in its way, which a later attempt may find gone.
+/// Whether the client timed out on a lock, which a later attempt may find gone.
 ///
-/// A lock of an async commit can be seen before its prewrite has succeeded. If the prewrite then fails, there is no trace of the
-/// transaction. The client would try again, but does not recognize that answer among several errors.
+/// A lock of an async commit can be seen before its prewrite has succeeded. If the prewrite then fails, there is no
+/// trace of the transaction. The client would retry, but does not recognize that response among several errors.
 pub fn gave_up_on_lock(error: &Error) -> bool {
     match error {
         Error::ResolveLockError(_) | Error::TxnNotFound(_) => true,
@@ -72,15 +72,16 @@ pub async fn write_conflict(client: TransactionClient) -> Checked {
     reads_as(&client, &key("conflict", 1), Some(value(3))).await
 }
 
-/// How a commit ended that asked for a protocol which the server may decline.
+/// The outcome of a commit that requested a protocol which the server may decline.
 pub enum Ending {
     Committed,
     Declined,
     Conflict,
 }
 
-/// A declined protocol looks odd in this client, which cannot fall back to two phases: a refused one-phase commit is an error
-/// of its own, and a refused async commit is "committed" at timestamp zero, which no server takes. Both leave plain locks.
+/// A declined protocol looks odd in this client, which cannot fall back to two phases: a refused one-phase commit is an
+/// error of its own, and a refused async commit is "committed" at timestamp zero, which no server accepts. Both leave
+/// plain locks.
 pub fn ending(outcome: Result<Option<Timestamp>, Error>) -> Checked<Ending> {
     match outcome {
         Ok(Some(at)) if at.version() == 0 => Ok(Ending::Declined),
@@ -122,13 +123,14 @@ async fn committed_or_declined(
             equal("after the commit", new, scan_area(&client, area).await?)
         }
         Ending::Declined => {
-            // A refused one-phase commit may still be taken back; the other has been reported, and its locks are left to die.
+            // A refused one-phase commit may still be rolled back; the other has been reported, and its locks are left
+            // to expire.
             let _ = txn.rollback().await;
             drop(txn);
-            equal("after the refusal", old, scan_when_unlocked(&client, area).await?)?;
+            equal("after the rejection", old, scan_when_unlocked(&client, area).await?)?;
             skipped(format!("the server declines {protocol}; what it left was rolled back"))
         }
-        Ending::Conflict => failed("a conflict with nobody"),
+        Ending::Conflict => failed("unexpected conflict"),
     }
 }
 

@@ -70,7 +70,9 @@ export class ChaosNode {
     return this.#confirmedOffsetMs === undefined
   }
 
-  /** Shifts the wall clock, also across restarts, and then sets it right. @returns whether the process confirmed the jump */
+  /**
+   * Shifts the wall clock, also across restarts, and then restores it. @returns whether the process confirmed the jump
+   */
   async jumpClock(offsetMs: number, durationMs: number): Promise<boolean> {
     this.#setOffset(offsetMs)
     await sleep(this.#clock, durationMs)

@@ -22,7 +22,7 @@ export function buildPorcupine(): Promise<string> {
   return buildGo(join(root, 'porcupine'), '.', join(root, '.bin', 'porcupine'))
 }
 
-/** Checks linearizability. Leaves the history in `directory`, with a drawing of the first key that fails. */
+/** Checks linearizability. Leaves the history in `directory`, with a visualization of the first key that fails. */
 export async function registerAnomalies(
   porcupine: string,
   directory: string,

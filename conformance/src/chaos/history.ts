@@ -12,7 +12,7 @@ export interface RegisterOperation {
   /** The value that was read or replaced; for `unknown`, the expected one. */
   readonly found: string
   readonly written?: string
-  /** Whole microseconds on the runner's monotonic clock. */
+  /** Integer microseconds on the runner's monotonic clock. */
   readonly invokedUs: number
   readonly returnedUs: number
 }
@@ -22,7 +22,7 @@ export interface RecordedTxn extends HistoryTxn {
   readonly minStartTs: Timestamp
 }
 
-/** A batch of `changes()`, with keys and values as text. */
+/** A batch of `changes()`, with keys and values as strings. */
 export interface RecordedBatch {
   readonly changes: readonly { readonly key: string; readonly value: string; readonly timestamp: Timestamp }[]
   readonly checkpoint: Timestamp

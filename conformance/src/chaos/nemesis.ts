@@ -86,7 +86,7 @@ export class Nemesis {
       (kind === 'kill' || kind === 'pause') && this.#inject(kind, node.name, () => node[kind](durationMs)),
       (kind === 'partition' || below(random, 4) === 0) && this.#partition(random),
     ])
-    // Now and then the next outage hits a cluster that is still recovering.
+    // Occasionally the next outage hits a cluster that is still recovering.
     if (below(random, 4) !== 0) await recovered()
   }
 

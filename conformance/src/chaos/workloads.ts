@@ -112,7 +112,7 @@ export class Workloads {
     throw new Error('the change stream ended')
   }
 
-  /** @throws unless every slot of both workloads has taken a write that began at `since` or later */
+  /** @throws unless every slot of both workloads has accepted a write that began at `since` or later */
   assertWritten(since: number): void {
     for (const mode of ['raw', 'txn'] as const) {
       for (let slot = 0; slot < slotCount; slot++) {
@@ -149,7 +149,8 @@ export class Workloads {
     const random = this.#random.fork(`${name} ${index}`)
     while (!this.#isStopped) {
       const abort = new AbortController()
-      // Some calls are abandoned halfway. Half of the register callers give up early, so that they reach other regions during an outage.
+      // Some calls are abandoned halfway. Half of the register callers time out early, so that they reach other
+      // regions during an outage.
       const usualMs = name === 'register' && index % 2 === 1 ? shortTimeoutMs : timeoutMs
       const limitMs = below(random, 50) === 0 ? below(random, 20) : usualMs
       const startedAt = this.#clock.now()
@@ -230,7 +231,7 @@ export class Workloads {
     const record = (result: Pick<RecordedTxn, 'outcome' | 'commitTs'>) =>
       this.history.txns.push({ id, startTs: txn.startTs, minStartTs, reads, appends, ...result })
     try {
-      // Locking reads see newer data than the snapshot, so pessimistic transactions are judged by their writes alone.
+      // Locking reads see newer data than the snapshot, so pessimistic transactions are checked by their writes alone.
       if (mode === 'optimistic') {
         const read = keys.filter((_, slot) => slots.has(slot) || below(random, 4) === 0)
         for (const [at, value] of (await txn.batchGet(read, { signal })).entries()) reads.set(read[at]!, listOf(value))

@@ -13,9 +13,10 @@ import { randomScript } from './random-script.ts'
 import type { Script } from './script.ts'
 
 /**
- * A directory of one peer, copied into files of either version by our tools, is to whoever reads that version what it was to its
- * writer: with copies of the rewrite queue in it, and atomic groups if the writer makes them, of which version 1 is to show no
- * trace, since the older crate reads it. A crash ends it, and our check finds nothing wrong with it.
+ * Checks that a directory written by one peer and converted to either format version by our tools has the same contents
+ * for every reader of that version. The directory includes rewrite queue files, and atomic groups if the writer creates
+ * them; version 1 must contain no trace of these, because the older crate reads it. The writer ends with a crash, and
+ * our checker must find no problem.
  */
 export async function exchangeConverted(writer: LogPeer, peers: readonly LogPeer[], seed: number): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-exchange-converted-'))
@@ -41,7 +42,7 @@ export async function exchangeConverted(writer: LogPeer, peers: readonly LogPeer
     await writer.run(dir, [...script, ...groups, { type: 'crash' }], join(directory, 'written.script'))
     const { hasAtomicGroups } = await surveyDirectory(dir)
     demand(
-      hasAtomicGroups === writer.rewritesOnDemand ? undefined : 'atomic groups, or none, against what was expected',
+      hasAtomicGroups === writer.rewritesOnDemand ? undefined : 'atomic groups were unexpectedly present or missing',
     )
     const expected = await dumpCopy(writer, dir)
 

@@ -1,4 +1,4 @@
-/** Data by a rule instead of by value: `raft-engine-rs/src/data.rs` computes the same bytes. */
+/** Literal or generated test data: `raft-engine-rs/src/data.rs` generates the same bytes. */
 export type Data =
   | { readonly kind: 'bytes'; readonly bytes: Uint8Array }
   | { readonly kind: 'incompressible' | 'json'; readonly seed: number; readonly length: number }
@@ -8,7 +8,7 @@ export function dataBytes(data: Data): Uint8Array {
   return data.kind === 'json' ? json(data.seed, data.length) : incompressible(data.seed, data.length)
 }
 
-/** As scripts spell it. */
+/** Formats data in script syntax. */
 export function dataText(data: Data): string {
   return data.kind === 'bytes' ? `x:${toHex(data.bytes)}` : `${data.kind}:${data.seed}:${data.length}`
 }
@@ -24,7 +24,7 @@ export function encodeEntry(term: number, index: number, data: Uint8Array): Uint
   return bytes
 }
 
-/** What the fields take besides the data, at most. */
+/** Maximum size of the fields other than the data. */
 export const maxEntryHeadBytes = 3 * (1 + 8)
 
 /** The same into `bytes` at `start`. Returns where it ends. */
@@ -36,7 +36,7 @@ export function writeEntry(bytes: Uint8Array, start: number, term: number, index
   return at + data.length
 }
 
-/** Of a tag and a varint. */
+/** Size of a tag and a varint. */
 function fieldBytes(value: number): number {
   if (value === 0) return 0
   let count = 2

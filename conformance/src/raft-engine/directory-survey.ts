@@ -1,7 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
-/** What a directory really holds, so that a case which misses its point fails instead of passing. */
+/** What a directory actually contains, so that a case that fails to produce its intended state does not pass. */
 export interface DirectorySurvey {
   /** Of the files that hold anything. */
   readonly formatVersions: ReadonlySet<number>
@@ -15,9 +15,9 @@ export interface DirectorySurvey {
   readonly isPurged: boolean
   /** A number is missing between those of two append files. */
   readonly hasGap: boolean
-  /** Zeros behind the last batch of some file: it was laid out before it was needed. */
+  /** Some file has zeros after its last batch, because it was preallocated. */
   readonly hasZeroTail: boolean
-  /** Old bytes behind the last batch of some file. */
+  /** Some file has stale bytes after its last batch. */
   readonly hasStaleTail: boolean
 }
 
@@ -58,7 +58,7 @@ export async function surveyDirectory(dir: string): Promise<DirectorySurvey> {
   return { formatVersions, ...counts, hasAtomicGroups, isPurged, hasGap, hasZeroTail, hasStaleTail }
 }
 
-/** By the two words of its header alone. */
+/** Parses a batch from the two words of its header only. */
 function batchAt(
   bytes: Buffer,
   at: number,

@@ -9,27 +9,27 @@ import type { LogPeer } from './peers.ts'
 import { type RandomScriptOptions, randomScript } from './random-script.ts'
 import type { OpenOptions, Script, Step } from './script.ts'
 
-/** What a directory has been through when it is handed over. */
+/** The sequence of operations that produces a directory. */
 export interface History {
   readonly name: string
   readonly formatVersions: readonly (1 | 2)[]
-  /** Needs a writer that copies queues when told to. */
+  /** Requires a writer that can rewrite queues on demand. */
   readonly onDemand?: boolean
-  /** What had been copied may come back: see `firstDifferenceAfterPurge`. */
+  /** Rewritten data may reappear: see `firstDifferenceAfterPurge`. */
   readonly copies: boolean
   readonly replacesTails: boolean
-  /** Readers without atomic groups take their parts for user data, and are left out. */
+  /** Readers without atomic groups mistake their markers for user data, and are skipped. */
   readonly atomicGroups?: boolean
   readonly open?: Omit<OpenOptions, 'formatVersion' | 'compressionThreshold'>
   readonly writeCount: number
   readonly maxDataBytes: number
   readonly between?: RandomScriptOptions['between']
-  /** Closed and opened again after so many writes, each time. */
+  /** The engine is closed and reopened after every this many writes. */
   readonly reopenEvery?: number
-  /** Of the first opening, where it is not the one of the case. */
+  /** Format version of the first open, if it differs from that of the case. */
   readonly firstFormatVersion?: 1
   readonly end?: (model: LogModel) => Script
-  /** Says what the directory lacks of what the history is about. */
+  /** Describes which property that this history should produce is missing from the directory, if any. */
   missing(survey: DirectorySurvey, writer: LogPeer): string | undefined
 }
 
@@ -70,7 +70,7 @@ export const histories: readonly History[] = [
     missing: ({ hasZeroTail }, { laysOutAhead }) => {
       return hasZeroTail === laysOutAhead
         ? undefined
-        : 'zeros behind the last batch, or none, against what was expected'
+        : 'zeros after the last batch were unexpectedly present or missing'
     },
   },
   {
@@ -100,7 +100,7 @@ export const histories: readonly History[] = [
     formatVersions: [2],
     copies: true,
     replacesTails: true,
-    // Room for all that is purged at once: spare files then adjoin the log.
+    // Large enough to recycle all files purged in one go, so that the spare files adjoin the log.
     open: { ...smallFiles, purgeThreshold: 262_144 },
     writeCount: 400,
     maxDataBytes: 4_000,
@@ -108,13 +108,13 @@ export const histories: readonly History[] = [
     end: (model) => [
       compactAll(model),
       { type: 'purge' },
-      // The first fills the file up, the second goes into a recycled one, and what that held before is left behind it.
+      // The first put fills the file. The second goes into a recycled file, whose old contents remain after it.
       putOf(17_000),
       putOf(10),
       { type: 'crash' },
     ],
     missing: ({ hasStaleTail, hasGap }) =>
-      hasStaleTail && !hasGap ? undefined : 'no old bytes behind the end of a file',
+      hasStaleTail && !hasGap ? undefined : 'no stale bytes after the end of a file',
   },
   {
     name: 'rewritten',
@@ -169,14 +169,14 @@ export interface ExchangeCase {
   readonly seed: number
 }
 
-/** A directory that is not what it should be. */
+/** A directory has unexpected contents. */
 export class ExchangeError extends Error {
   override readonly name = 'ExchangeError'
 }
 
 /**
- * One peer writes a directory. Each that can read it must find in it what was written, entry for entry. Then each goes on
- * writing a copy of it, and again all must find the same. Returns who read it.
+ * One peer writes a directory. Every peer that can read it must find exactly what was written. Then each continues
+ * writing to a copy, and again all must agree. Returns the readers.
  */
 export async function exchange(test: ExchangeCase): Promise<readonly LogPeer[]> {
   const { writer, history, formatVersion } = test
@@ -214,7 +214,7 @@ export async function exchange(test: ExchangeCase): Promise<readonly LogPeer[]> 
     for (const peer of readers) {
       const next = join(directory, `continued-${peer.name}`)
       await cp(dir, next, { recursive: true })
-      // What came back after a purge is part of the log for whoever goes on.
+      // Data that reappeared after a purge is part of the log for the next writer.
       const nextModel = LogModel.from(found)
       const further = randomScript({
         random: random.fork(`continue ${peer.name}`),
@@ -271,7 +271,7 @@ async function readByAll(
     demand(disagreement && `${reader.name} and ${readers[0]?.name} disagree: ${disagreement}`)
     agreed ??= dump
   }
-  assert(agreed !== undefined, 'nobody can read what was written')
+  assert(agreed !== undefined, 'no peer can read what was written')
   return agreed
 }
 

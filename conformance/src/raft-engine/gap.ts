@@ -12,9 +12,9 @@ import { randomScript } from './random-script.ts'
 import type { Script } from './script.ts'
 
 /**
- * After a crash the newer crate can leave spare files of old numbers, then a gap, then the log. It drops what lies before the
- * gap without a word. A file that somebody removed looks the same, so ours refuses such a directory, and opens it as the crate
- * does when told to tolerate anything.
+ * After a crash, the newer crate can leave spare files with old numbers, then a gap, then the log. It silently drops
+ * the files before the gap. A deleted file looks the same, so our engine rejects such a directory, unless its recovery
+ * mode tolerates any corruption.
  */
 export async function exchangeGap(writer: LogPeer, seed: number): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-exchange-gap-'))
@@ -31,7 +31,7 @@ export async function exchangeGap(writer: LogPeer, seed: number): Promise<void> 
       open: { formatVersion: 2, ...smallFiles },
       between: [{ step: { type: 'purge' }, every: 10 }],
     })
-    // So much is purged at once that there is no room for all of it to wait for its next use.
+    // Purge more files in one go than can be kept for recycling.
     const end: Script = [
       compactAll(model),
       ...Array.from({ length: 20 }, () => putOf(17_000)),

@@ -22,7 +22,7 @@ interface ModelRegion {
 export class LogModel {
   private readonly regions = new Map<number, ModelRegion>()
 
-  /** What a dump says. */
+  /** Creates a model from a dump. */
   static from(dump: readonly RegionDump[]): LogModel {
     const model = new LogModel()
     for (const { region, first, entries, pairs } of dump) {
@@ -97,12 +97,12 @@ export class LogModel {
   }
 }
 
-/** A region with nothing in it may be listed or not: the engines differ, and no caller can tell by more than its name. */
+/** Engines differ in whether they list empty regions, which makes no other difference to callers. */
 export function isNotEmpty({ entries, pairs }: RegionDump): boolean {
   return entries.length > 0 || pairs.length > 0
 }
 
-/** Where two dumps part, told shortly; undefined when they are equal. */
+/** A short description of the first difference between two dumps; undefined if they are equal. */
 export function firstDifference(expected: readonly RegionDump[], got: readonly RegionDump[]): string | undefined {
   const wanted = new Map(expected.map((region) => [region.region, region]))
   for (const region of got) {
@@ -125,9 +125,9 @@ export function firstDifference(expected: readonly RegionDump[], got: readonly R
 }
 
 /**
- * The same, for directories that were purged. A Compact and a Del live in the append queue only, so once their file is gone,
- * what had been copied before they were written is there again after a restart (raft-engine issue 141; Raft bears it). Nothing
- * else may be there that should not, and nothing may be missing.
+ * Like `firstDifference`, for purged directories. Compact and Del commands live only in the append queue, so once their
+ * file is gone, data rewritten before them reappears after a restart (raft-engine issue 141; Raft tolerates this).
+ * Nothing else may be added, and nothing may be missing.
  */
 export function firstDifferenceAfterPurge(
   expected: readonly RegionDump[],

@@ -43,7 +43,7 @@ export const ourPeer: LogPeer = {
           return
         }
         default:
-          assert(false, `our engine is not told to ${step.type}`)
+          assert(false, `our engine does not support ${step.type}`)
       }
     }
     await engine?.close()

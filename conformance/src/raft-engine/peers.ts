@@ -10,20 +10,23 @@ export interface LogPeer {
   readonly name: string
   /** Versions that it reads and writes. */
   readonly formatVersions: readonly (1 | 2)[]
-  /** Can be told to copy a queue. */
+  /** Can rewrite a queue on demand. */
   readonly rewritesOnDemand: boolean
-  /** Others take the marks of an atomic group for data of a region. */
+  /** Peers without this mistake atomic group markers for region data. */
   readonly knowsAtomicGroups: boolean
-  /** Of files in which it marks atomic groups: our V1 is for TiKV 6.1, which does not know them. */
+  /** Format versions in which it writes atomic groups. Our V1 is for TiKV 6.1, which does not support them. */
   readonly marksGroupsIn: readonly (1 | 2)[]
-  /** Makes files longer than they are yet. */
+  /** Preallocates files. */
   readonly laysOutAhead: boolean
   /**
-   * Recovers a log whose end was replaced from an index on that an older file held, when that file is gone. 0.2.0 panics: it
-   * takes the append for one into what was compacted.
+   * Can recover a log whose tail was overwritten starting at an index in an older file that has since been purged.
+   * 0.2.0 panics, because it mistakes the append for a write into the compacted range.
    */
   readonly recoversReplacedTails: boolean
-  /** Runs a script on a directory, which it makes. `scriptPath` is where it may keep the text: a failure names it. */
+  /**
+   * Runs a script on a directory, creating it if needed. The script may be saved at `scriptPath`, which a failure then
+   * reports.
+   */
   run(dir: string, script: Script, scriptPath: string): Promise<void>
   /** All that the directory holds, empty regions left out. May change the directory. */
   dump(dir: string): Promise<readonly RegionDump[]>
@@ -42,11 +45,11 @@ export function cratePeer(
       program.command,
       [...program.args, ...args],
       maxProgramMs,
-      // Its panics are told in one line.
+      // Keep panic messages to one line.
       { env: { RUST_BACKTRACE: '0' } },
     )
     if (code === 0) return lines
-    const end = timedOut ? `no end within ${maxProgramMs / 1000} s` : `ended with ${signal ?? code}`
+    const end = timedOut ? `timed out after ${maxProgramMs / 1000} s` : `exited with ${signal ?? code}`
     throw new ProgramFailedError(name, `${args.join(' ')} ${end}: ${lines.slice(-4).join(' | ')}`)
   }
   return {

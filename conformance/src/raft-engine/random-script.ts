@@ -5,17 +5,17 @@ import type { OpenOptions, Script, ScriptChange, Step } from './script.ts'
 
 export interface RandomScriptOptions {
   readonly random: Random
-  /** What earlier scripts left; moves on with this one. */
+  /** The state left by earlier scripts; updated by this one. */
   readonly model: LogModel
   readonly writeCount: number
   readonly open: OpenOptions
-  /** Steps that come up between writes, each once in so many. */
+  /** Steps inserted between writes, each once per `every` writes. */
   readonly between?: readonly { readonly step: Step; readonly every: number }[]
-  /** Appends replace the end of a log now and then, as when a leader changed. */
+  /** Appends replace the end of a log occasionally, as when a leader changed. */
   readonly replacesTails: boolean
   /**
-   * A compaction takes a whole log now and then, after which it goes on further ahead, as behind a snapshot. Never so where
-   * queues are copied: a Compact that went with its file can leave a hole there, over which the crate panics.
+   * A compaction occasionally empties a log, which then continues at a higher index, as after a snapshot. Never set
+   * this if queues are rewritten: a Compact lost with its file can leave a hole that makes the crate panic.
    */
   readonly emptiesLogs: boolean
   /** Largest data of an entry, in bytes. */
@@ -26,7 +26,10 @@ export interface RandomScriptOptions {
 const regions = [1, 2, 3, 127, 128, 300, 2 ** 31 + 7, 2 ** 53 - 1]
 const keys = ['R', 'S', 'state', 'x'.repeat(200)].map((key) => new TextEncoder().encode(key))
 
-/** Opens, then writes what a caller may write, and nothing that the seam forbids: no hole, nothing below the first index. */
+/**
+ * Generates a script that opens the engine and performs only writes that the interface allows: no holes, and nothing
+ * below the first index.
+ */
 export function randomScript(options: RandomScriptOptions): Script {
   const { random, model } = options
   const steps: Step[] = [{ type: 'open', options: options.open }]

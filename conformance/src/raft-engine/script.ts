@@ -29,7 +29,7 @@ export type Step =
   /** One batch. */
   | { readonly type: 'write'; readonly changes: readonly ScriptChange[]; readonly sync: boolean }
   | { readonly type: 'purge' }
-  /** Copies a whole queue into the rewrite queue. Only the newer crate can be told to. */
+  /** Copies a whole queue into the rewrite queue. Only the newer crate supports this. */
   | { readonly type: 'rewrite-append' | 'rewrite-rewrite' }
   /** Leaves the directory as it is, nothing closed. The last step. */
   | { readonly type: 'crash' }

@@ -87,7 +87,7 @@ async function refuseGap(tally: Tally, writer: LogPeer, seed: number): Promise<v
   const name = `raft-engine/${writer.name}-v2-gap`
   try {
     await exchangeGap(writer, seed)
-    tally.pass(name, 'refused by ours, and read in the mode that tolerates anything')
+    tally.pass(name, 'rejected by ours, and read in tolerate-any-corruption mode')
   } catch (error) {
     tally.fail(name, told(error))
   }

@@ -1,12 +1,12 @@
 import { StrataError } from '@stratakv/core'
 import type { ScenarioCommand } from '@stratakv/testkit'
 
-/** A command that this runner does not know, or not so. It is no output of a node: the file cannot be run. */
+/** An unknown command or invalid arguments. This is not node output: the file cannot be run. */
 export class ScenarioCommandError extends StrataError {
   readonly code = 'SCENARIO_COMMAND'
 }
 
-/** A command's arguments, each of which has to be asked for. */
+/** A command's arguments, all of which must be consumed. */
 export class Arguments {
   readonly #command: ScenarioCommand
   readonly #seen = new Set<string>()
@@ -20,12 +20,12 @@ export class Arguments {
   next(what: string): string {
     const bare = this.rest
     const found = bare[0]
-    if (found === undefined) throw new ScenarioCommandError(`${this.#command.name} lacks ${what}`)
+    if (found === undefined) throw new ScenarioCommandError(`${this.#command.name} is missing ${what}`)
     this.#position++
     return found
   }
 
-  /** Those without a value that were not asked for. */
+  /** The positional arguments that have not been consumed. */
   get rest(): readonly string[] {
     return this.#bare.slice(this.#position)
   }
@@ -65,12 +65,12 @@ export class Arguments {
   flag(key: string): boolean {
     const text = this.text(key)
     if (text !== undefined && text !== 'true' && text !== 'false') {
-      throw new ScenarioCommandError(`${key} is true or false, not ${text}`)
+      throw new ScenarioCommandError(`${key} must be true or false, not ${text}`)
     }
     return text === 'true'
   }
 
-  /** @throws ScenarioCommandError for an argument that nobody asked for */
+  /** @throws ScenarioCommandError for an argument that was not consumed */
   end(): void {
     const extra = [
       ...this.rest,
@@ -78,7 +78,7 @@ export class Arguments {
         .filter(({ key, values }) => values.length > 0 && !this.#seen.has(key))
         .map(({ key }) => key),
     ]
-    if (extra.length > 0) throw new ScenarioCommandError(`${this.#command.name} does not know ${extra.join(', ')}`)
+    if (extra.length > 0) throw new ScenarioCommandError(`${this.#command.name} does not accept ${extra.join(', ')}`)
   }
 
   get #bare(): readonly string[] {
@@ -87,6 +87,6 @@ export class Arguments {
 }
 
 function integer(text: string, what: string): number {
-  if (!/^\d+$/.test(text)) throw new ScenarioCommandError(`${what} is a number, not ${text}`)
+  if (!/^\d+$/.test(text)) throw new ScenarioCommandError(`${what} must be a number, not ${text}`)
   return Number(text)
 }

@@ -3,7 +3,7 @@ import { ScenarioCommandError } from './arguments.ts'
 
 const empty: ConfChange = { transition: 'auto', changes: [], context: new Uint8Array(0) }
 
-/** Changes in entries of the scenarios: nobody else reads them. */
+/** Codec for conf changes in scenario entries, which are read nowhere else. */
 export const scenarioConfChanges: ConfChangeCodec = {
   encode({ transition, changes, context }: ConfChange): Uint8Array {
     return new TextEncoder().encode(JSON.stringify({ transition, changes, context: [...context] }))
@@ -33,7 +33,7 @@ export function parseChanges(text: string): ConfChangeSingle[] {
     .filter((token) => token !== '')
     .map((token) => {
       const type = types[token[0]!]
-      if (type === undefined || !/^.\d+$/.test(token)) throw new ScenarioCommandError(`no change: ${token}`)
+      if (type === undefined || !/^.\d+$/.test(token)) throw new ScenarioCommandError(`invalid change: ${token}`)
       return { type, nodeId: Number(token.slice(1)) }
     })
 }

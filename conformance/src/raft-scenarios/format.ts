@@ -16,7 +16,7 @@ import {
 } from '@stratakv/raft'
 import { scenarioConfChanges } from './conf-changes.ts'
 
-/** How etcd's scenario files print what nodes say. */
+/** Formats a Ready as in etcd's scenario files. */
 
 export function readyText(ready: Ready): string {
   const { softState, hardState, readStates, entries, snapshot, committedEntries, messages, mustSync } = ready
@@ -34,7 +34,7 @@ export function readyText(ready: Ready): string {
   return text === '' ? '<empty Ready>\n' : `Ready MustSync=${mustSync}:\n${text}`
 }
 
-/** Lines behind the first are indented. No line break at the end. */
+/** Lines after the first are indented. No line break at the end. */
 export function messageText(message: Message): string {
   const { from, to, type, term, logTerm, index, reject, rejectHint, commit, vote, entries, snapshot, responses } =
     message

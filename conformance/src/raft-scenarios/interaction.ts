@@ -23,16 +23,16 @@ const heartbeatTicks = 1
 
 type Handler = (environment: Interaction, args: Arguments, command: ScenarioCommand) => void
 
-/** Nodes of one group, and messages between them that somebody has to deliver: the environment of one scenario file. */
+/** The environment of one scenario file: the nodes of one Raft group and the undelivered messages between them. */
 export class Interaction {
   readonly #output = new ScenarioOutput()
   readonly #nodes: ScenarioNode[] = []
   #messages: Message[] = []
 
-  /** Does what the command says; answers what is printed. @throws ScenarioCommandError */
+  /** Runs a command and returns its output. @throws ScenarioCommandError */
   run(command: ScenarioCommand): string {
     const handler = handlers[command.name]
-    if (handler === undefined) throw new ScenarioCommandError(`there is no command ${command.name}`)
+    if (handler === undefined) throw new ScenarioCommandError(`unknown command ${command.name}`)
     const args = new Arguments(command)
     const before = this.#output.level
     const level = command.name === 'stabilize' ? args.text('log-level') : undefined
@@ -42,7 +42,7 @@ export class Interaction {
       handler(this, args, command)
     } catch (error) {
       if (error instanceof ScenarioCommandError) throw error
-      // What a node refuses is part of the scenario.
+      // Errors from a node are part of the scenario's output.
       failure = error instanceof Error ? error.message : String(error)
     }
     args.end()
@@ -63,7 +63,7 @@ export class Interaction {
 
   node(id: NodeId): ScenarioNode {
     const node = this.#nodes[id - 1]
-    if (node === undefined) throw new ScenarioCommandError(`there is no node ${id}`)
+    if (node === undefined) throw new ScenarioCommandError(`unknown node ${id}`)
     return node
   }
 
@@ -93,7 +93,7 @@ export class Interaction {
     if (isSync) raft.advance()
   }
 
-  /** Delivers or drops what waits for a node, of one type or of any. Answers how many. */
+  /** Delivers or drops the messages queued for a node, optionally of one type. Returns their number. */
   deliver(to: NodeId, { type, drop = false }: { type?: string | undefined; drop?: boolean } = {}): number {
     const isMeant = (message: Message): boolean =>
       message.to === to &&
@@ -185,7 +185,7 @@ const handlers: Readonly<Record<string, Handler>> = {
     const content = args.text('content')
     const reads = args.text('read-only')
     if (reads !== undefined && reads !== 'safe' && reads !== 'lease-based') {
-      throw new ScenarioCommandError(`read-only is safe or lease-based, not ${reads}`)
+      throw new ScenarioCommandError(`read-only must be safe or lease-based, not ${reads}`)
     }
     const inflight = args.integer('inflight')
     const committedSize = args.integer('max-committed-size-per-ready')
@@ -233,11 +233,11 @@ const handlers: Readonly<Record<string, Handler>> = {
     const isV1 = args.flag('v1')
     const transition = (args.text('transition') ?? 'auto') as ConfChangeTransition
     if (!['auto', 'implicit', 'explicit'].includes(transition)) {
-      throw new ScenarioCommandError(`a transition is auto, implicit or explicit, not ${transition}`)
+      throw new ScenarioCommandError(`a transition must be auto, implicit or explicit, not ${transition}`)
     }
     const changes = parseChanges(input)
     if (isV1 && (changes.length !== 1 || transition !== 'auto')) {
-      throw new ScenarioCommandError('version 1 makes one change, without a transition')
+      throw new ScenarioCommandError('version 1 requires exactly one change and no transition')
     }
     const data = scenarioConfChanges.encode({ transition, changes, context: new Uint8Array(0) })
     node.raft.proposeConfChange(isV1 ? 'conf-change' : 'conf-change-v2', data)
@@ -299,7 +299,7 @@ const handlers: Readonly<Record<string, Handler>> = {
   'transfer-leadership': (environment, args) => {
     const from = args.integer('from')
     const to = args.integer('to')
-    if (from === undefined || to === undefined) throw new ScenarioCommandError('a transfer is from=.. and to=..')
+    if (from === undefined || to === undefined) throw new ScenarioCommandError('a transfer requires from=.. and to=..')
     environment.node(from).raft.transferLeader(to)
   },
   'report-unreachable': (environment, args) => {
@@ -309,7 +309,7 @@ const handlers: Readonly<Record<string, Handler>> = {
   'set-randomized-election-timeout': (environment, args) => {
     const { raft } = environment.node(args.nextId())
     const timeout = args.integer('timeout')
-    if (timeout === undefined || timeout === 0) throw new ScenarioCommandError('timeout=.. is in ticks, from 1 on')
+    if (timeout === undefined || timeout === 0) throw new ScenarioCommandError('timeout=.. must be at least 1 tick')
     raft.electionTimeout = timeout
   },
   'log-level': (environment, args) => {

@@ -4,14 +4,17 @@ import { fileURLToPath } from 'node:url'
 import { ScenarioSyntaxError } from '@stratakv/testkit'
 import { runScenarioText } from './scenario-run.ts'
 
-/** Beside a checkout, where there is one: the files are another project's. */
+/** The default location, next to the checkout. The files belong to another project. */
 const sharedDirectory = fileURLToPath(new URL('../../../../shared/conformance/etcd-raft', import.meta.url))
 
-/** `npm run test:raft-scenarios -- FOLDER...`: a line a file; 1 when one fails, 2 when there is nothing to run. */
+/**
+ * `npm run test:raft-scenarios -- DIRECTORY...`: prints one line per file. Exits with 1 if one fails, 2 if there is
+ * nothing to run.
+ */
 async function main(directories: readonly string[]): Promise<number> {
   if (directories.length === 0) {
     if ((await stat(sharedDirectory).catch(() => undefined)) === undefined) {
-      console.log('skipped: no folder of scenario files was named, and none is beside this checkout')
+      console.log('skipped: no directory of scenario files was given, and there is none next to this checkout')
       return 0
     }
     return main([sharedDirectory])

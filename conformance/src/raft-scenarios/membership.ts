@@ -49,6 +49,6 @@ function change(
       if (changes.length > 0) throw new ScenarioCommandError('leave-joint takes no changes')
       return changer.leaveJoint(members)
     default:
-      throw new ScenarioCommandError(`there is no command ${name}`)
+      throw new ScenarioCommandError(`unknown command ${name}`)
   }
 }

@@ -11,7 +11,7 @@ export function parseLevel(text: string): OutputLevel {
   return level
 }
 
-/** What a command prints: its own words, and the log lines of nodes among them. */
+/** The output of a command, interleaved with the log lines of the nodes. */
 export class ScenarioOutput implements RaftLogger {
   level: OutputLevel = 'debug'
   #text = ''

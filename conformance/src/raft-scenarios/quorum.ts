@@ -8,7 +8,10 @@ const voteNames: Readonly<Record<VoteResult, string>> = {
   won: 'VoteWon',
 }
 
-/** `committed` and `vote`: what majorities, alone or two together, agree on. Both ways round, which must be the same. */
+/**
+ * Runs `committed` or `vote` on a majority or joint configuration, and checks that swapping the halves gives the same
+ * result.
+ */
 export function runQuorumCommand(command: ScenarioCommand): string {
   const args = new Arguments(command)
   const incoming = args.ids('cfg') ?? []
@@ -25,7 +28,7 @@ export function runQuorumCommand(command: ScenarioCommand): string {
     const note = index === other ? '' : `${indexText(other)} <-- via symmetry\n`
     return `${table(votersOf(voters), acked)}${indexText(index)}\n${note}`
   }
-  if (command.name !== 'vote') throw new ScenarioCommandError(`there is no command ${command.name}`)
+  if (command.name !== 'vote') throw new ScenarioCommandError(`unknown command ${command.name}`)
   const votes = votesOf(ids, args.list('votes') ?? [])
   args.end()
   const result = jointVote(voters, votes)
@@ -49,11 +52,11 @@ function votesOf(ids: readonly NodeId[], texts: readonly string[]): Map<NodeId, 
 
 function sameCount(ids: readonly NodeId[], texts: readonly string[]): void {
   if (ids.length !== texts.length) {
-    throw new ScenarioCommandError(`${ids.length} voters, and words for ${texts.length}`)
+    throw new ScenarioCommandError(`${ids.length} voters, but values for ${texts.length}`)
   }
 }
 
-/** A row a voter, with a bar as long as the number of those that are behind it. */
+/** One row per voter, with a bar as long as the number of those that are behind it. */
 function table(ids: readonly NodeId[], acked: ReadonlyMap<NodeId, number>): string {
   if (ids.length === 0) return '<empty majority quorum>'
   const rows = ids.map((id) => {

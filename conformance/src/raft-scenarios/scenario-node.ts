@@ -13,7 +13,7 @@ import {
 import { ScenarioCommandError } from './arguments.ts'
 import { scenarioConfChanges } from './conf-changes.ts'
 
-/** The state machine puts the data of all entries behind each other; its snapshot is the newest state. */
+/** The state machine concatenates the data of all entries; its snapshot is the newest state. */
 class ScenarioStorage extends MemoryRaftStorage {
   newest: Snapshot | undefined
 
@@ -25,7 +25,7 @@ class ScenarioStorage extends MemoryRaftStorage {
 export interface ScenarioNodeOptions {
   readonly raft: RaftOptions
   readonly isAsync: boolean
-  /** What the node begins with; without, an empty log. */
+  /** The node's initial state; an empty log if undefined. */
   readonly bootstrap: Snapshot | undefined
   readonly logger: RaftLogger
 }
@@ -41,7 +41,7 @@ export class ScenarioNode {
   constructor({ raft, isAsync, bootstrap, logger }: ScenarioNodeOptions) {
     this.storage = new ScenarioStorage(bootstrap)
     this.#history = [this.storage.snapshot()]
-    // Elections take as long as the scenario says: no chance.
+    // The scenario determines election timing, so there is no randomness.
     const random = { uint32: () => 0 }
     const deps = { storage: this.storage, confChanges: scenarioConfChanges, random, logger }
     const options = { ...raft, ...(bootstrap === undefined ? {} : { applied: bootstrap.index }) }
@@ -74,7 +74,7 @@ export class ScenarioNode {
     }
   }
 
-  /** The next piece of append work, done; or undefined. */
+  /** Performs and returns the next piece of append work, if any. */
   workOnAppend(): Message | undefined {
     const work = this.appendWork.shift()
     if (work === undefined) return undefined

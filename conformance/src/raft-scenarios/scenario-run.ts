@@ -3,7 +3,7 @@ import { Interaction } from './interaction.ts'
 import { MembershipScenario } from './membership.ts'
 import { runQuorumCommand } from './quorum.ts'
 
-/** How a file went: `at` is the line of the command that failed. */
+/** The result of a file: `at` is the line of the command that failed. */
 export type ScenarioOutcome =
   | { readonly passed: true; readonly commandCount: number }
   | {
@@ -14,7 +14,7 @@ export type ScenarioOutcome =
       readonly actual: string
     }
 
-/** Runs the text of a scenario file. Which of the suites it belongs to is told by its first command. */
+/** Runs the text of a scenario file. Its first command determines the suite. */
 export async function runScenarioText(text: string): Promise<ScenarioOutcome> {
   const commands = parseScenarioFile(text)
   const mismatch = await runScenario(commands, runnerFor(commands[0]))

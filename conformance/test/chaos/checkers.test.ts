@@ -45,7 +45,7 @@ describe('the register checker', { tags: ['tools', 'long'] }, () => {
   it.each([
     ['a stale read', [read(2, '')]],
     ['two swaps of one value', [swap(2, 'a', 'b'), swap(2, 'a', 'c')]],
-    ['a value that nobody wrote', [read(2, 'x')]],
+    ['a value that was never written', [read(2, 'x')]],
     ['a read from the future', [read(2, 'b'), swap(3, 'a', 'b', 'unknown')]],
     ['an unknown swap that is undone', [swap(2, 'a', 'b', 'unknown'), read(3, 'b'), read(4, 'a')]],
   ])('rejects %s', async (_, operations) => {
@@ -98,7 +98,7 @@ describe('the change stream checker', () => {
     ['a lost swap that was overwritten', [batch(30n, b, first, second)], 'expected a, got b'],
     ['a lost key', [batch(30n, a, b)], 'expected 1, got nothing'],
     ['a duplicate', [batch(30n, a, b, first, second, second)], 'expected nothing'],
-    ['a key that nobody wrote', [batch(30n, a, b, first, second, change('x', 'y', 26n))], 'version 1 of x'],
+    ['a key that was never written', [batch(30n, a, b, first, second, change('x', 'y', 26n))], 'version 1 of x'],
     ['a wrong order', [batch(30n, a, first, b, second)], 'out of order'],
     ['a change behind a checkpoint', [batch(15n, a, b), batch(30n, first, second)], 'out of order'],
     ['a checkpoint that goes back', [batch(40n, a, b, first, second), batch(30n)], 'went back'],

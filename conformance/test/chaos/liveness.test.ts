@@ -15,7 +15,7 @@ it('a process that exits by itself is reported, and one that was killed is not',
   await node.end('SIGKILL')
   await node.start(systemClock())
   node.program!.tell('exit')
-  expect((await exited).message).toContain('exited by itself (0)')
+  expect((await exited).message).toContain('exited unexpectedly (0)')
 })
 
 it('missing writes, a stalled stream and a hanging call fail at the deadline', async () => {

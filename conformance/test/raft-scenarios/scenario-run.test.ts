@@ -38,7 +38,7 @@ describe('a scenario of the core', () => {
     expect(outcome).toMatchObject({ passed: false, at: 23, command: 'raft-state' })
   })
 
-  it('fails at a command that there is not', async () => {
+  it('fails at an unknown command', async () => {
     expect(await runScenarioText('fly 1\n----\nok\n')).toMatchObject({ passed: false, at: 1 })
   })
 })

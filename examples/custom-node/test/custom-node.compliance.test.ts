@@ -7,7 +7,7 @@ import { connect } from '@stratakv/client/grpc'
 import { describe, expect, it } from 'vitest'
 import { openCustomNode } from '../src/custom-node.ts'
 
-// A node's suite is what a client must find behind its socket.
+// The node compliance suite checks what a client can expect from the node's socket.
 rawClientCases(
   { describe, it, expect },
   {

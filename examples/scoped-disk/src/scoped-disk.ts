@@ -15,16 +15,16 @@ import {
 } from '@stratakv/core'
 
 /**
- * Shows the directory `folder` of `inner` as a disk whose root it is: `/a` here is `folder/a` there. Several stores or tenants
- * share a disk without seeing each other, and whoever holds only this cannot name anything outside: a path with `..` is
- * refused. Durability, locks, links and free space are the inner disk's. The directory must exist.
+ * Exposes a directory of `inner` as the root of a disk: `/a` here is `directory/a` there. Several stores or tenants can
+ * share a disk without seeing each other, and a user of the scoped disk cannot reach anything outside it: a path with
+ * `..` is rejected. Durability, locks, links and free space are those of the inner disk. The directory must exist.
  */
 export function scopedDisk(inner: FileSystem, directory: string): FileSystem {
   return new ScopedDisk(inner, directory.replace(/\/+$/, ''))
 }
 
 class ScopedDisk implements FileSystem {
-  /** Asked of the inner disk each time: what it can do, we can. */
+  /** Delegated to the inner disk on each access. */
   get supports(): FileSystemSupports {
     return this.#inner.supports
   }
@@ -80,7 +80,7 @@ class ScopedDisk implements FileSystem {
     return this.#at(path, 'diskSpace', (inside) => this.#inner.diskSpace(inside))
   }
 
-  /** Runs `call` with the inner name of `path`; what it throws speaks of the names that our caller knows. */
+  /** Runs `call` with the inner path, and translates the paths in its errors back to the caller's. */
   async #at<T>(path: string, operation: string, call: (inside: string) => Promise<T>): Promise<T> {
     if (path.split('/').includes('..')) throw new FileIoError(path, operation, 'EACCES')
     try {
@@ -95,7 +95,7 @@ class ScopedDisk implements FileSystem {
   }
 }
 
-/** Everything goes through but the names: `path`, and the path in errors. */
+/** Delegates everything to the inner file, but translates `path` and the paths in errors. */
 class ScopedFile implements File {
   readonly path: string
   readonly #inner: File
@@ -124,7 +124,7 @@ class ScopedFile implements File {
   }
 }
 
-/** The same error about another name. ClosedError and strangers name no file and pass as they are. */
+/** The same error with a translated path. ClosedError and unknown errors have no path and are returned unchanged. */
 function renamed(error: unknown, nameOf: (path: string) => string): unknown {
   const options = { cause: error }
   if (error instanceof FileNotFoundError) return new FileNotFoundError(nameOf(error.path), options)

@@ -23,7 +23,7 @@ import { type Statements, schema, sqlOf } from './sqlite-schema.ts'
 const sqlite = createRequire(import.meta.url)('node-sqlite3-wasm') as typeof import('node-sqlite3-wasm')
 
 /**
- * Opens, or makes, the engine in the directory `directory`. `fs` must be the real disk, where SQLite's own files are.
+ * Opens or creates the engine in the directory `directory`. `fs` must be the real disk, where SQLite's own files are.
  *
  * SQLite works on this thread: a synced write blocks it for as long as the disk takes.
  *
@@ -35,14 +35,14 @@ export async function openSqliteEngine(deps: { readonly fs: FileSystem }, direct
   const lock = await fs.lock(`${directory}/LOCK`)
   try {
     const path = `${directory}/engine.sqlite`
-    // The library locks by making this directory and leaves it behind when the process is killed. Ours is the lock that the
-    // kernel takes back, and we hold it: nobody can be using that directory.
+    // The library locks by creating this directory, and leaves it behind if the process is killed. We hold a lock that
+    // the kernel releases on exit, so no other process can be using the directory.
     await fs.removeDirectory(`${path}.lock`)
     const database = new sqlite.Database(path)
-    // One connection that never lets go: SQLite's write-ahead log then needs no shared memory, which WebAssembly lacks.
+    // With one exclusive connection, SQLite's write-ahead log needs no shared memory, which WebAssembly lacks.
     database.exec('pragma locking_mode = exclusive; pragma journal_mode = wal; pragma synchronous = full')
     for (const statement of schema) database.exec(statement)
-    // The library syncs its files and leaves their names to us.
+    // The library syncs its files but not their directory.
     await fs.syncDirectory(directory)
     return new SqliteEngine(database, lock)
   } catch (error) {
@@ -56,9 +56,9 @@ class SqliteEngine implements KvEngine {
   readonly #database: Database
   readonly #lock: FileLock
   readonly #statements: Statements
-  /** Of the last write. Each write gets the next; a row is there from its `since` on, until before its `until`. */
+  /** Version of the last write. Each write gets the next one. A row is visible in `[since, until)`. */
   #version: number
-  /** How many read each version. Versions are pinned when they are the newest, so the first key is the oldest. */
+  /** Reader count per version. Only the newest version is ever pinned, so the first key is the oldest. */
   readonly #pins = new Map<number, number>()
   /** Closed with the engine. */
   readonly #readers = new Set<{ close(): void }>()
@@ -172,7 +172,7 @@ class SqliteEngine implements KvEngine {
       this.#statements.prune.run([oldest])
       this.#database.exec('commit')
     } catch (cause) {
-      // How much of it reached the log, only the next opening can tell.
+      // How much of it reached the log is unknown until the engine is reopened.
       this.#failure = cause
       if (this.#database.inTransaction) this.#database.exec('rollback')
       throw new EnginePoisonedError('a write failed: open the engine again', { cause })

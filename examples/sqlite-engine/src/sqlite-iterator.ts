@@ -28,13 +28,13 @@ export function endOf(family: number, key: Uint8Array): [number, Uint8Array] {
 const after = (key: Uint8Array) => concatBytes(key, Uint8Array.of(0))
 const larger = (left: Uint8Array, right: Uint8Array) => (compareBytes(left, right) >= 0 ? left : right)
 
-/** What a snapshot and an iterator hold so that the rows of their version stay. */
+/** Held by a snapshot or iterator to keep the rows of its version. */
 export interface Pin {
   readonly version: number
   release(): void
 }
 
-/** A cursor that reads a few rows ahead in the direction it moves, and asks again when it turns. */
+/** A cursor that reads a few rows ahead, and queries again when it changes direction. */
 export class SqliteIterator implements EngineIterator {
   readonly #statements: Statements
   readonly #pin: Pin
@@ -53,7 +53,7 @@ export class SqliteIterator implements EngineIterator {
     this.#statements = statements
     this.#pin = pin
     this.#family = columnFamilies.indexOf(cf)
-    // Copies: the bounds are the caller's again when the cursor has been made.
+    // Copies, because the caller may reuse the bounds once the cursor is created.
     this.#lower = concatBytes(options.lowerBound ?? emptyBytes)
     this.#upper = concatBytes(options.upperBound ?? emptyBytes)
     this.#keysOnly = options.keysOnly ?? false
@@ -112,7 +112,7 @@ export class SqliteIterator implements EngineIterator {
     return row
   }
 
-  /** @param rest the range that lies ahead of the current row */
+  /** @param rest the range ahead of the current row */
   #step(direction: 'forward' | 'backward', rest: () => [start: Uint8Array, end: Uint8Array]): boolean {
     if (!this.#isOpen) throw new ClosedError('engine iterator')
     this.#row()

@@ -14,7 +14,7 @@ export const schema: readonly string[] = [
   ) without rowid`,
   `create index if not exists past on entry (until) where until < ${currentUntil}`,
   'create table if not exists mark (id integer primary key, version integer not null)',
-  // Nobody who could read the past has outlived the process.
+  // No reader of old versions survives a restart.
   `delete from entry where until < ${currentUntil}`,
 ]
 

@@ -40,7 +40,7 @@ describe('SQLite engine', () => {
       await engine.close()
     }))
 
-  it('keeps no past that nobody can read', () =>
+  it('keeps no unreachable old versions', () =>
     inDirectory(async (directory) => {
       const engine = await openSqliteEngine({ fs }, directory)
       const snapshot = engine.snapshot()

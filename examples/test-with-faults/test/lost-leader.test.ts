@@ -15,7 +15,7 @@ const rpc = grpcRpc({ clock, random })
 const client = createClient({ rpc, placementDriver: node.placementDriver, clock, random, telemetry })
 afterAll(() => Promise.all([client.close(), rpc.close(), node.close()]))
 
-test('a lost leader is looked for again', async () => {
+test('the client finds a lost leader again', async () => {
   node.faults.add('RawPut: NotLeader times 2')
   await client.raw.put('city', 'Ulm')
   expect(node.faults.list()).toMatchObject([{ matchedCount: 3, firedCount: 2 }])

@@ -1,25 +1,29 @@
 import { checkArgument, checkBytes, compareBytes, type RequestRange, requestRangeCheck } from '@stratakv/core'
 
 /**
- * Who may use a key of API V2. Its first byte says so: `r` raw clients, `x` transactional clients, `m` and `t` TiDB. All other keys belong
- * to nobody.
+ * The key mode of an API V2 key, determined by its first byte: `r` for raw clients, `x` for transactional clients, and
+ * `m` or `t` for TiDB. Other keys have no mode.
  */
 export type KeyMode = 'raw' | 'txn' | 'tidb'
 
 const modeOfByte: Readonly<Record<number, KeyMode>> = { 109: 'tidb', 114: 'raw', 116: 'tidb', 120: 'txn' }
 
-/** `key` may be memcomparable-encoded or not: the encoding keeps the first byte. `undefined`: the key belongs to nobody. */
+/**
+ * Returns the mode of a key, or `undefined` if it has none. `key` may be memcomparable-encoded or not, because the
+ * encoding preserves the first byte.
+ */
 export function keyModeOf(key: Uint8Array): KeyMode | undefined {
   checkBytes('key', key)
   return modeOfByte[key[0] ?? -1]
 }
 
 /**
- * The mode of all keys in a range; `undefined` when they have none or several. The bounds may come in either order, as those of a reverse
- * scan do, encoded or not. An empty bound is unbounded, so such a range always has several.
+ * Returns the mode shared by all keys in a range, or `undefined` if they have none or several. The bounds may be
+ * encoded or not, and in either order, as in a reverse scan. An empty bound is unbounded, so such a range always spans
+ * several modes.
  *
- * TiKV 6.1 also refuses `[t, u)` of a transaction, and the whole range of the last keyspace, `[78 FF FF FF, 79 00 00 00)`. Here the upper
- * bound may be any of the ways to write the end of the mode.
+ * TiKV 6.1 also rejects the transactional range `[t, u)` and the full range of the last keyspace,
+ * `[78 FF FF FF, 79 00 00 00)`. This function accepts any representation of the end of a mode as the upper bound.
  */
 export function rangeModeOf(range: RequestRange): KeyMode | undefined {
   checkArgument('range', range, requestRangeCheck)
@@ -32,7 +36,7 @@ export function rangeModeOf(range: RequestRange): KeyMode | undefined {
 
 const encodedGroupBytes = 9
 
-/** True for the byte behind `modeByte`, then zeros, encoded or not. No mode begins between them. */
+/** True if `bound` is `modeByte + 1` followed by zeros, encoded or not. No other mode starts before such a bound. */
 function isEndOf(bound: Uint8Array, modeByte: number): boolean {
   if (bound[0] !== modeByte + 1 || bound.length > encodedGroupBytes) return false
   // The ninth byte of an encoded bound is its marker.

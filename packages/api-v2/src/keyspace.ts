@@ -1,26 +1,29 @@
 import { assert, checkArgument, checkBytes, concatBytes, is, type RequestRange } from '@stratakv/core'
 
-/** Keyspace ids are below 2^24: they take three bytes of each key. */
+/** Keyspace IDs occupy three bytes of each key, so they are below 2^24. */
 export const maxKeyspaceId = 0xff_ffff
-/** The mode's byte and the keyspace's id. */
+/** Length of the key prefix: the mode byte and the keyspace ID. */
 export const keyspacePrefixBytes = 4
 
-/** The kinds of keys that have keyspaces. Keys of TiDB have none. */
+/** The key modes that have keyspaces. TiDB keys have none. */
 export type KeyspaceMode = 'raw' | 'txn'
 
 const modeBytes = { raw: 0x72, txn: 0x78 } as const
 
 const keyspaceModeCheck = is.keyOf<KeyspaceMode>({ raw: true, txn: true })
 
-/** The first four bytes of all keys of this kind in the keyspace: `r` or `x`, and the id, big endian. */
+/** Returns the four-byte prefix of the keyspace's keys in this mode: `r` or `x`, followed by the big-endian ID. */
 export function keyspacePrefix(mode: KeyspaceMode, id: number): Uint8Array {
   checkArgument('mode', mode, keyspaceModeCheck)
   checkArgument('id', id, is.unsigned)
-  assert(Number.isInteger(id) && id >= 0 && id <= maxKeyspaceId, 'a keyspace id is a whole number below 2^24')
+  assert(Number.isInteger(id) && id >= 0 && id <= maxKeyspaceId, 'a keyspace ID must be an integer below 2^24')
   return Uint8Array.of(modeBytes[mode], id >>> 16, (id >>> 8) & 0xff, id & 0xff)
 }
 
-/** The range of all keys of this kind in the keyspace, not encoded. The end of the last keyspace is `s` or `y` and three zeros. */
+/**
+ * Returns the unencoded range of the keyspace's keys in this mode. The last keyspace ends at `s` or `y` followed by
+ * three zeros.
+ */
 export function keyspaceRange(mode: KeyspaceMode, id: number): RequestRange {
   checkArgument('mode', mode, keyspaceModeCheck)
   checkArgument('id', id, is.unsigned)
@@ -29,7 +32,7 @@ export function keyspaceRange(mode: KeyspaceMode, id: number): RequestRange {
   return { start, end }
 }
 
-/** The key that a client of the keyspace sends for the user's key. Returns a new array. */
+/** Prefixes a user key, as a client of the keyspace does. Returns a new array. */
 export function keyspaceKey(mode: KeyspaceMode, id: number, userKey: Uint8Array): Uint8Array {
   checkArgument('mode', mode, keyspaceModeCheck)
   checkArgument('id', id, is.unsigned)
@@ -37,15 +40,15 @@ export function keyspaceKey(mode: KeyspaceMode, id: number, userKey: Uint8Array)
   return concatBytes(keyspacePrefix(mode, id), userKey)
 }
 
-/** A key of API V2, taken apart. */
+/** The components of an API V2 key. */
 export interface KeyspaceKey {
   readonly mode: KeyspaceMode
   readonly keyspaceId: number
-  /** The key within its keyspace. A view. */
+  /** The key without its prefix. A view, not a copy. */
   readonly userKey: Uint8Array
 }
 
-/** `undefined`: the key, which must not be encoded, is in no keyspace. */
+/** Splits an unencoded key into its components. Returns `undefined` if it is not in a keyspace. */
 export function splitKeyspaceKey(key: Uint8Array): KeyspaceKey | undefined {
   checkBytes('key', key)
   if (key.length < keyspacePrefixBytes) return undefined

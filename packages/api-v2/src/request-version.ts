@@ -1,6 +1,6 @@
 import { checkArgument, is } from '@stratakv/core'
 
-/** Name of a kvrpcpb.APIVersion as TiKV prints it. A version that this node does not know is named by its number. */
+/** Returns the name of a kvrpcpb.APIVersion as TiKV prints it. An unknown version is shown by its number. */
 export function requestVersionName(requestVersion: number): string {
   checkArgument('requestVersion', requestVersion, is.anyNumber)
   switch (requestVersion) {

@@ -1,6 +1,6 @@
 import { type ColumnFamily, InvalidColumnFamilyError } from '@stratakv/core'
 
-/** The column family that a raw request of V1 or V1TTL means. @throws InvalidColumnFamilyError */
+/** Resolves the column family of a V1 or V1TTL raw request. @throws InvalidColumnFamilyError */
 export function v1ColumnFamily(requested: string): ColumnFamily {
   switch (requested) {
     case '':

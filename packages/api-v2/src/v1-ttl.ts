@@ -11,8 +11,8 @@ import { requestVersionName } from './request-version.ts'
 import { v1ColumnFamily } from './v1-column-family.ts'
 
 /**
- * API V1 with a time to live: each raw value is followed by the second in which it expires. There are no transactions, because their
- * records have no such ending (TiKV `components/api_version/src/api_v1ttl.rs`). Clients mark their requests as V1, not as V1TTL.
+ * API V1 with TTL: each raw value is followed by its expiry time. Transactions are unsupported, because their records
+ * have no such suffix (TiKV `components/api_version/src/api_v1ttl.rs`). Clients send their requests as V1, not V1TTL.
  */
 export function v1Ttl(): ApiVersion {
   const check = (requestVersion: number, kind: 'raw' | 'txn', command: string) => {
@@ -47,7 +47,7 @@ export function v1Ttl(): ApiVersion {
       checkBytes('stored', stored)
       checkArgument('nowUnixSeconds', nowUnixSeconds, is.anyNumber)
       const valueBytes = stored.length - expiryBytes
-      if (valueBytes < 0) throw new MalformedRawDataError('value', stored, 'no room for the time at which it expires')
+      if (valueBytes < 0) throw new MalformedRawDataError('value', stored, 'too short for an expiry time')
       const expiresAtUnixSeconds = readExpiry(stored, valueBytes)
       if (expiresAtUnixSeconds !== 0 && expiresAtUnixSeconds <= nowUnixSeconds) return undefined
       return { value: stored.subarray(0, valueBytes), expiresAtUnixSeconds }

@@ -10,9 +10,9 @@ import { requestVersionName } from './request-version.ts'
 import { v1ColumnFamily } from './v1-column-family.ts'
 
 /**
- * API V1: raw keys and values are stored as the client sent them, in the column family that it names. Raw and
- * transactional keys look alike, so a client that uses both can overwrite one with the other. V2 was made to
- * prevent this. The returned object has no state, so a node needs only one.
+ * API V1: raw keys and values are stored as sent, in the requested column family. Raw and transactional keys are
+ * indistinguishable, so a client that uses both can overwrite one with the other; V2 prevents this. The returned object
+ * is stateless, so a node needs only one.
  */
 export function v1(): ApiVersion {
   return {
@@ -44,7 +44,7 @@ export function v1(): ApiVersion {
   }
 }
 
-/** Accepts requests of V1 and nothing else, whatever their keys (TiKV `src/storage/mod.rs`, check_api_version). */
+/** Accepts only V1 requests, with any keys (TiKV `src/storage/mod.rs`, check_api_version). */
 function checkVersion(requestVersion: number, command: string): void {
   if (requestVersion !== 0) throw new ApiVersionNotMatchedError(command, 'V1', requestVersionName(requestVersion))
 }

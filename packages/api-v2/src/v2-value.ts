@@ -1,14 +1,14 @@
 import { MalformedRawDataError, type RawValue } from '@stratakv/core'
 import { expiryBytes, readExpiry, writeExpiry } from './expiry.ts'
 
-/** The last byte of a stored value says what stands before it. Other bits are reserved. */
+/** The last byte of a stored value holds these flags. The other bits are reserved. */
 const hasExpiry = 0b01
 const isDeleted = 0b10
 
 /** The stored value of a deletion. */
 export const tombstone: Uint8Array = Uint8Array.of(isDeleted)
 
-/** The value, the time at which it expires if it does, and the flags. Returns a new array. */
+/** Encodes a value, followed by its optional expiry time and the flags. Returns a new array. */
 export function encodeV2Value(value: Uint8Array, expiresAtUnixSeconds: number): Uint8Array {
   const expires = expiresAtUnixSeconds !== 0
   const stored = new Uint8Array(value.length + (expires ? expiryBytes : 0) + 1)
@@ -20,18 +20,21 @@ export function encodeV2Value(value: Uint8Array, expiresAtUnixSeconds: number): 
   return stored
 }
 
-/** `undefined` for a tombstone, and for a value that has expired. An expiry of 0 that is there has passed, unlike in V1TTL. */
+/**
+ * Returns `undefined` for a tombstone or an expired value. Unlike in V1TTL, an explicit expiry time of 0 counts as
+ * expired.
+ */
 export function decodeV2Value(stored: Uint8Array, nowUnixSeconds: number): RawValue | undefined {
   const flags = stored[stored.length - 1]
-  if (flags === undefined) throw new MalformedRawDataError('value', stored, 'it has no flags')
+  if (flags === undefined) throw new MalformedRawDataError('value', stored, 'missing flags byte')
   if ((flags & ~(hasExpiry | isDeleted)) !== 0) {
-    throw new MalformedRawDataError('value', stored, `flags ${flags} are unknown`)
+    throw new MalformedRawDataError('value', stored, `unknown flags ${flags}`)
   }
   if ((flags & hasExpiry) === 0) {
     return flags === 0 ? { value: stored.subarray(0, -1), expiresAtUnixSeconds: 0 } : undefined
   }
   const valueBytes = stored.length - 1 - expiryBytes
-  if (valueBytes < 0) throw new MalformedRawDataError('value', stored, 'no room for the time at which it expires')
+  if (valueBytes < 0) throw new MalformedRawDataError('value', stored, 'too short for an expiry time')
   const expiresAtUnixSeconds = readExpiry(stored, valueBytes)
   if ((flags & isDeleted) !== 0 || expiresAtUnixSeconds <= nowUnixSeconds) return undefined
   return { value: stored.subarray(0, valueBytes), expiresAtUnixSeconds }

@@ -19,8 +19,8 @@ import { decodeV2Value, encodeV2Value, tombstone } from './v2-value.ts'
 const timestampBytes = 8
 
 /**
- * API V2: raw clients, transactional clients and TiDB have key ranges of their own, and raw data is kept as versions with timestamps. Keys
- * are checked by their first byte: see {@link KeyMode}. (TiKV `components/api_version/src/api_v2.rs`.)
+ * API V2: raw clients, transactional clients and TiDB have separate key ranges, and raw data is versioned by timestamp.
+ * Keys are validated by their first byte; see {@link KeyMode} (TiKV `components/api_version/src/api_v2.rs`).
  */
 export function v2(): ApiVersion {
   return {
@@ -58,7 +58,7 @@ export function v2(): ApiVersion {
         if (!(cause instanceof MemcomparableError)) throw cause
         throw new MalformedRawDataError('key', stored, cause.reason, { cause })
       }
-      throw new MalformedRawDataError('key', stored, 'bytes behind the encoding')
+      throw new MalformedRawDataError('key', stored, 'trailing bytes after the encoded key')
     },
 
     encodeRawValue: encodeV2Value,
@@ -69,14 +69,14 @@ export function v2(): ApiVersion {
 /** The mode that the keys of such a request must have. @throws ApiVersionNotMatchedError */
 function modeFor(requestVersion: number, kind: CommandKind, command: string): KeyMode {
   if (requestVersion === 2) return kind
-  // TiDB uses V1, whatever the version of the storage.
+  // TiDB always sends V1 requests, regardless of the store's API version.
   if (requestVersion === 0 && kind === 'txn') return 'tidb'
   throw new ApiVersionNotMatchedError(command, 'V2', requestVersionName(requestVersion))
 }
 
 /**
- * A timestamp on its way into a key or out of it. In the key all its bits are inverted, so that greater timestamps sort first. A DataView of each key
- * would cost more than the rest: V8 then moves the bytes of a short key out of its heap.
+ * Scratch buffer for encoding and decoding timestamps. In a key, all bits are inverted so that greater timestamps sort
+ * first. A DataView per key would dominate the cost, because it forces V8 to move a short key's bytes off-heap.
  */
 const suffix = new DataView(new ArrayBuffer(timestampBytes))
 const suffixBytes = new Uint8Array(suffix.buffer)
@@ -87,8 +87,8 @@ const rawVersions: RawVersionFormat = {
   range: { start: Uint8Array.of(0x72), end: Uint8Array.of(0x73) },
 
   versionKey(key, timestamp) {
-    // A reader looks for the newest version with the greatest suffix as the exclusive bound, which a timestamp of 0 would reach.
-    assert(timestamp > 0n, 'a raw version has the timestamp 0')
+    // Readers use the maximum suffix as an exclusive bound, and a timestamp of 0 would encode to exactly that.
+    assert(timestamp > 0n, 'a raw version must have a non-zero timestamp')
     const stored = new Uint8Array(key.length + timestampBytes)
     stored.set(key)
     suffix.setBigUint64(0, timestamp)
@@ -98,7 +98,7 @@ const rawVersions: RawVersionFormat = {
 
   splitVersionKey(stored) {
     const keyBytes = stored.length - timestampBytes
-    if (keyBytes < 0) throw new MalformedRawDataError('key', stored, 'no room for a timestamp')
+    if (keyBytes < 0) throw new MalformedRawDataError('key', stored, 'too short for a timestamp')
     for (let at = 0; at < timestampBytes; at++) suffixBytes[at] = ~stored[keyBytes + at]!
     return { key: stored.subarray(0, keyBytes), timestamp: suffix.getBigUint64(0) }
   },

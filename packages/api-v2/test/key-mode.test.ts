@@ -41,14 +41,14 @@ describe('key modes', () => {
     expect(rangeModeOf({ start: emptyBytes, end: ascii('r') })).toBe(undefined)
   })
 
-  it('whole keyspaces have one, the last one too', () => {
+  it('the full range of a keyspace has one, including the last keyspace', () => {
     for (const id of [0, 1, maxKeyspaceId]) {
       expect(rangeModeOf(keyspaceRange('txn', id))).toBe('txn')
       expect(rangeModeOf(keyspaceRange('raw', id))).toBe('raw')
     }
   })
 
-  it('refuses the keys of others in the words that clients match', () => {
+  it('rejects keys of other modes with the messages that clients match', () => {
     const version = v2()
     expect(() => version.checkKeys(2, 'raw', 'raw_get', [ascii('t_a')])).toThrow(
       'Key mode mismatched with the request mode, cmd: raw_get, storage: V2, key: 745F61',
@@ -63,14 +63,14 @@ describe('key modes', () => {
 })
 
 describe('keyspaces', () => {
-  it('take a key apart as they put it together', () => {
+  it('round-trip a key', () => {
     for (const keyspaceId of [0, 1, 256, 65_536, maxKeyspaceId]) {
       const userKey = ascii('key')
       expect(splitKeyspaceKey(keyspaceKey('txn', keyspaceId, userKey))).toEqual({ mode: 'txn', keyspaceId, userKey })
     }
   })
 
-  it('know a key that is in none', () => {
+  it('detect a key outside any keyspace', () => {
     for (const key of ['', 'r\0\0', 't\0\0\0a']) expect(splitKeyspaceKey(ascii(key))).toBe(undefined)
   })
 })

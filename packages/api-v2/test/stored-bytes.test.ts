@@ -4,7 +4,7 @@ import { keyspaceKey } from '../src/keyspace.ts'
 import { v1Ttl } from '../src/v1-ttl.ts'
 import { v2 } from '../src/v2.ts'
 
-/** Bytes as text: hexadecimal pairs, with spaces for the reader. */
+/** Formats bytes as lowercase hex. */
 const textOf = (bytes: Uint8Array) => toHex(bytes).toLowerCase()
 const hex = (text: string) => Uint8Array.from(Buffer.from(text.replaceAll(' ', ''), 'hex'))
 const ascii = (text: string) => new TextEncoder().encode(text)
@@ -43,29 +43,29 @@ describe('the bytes that TiKV stores', () => {
     expect(v1Ttl().decodeRawValue(hex(`61 ${zeros(8)}`), now)?.expiresAtUnixSeconds).toBe(0)
   })
 
-  it('an expiry of 0 that is there: past in V2, none in V1TTL', () => {
+  it('an explicit expiry of 0 is expired in V2, and means no TTL in V1TTL', () => {
     expect(version.decodeRawValue(hex(`61 ${zeros(8)} 01`), now)).toBe(undefined)
   })
 
-  it.each(['', '01', '0102030405060701', '04', '80'])('refuses the damaged value "%s" of V2', (stored) => {
+  it.each(['', '01', '0102030405060701', '04', '80'])('rejects the corrupt V2 value "%s"', (stored) => {
     expect(() => version.decodeRawValue(hex(stored), now)).toThrow(MalformedRawDataError)
   })
 
-  it('refuses a value of V1TTL without room for its expiry', () => {
+  it('rejects a V1TTL value that is too short for its expiry', () => {
     expect(() => v1Ttl().decodeRawValue(hex(zeros(7)), now)).toThrow(MalformedRawDataError)
   })
 
-  it('refuses keys that are not encoded', () => {
+  it('rejects keys that are not encoded', () => {
     expect(() => version.decodeRawKey(ascii('readme'))).toThrow(MalformedRawDataError)
     expect(() => version.decodeRawKey(hex(`72${zeros(7)}f8 00`))).toThrow(/bytes behind/)
     expect(() => versions.splitVersionKey(hex('72'))).toThrow(MalformedRawDataError)
   })
 
-  it('refuses the timestamp 0', () => {
+  it('rejects the timestamp 0', () => {
     expect(() => versions.versionKey(version.encodeRawKey(ascii('r')), 0n)).toThrow(/timestamp 0/)
   })
 
-  it('takes an expiry beyond 64 bits for the greatest one', () => {
+  it('clamps an expiry to 64 bits', () => {
     const stored = v1Ttl().encodeRawValue(ascii(''), 2 ** 70)
     expect(textOf(stored)).toBe('ff'.repeat(8))
     expect(textOf(v1Ttl().encodeRawValue(ascii(''), v1Ttl().decodeRawValue(stored, now)!.expiresAtUnixSeconds))).toBe(

@@ -12,7 +12,7 @@ function thrownBy(action: () => unknown): unknown {
 }
 
 describe('API V1', () => {
-  it('stores golden bytes: keys and values as they came, without a copy', () => {
+  it('stores keys and values unchanged, without copying', () => {
     const version = v1()
     for (const bytes of [new Uint8Array(), Uint8Array.of(0x72, 0, 0xff), Uint8Array.of(0x7a, 0x61)]) {
       expect(version.encodeRawKey(bytes)).toBe(bytes)
@@ -22,7 +22,7 @@ describe('API V1', () => {
     }
   })
 
-  it('refuses other versions in the words that clients match', () => {
+  it('rejects other versions with the messages that clients match', () => {
     const texts = [1, 2, 3].map(
       (requestVersion) => (thrownBy(() => v1().checkKeys(requestVersion, 'raw', 'raw_put', [])) as Error).message,
     )
@@ -34,7 +34,7 @@ describe('API V1', () => {
     expect(thrownBy(() => v1().checkRanges(2, 'txn', 'kv_scan', []))).toBeInstanceOf(ApiVersionNotMatchedError)
   })
 
-  it('takes any key and any range, also an unbounded one', () => {
+  it('accepts any key and any range, including an unbounded one', () => {
     const version = v1()
     version.checkKeys(0, 'txn', 'kv_get', [new Uint8Array(), Uint8Array.of(0xff)])
     version.checkRanges(0, 'raw', 'raw_scan', [{ start: new Uint8Array(), end: new Uint8Array() }])
@@ -47,7 +47,7 @@ describe('API V1', () => {
     expect((error as Error).message).toBe('invalid cf name: raft')
   })
 
-  it('refuses a time to live in the words that clients match', () => {
+  it('rejects a TTL with the message that clients match', () => {
     const error = thrownBy(() => v1().encodeRawValue(Uint8Array.of(1), 7))
     expect(error).toBeInstanceOf(TtlNotEnabledError)
     expect((error as Error).message).toBe('ttl is not enabled, but get put request with ttl')

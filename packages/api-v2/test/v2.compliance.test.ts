@@ -8,7 +8,7 @@ apiVersionCompliance(
   { describe, it, expect },
   {
     create: v2,
-    // Requests of V1 are those of TiDB.
+    // V1 requests come from TiDB.
     key: (kind, suffix, requestVersion) =>
       requestVersion === 0 ? concatBytes(Uint8Array.of(0x74), suffix) : keyspaceKey(kind, 5, suffix),
     supports: {

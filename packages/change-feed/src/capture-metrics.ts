@@ -1,6 +1,6 @@
 import type { Counter, Gauge, Histogram, Telemetry } from '@stratakv/core'
 
-/** TiKV's metrics of change capture. */
+/** TiKV's CDC metrics. */
 export class CaptureMetrics {
   readonly #regions: Gauge
   readonly #scans: Gauge
@@ -11,16 +11,16 @@ export class CaptureMetrics {
     this.#regions = telemetry.gauge({ name: 'tikv_cdc_captured_region_total', help: 'Regions with a subscriber' })
     this.#scans = telemetry.gauge({
       name: 'tikv_cdc_scan_tasks',
-      help: 'Scans of subscriptions: all that are wanted, and those that run',
+      help: 'Incremental scans: total (running or queued) and ongoing',
       labels: ['type'],
     })
     this.#scanBytes = telemetry.counter({
       name: 'tikv_cdc_scan_bytes_total',
-      help: 'Size of the changes that scans of subscriptions have found',
+      help: 'Total size of the changes read by incremental scans',
     })
     this.#scanSeconds = telemetry.histogram({
       name: 'tikv_cdc_scan_duration_seconds',
-      help: 'Time that the scan of a subscription took, with its waits',
+      help: 'Duration of an incremental scan, including throttling',
     })
   }
 

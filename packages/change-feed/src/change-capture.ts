@@ -33,10 +33,11 @@ export interface ChangeCaptureDeps extends CapturedStoreFacts {
   observe(observer: RegionObserver): () => void
   /** The peer that leads a region, as far as this store knows. */
   leaderOf(regionId: RegionId): Peer | undefined
-  /** The last resolved timestamp of the region: see `resolve`. Absent: there is none yet. */
+  /** The last resolved timestamp of the region (see `resolve`); `undefined` if there is none yet. */
   resolvedTs(regionId: RegionId): Timestamp | undefined
   /**
-   * A subscriber waits for `resolve`: it has got a change that is committed, or has just been told everything up to now. Often called. Must not throw.
+   * Called when a subscriber is waiting for `resolve`: it has received a committed change, or has just finished its
+   * incremental scan. Called frequently. Must not throw.
    */
   onWaiting(): void
 }
@@ -54,9 +55,11 @@ const changeCaptureDepsCheck = is.object<ChangeCaptureDeps>({
 })
 
 /**
- * Captures the changes of the regions that this store leads, for subscribers. Without subscribers it hears of no writes, and costs nothing.
+ * Change data capture for the regions that this store leads. Without subscribers it observes no writes and has no
+ * overhead.
  *
- * A subscription ends when the range or the leader of its region changes. The last event tells the subscriber what to do next.
+ * A subscription ends when the range or the leader of its region changes. The last event carries the error that the
+ * subscriber should act on.
  */
 export class ChangeCapture {
   readonly #deps: ChangeCaptureDeps
@@ -82,7 +85,10 @@ export class ChangeCapture {
     return this.#byRegion.keys()
   }
 
-  /** Begins a subscription. Its events go to `queue`, and the first ones perhaps within this call. The caller may `end` it at any time. */
+  /**
+   * Starts a subscription. Its events are pushed to `queue`, possibly before this call returns. The caller may `end` it
+   * at any time.
+   */
   subscribe(request: SubscriptionRequest, queue: ChangeQueue): Subscription {
     checkArgument('request', request, subscriptionRequestCheck)
     checkArgument('queue', queue, changeQueueCheck)
@@ -96,8 +102,8 @@ export class ChangeCapture {
   }
 
   /**
-   * No change of the region can come any more with a commit timestamp up to this one. Every write that the engine has must have been told to the
-   * observers before this call.
+   * Publishes a resolved timestamp: no further change of the region will commit at or below it. The observers must
+   * already have been notified of every write in the engine.
    */
   resolve(regionId: RegionId, timestamp: Timestamp): void {
     checkArgument('regionId', regionId, is.unsigned)
@@ -108,11 +114,11 @@ export class ChangeCapture {
   async #begin(subscription: Subscription): Promise<void> {
     try {
       await this.#scans.run(subscription, () => this.#listen(subscription))
-      // While a lock holds the timestamp back, no newer one comes.
+      // Send the current resolved timestamp, because no newer one arrives while a lock holds it back.
       subscription.resolve(this.#deps.resolvedTs(subscription.request.regionId) ?? 0n)
       if (!subscription.isEnded) this.#deps.onWaiting()
     } catch (error) {
-      // Whatever stops the scan is told to the subscriber.
+      // Report any scan error to the subscriber.
       subscription.end(error as StrataError)
     }
   }
@@ -171,7 +177,7 @@ export class ChangeCapture {
     const { region } = change
     const regions = change.type === 'split' ? [region, ...change.created] : [region]
     this.#endAll(region.id, ({ epoch }) => {
-      // A change of members does not matter. Neither does an earlier version, which this store has been catching up from.
+      // A conf change does not matter. Neither does an older version, which this store applies while catching up.
       if (region.epoch.version <= epoch.version) return undefined
       return new EpochNotMatchError(region.id, epoch, regions)
     })

@@ -1,7 +1,7 @@
 import type { LogIndex, RegionId, StrataError, Timestamp } from '@stratakv/core'
 import type { ChangeRow } from './change-row.ts'
 
-/** Tells the subscriptions of one stream apart. The client chooses the request id. */
+/** Identifies a subscription within a stream. The client chooses the request id. */
 export interface SubscriptionName {
   readonly regionId: RegionId
   readonly requestId: number
@@ -10,19 +10,19 @@ export interface SubscriptionName {
 export interface ChangedRows {
   readonly type: 'rows'
   readonly of: SubscriptionName
-  /** Position of the write in the region's log; 0 for rows that the scan has found. */
+  /** Position of the write in the region's log; 0 for rows from the incremental scan. */
   readonly index: LogIndex
   readonly rows: readonly ChangeRow[]
   readonly sizeBytes: number
 }
 
 /**
- * What a subscriber is told. For each subscription: the rows that the scan has found, `initialized`, then further rows and resolved timestamps.
- * `ended` can come at any time, and is the last event of its subscription.
+ * An event for a subscriber. Each subscription receives the rows of its incremental scan, `initialized`, and then
+ * further rows and resolved timestamps. `ended` can arrive at any time, and is always the last event.
  */
 export type ChangeEvent =
   | ChangedRows
   | { readonly type: 'initialized'; readonly of: SubscriptionName }
-  /** All changes up to these timestamps have been told. */
+  /** All changes up to these timestamps have been emitted. */
   | { readonly type: 'resolved'; readonly timestamps: ReadonlyMap<SubscriptionName, Timestamp> }
   | { readonly type: 'ended'; readonly of: SubscriptionName; readonly error: StrataError }

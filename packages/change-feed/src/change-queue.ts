@@ -2,25 +2,29 @@ import { type ByteQuota, checkArgument, is, type Timestamp } from '@stratakv/cor
 import type { ChangeEvent, SubscriptionName } from './change-event.ts'
 
 export interface ChangeQueueOptions {
-  /** Limit for the streams of the store together. */
+  /** The memory quota shared by all streams of the store. */
   readonly total: ByteQuota
   /** Limit for this stream, so that one slow reader cannot use up the total. */
   readonly maxOwnBytes: number
   /**
-   * Called when events wait to be taken. `soon`: these are a few rows, and more may follow, so that sending them together saves work. `now`: there are
-   * many rows, or another event. Must not throw, and must not take the events within the call.
+   * Called when events are ready to be sent. `soon`: there are a few rows and more may follow, so batching saves work.
+   * `now`: there are many rows, or another kind of event. Must not throw, and must not dequeue the events
+   * synchronously.
    */
   readonly onEvent: (when: 'soon' | 'now') => void
 }
 
-/** When half of the total is used, a stream may take only this part of its own limit. The rest is for subscribers that read. */
+/**
+ * Once half of the shared quota is used, a stream may use only this fraction of its own limit. The rest is kept for
+ * subscribers that keep up.
+ */
 const partWhenTight = 1 / 16
-/** Scans wait while more than this is waiting to be sent. It keeps a fast reader busy while the next page is read. */
+/** Scans pause while more than this is queued. It is enough to keep a fast reader busy while the next page is read. */
 const scanMarkBytes = 4 * 1024 * 1024
-/** Rows of this size are worth a message of their own. */
+/** Queued rows of this size are sent without waiting for more. */
 const maxGatheredBytes = 64 * 1024
 
-export const changeQueueCheck = is.implementing('ChangeQueue', 'tryTake', 'take')
+export const changeQueueCheck = is.implementing('ChangeQueue', 'tryReserve', 'reserve')
 const changeQueueOptionsCheck = is.object<ChangeQueueOptions>({
   total: is.implementing('ByteQuota', 'tryTake', 'take'),
   maxOwnBytes: is.nonNegative,
@@ -28,15 +32,15 @@ const changeQueueOptionsCheck = is.object<ChangeQueueOptions>({
 })
 
 /**
- * Events that wait to be sent on one stream. Rows take memory from two quotas before they are added. Rows of a scan wait for the reader.
- * Rows of a write are refused when there is no room, because writers must not wait for a subscriber.
+ * The send queue of one stream. Rows reserve memory from two quotas before they are added. Scans are subject to
+ * backpressure. Rows of a write are rejected when a quota is exhausted, because writers must not wait for a subscriber.
  */
 export class ChangeQueue {
   readonly #options: ChangeQueueOptions
   #events: ChangeEvent[] = []
   /** The resolved timestamps in the queue. There is one such event at most. */
   #resolved: Map<SubscriptionName, Timestamp> | undefined
-  /** What this stream has taken from the total: for events in the queue, and for rows that are not in it yet. */
+  /** This stream's share of the total quota, for queued events and for rows that are not queued yet. */
   #takenBytes = 0
   #queuedBytes = 0
   #waiting: (() => void)[] = []
@@ -55,7 +59,7 @@ export class ChangeQueue {
     return this.#takenBytes
   }
 
-  /** Takes memory for rows of a write. False: there is no room, and nothing was taken. */
+  /** Reserves memory for the rows of a write. Returns false, and reserves nothing, if a quota is exhausted. */
   tryTake(sizeBytes: number): boolean {
     const { total, maxOwnBytes } = this.#options
     const isTight = total.usedBytes * 2 >= total.limitBytes
@@ -65,7 +69,7 @@ export class ChangeQueue {
     return true
   }
 
-  /** Takes memory for what was read already, even beyond the limits. */
+  /** Reserves memory for data that was already read, even beyond the limits. */
   take(sizeBytes: number): void {
     this.#options.total.take(sizeBytes)
     this.#takenBytes += sizeBytes
@@ -76,21 +80,23 @@ export class ChangeQueue {
     this.#takenBytes -= sizeBytes
   }
 
-  /** Resolves when a scan may read its next page, or when the queue is closed. `undefined`: it may at once. */
+  /**
+   * Resolves when a scan may read its next page, or when the queue is closed. Returns `undefined` if it need not wait.
+   */
   roomForScan(): Promise<void> | undefined {
     if (this.#queuedBytes < scanMarkBytes || this.#isClosed) return undefined
     return new Promise((resolve) => this.#waiting.push(resolve))
   }
 
-  /** Adds an event. The memory of its rows must be taken already; the queue gives it back. */
+  /** Adds an event. The memory of its rows must already be reserved; the queue releases it. */
   push(event: Exclude<ChangeEvent, { type: 'resolved' }>): void {
     if (event.type === 'rows') this.#queuedBytes += event.sizeBytes
     this.#add(event)
   }
 
   /**
-   * Adds a resolved timestamp behind all events that the queue has. A slow reader is told fewer of them: nothing is added while an earlier
-   * one waits in front of other events. The next timestamp says more anyway.
+   * Adds a resolved timestamp after all queued events. A slow reader receives fewer of them: none is added while an
+   * earlier one is queued before other events. The next timestamp supersedes it anyway.
    */
   resolve(name: SubscriptionName, timestamp: Timestamp): void {
     const last = this.#events.at(-1)
@@ -100,7 +106,7 @@ export class ChangeQueue {
     } else if (last?.type === 'resolved') this.#resolved.set(name, timestamp)
   }
 
-  /** Takes the oldest events out: one at least, and as many as have `maxBytes` bytes of rows. */
+  /** Dequeues the oldest events: at least one, and up to `maxBytes` bytes of rows. */
   shift(maxBytes: number): readonly ChangeEvent[] {
     let count = 0
     let sizeBytes = 0
@@ -128,7 +134,7 @@ export class ChangeQueue {
     this.#release(sizeBytes)
   }
 
-  /** Removes everything, and lets waiting scans go on, so that they can end. Nothing may be added afterwards. */
+  /** Removes everything and resumes waiting scans, so that they can finish. Nothing may be added afterwards. */
   close(): void {
     this.#isClosed = true
     this.#events = []

@@ -1,16 +1,16 @@
 import type { Timestamp } from '@stratakv/core'
 
 /**
- * How far a change has come.
- * - `prewrite`: a transaction is about to change the key, and has a lock on it.
- * - `commit`: the transaction of an earlier `prewrite` is committed. A long value is in the prewrite only.
- * - `rollback`: the transaction of an earlier `prewrite` has changed nothing.
- * - `committed`: the change is complete in itself, and has no `prewrite`. So are changes of raw keys and one-phase commits, and what was
- *   committed before the subscription.
+ * The transaction stage of a change.
+ * - `prewrite`: a transaction has locked the key and is about to change it.
+ * - `commit`: the transaction of an earlier `prewrite` is committed. A long value is only in the prewrite.
+ * - `rollback`: the transaction of an earlier `prewrite` was rolled back.
+ * - `committed`: a self-contained change without a `prewrite`: a raw write, a one-phase commit, or a change committed
+ *   before the subscription.
  */
 export type ChangeStage = 'prewrite' | 'commit' | 'rollback' | 'committed'
 
-/** What happens to one key. Buffers belong to the row. */
+/** A change of one key. The row owns its buffers. */
 export interface ChangeRow {
   readonly stage: ChangeStage
   /** `undefined` in a rollback. */
@@ -25,14 +25,14 @@ export interface ChangeRow {
   /** Raw keys only: Unix seconds, 0 = never. */
   readonly expiresAtUnixSeconds: number
   /**
-   * The value before the change is the one that a read at this timestamp finds. `undefined`: the row has no old value, or has it already.
+   * The timestamp at which to read the old value. `undefined` if the row has no old value, or if it is already loaded.
    */
   readonly oldValueTs: Timestamp | undefined
-  /** `undefined`: the key did not exist before, or the subscriber has not asked for old values. */
+  /** `undefined` if the key did not exist before, or if the subscriber did not request old values. */
   readonly oldValue: Uint8Array | undefined
 }
 
-/** What a row takes in memory and on the wire besides its bytes, about. */
+/** Approximate per-row overhead in memory and on the wire. */
 const rowOverheadBytes = 128
 
 export function rowBytes({ key, value, oldValue }: ChangeRow): number {
@@ -41,7 +41,7 @@ export function rowBytes({ key, value, oldValue }: ChangeRow): number {
 
 export const noBytes: Uint8Array = new Uint8Array(0)
 
-/** `slice()` would not do: for a Buffer it returns a view. */
+/** Avoids `slice()`, which returns a view for a Buffer. */
 export function copyOf(bytes: Uint8Array): Uint8Array {
   const copy = new Uint8Array(bytes.length)
   copy.set(bytes)

@@ -1,11 +1,14 @@
 import { type RegionId, StrataError, type Timestamp } from '@stratakv/core'
 
-/** The subscriber reads too slowly, and the changes of this region found no room. It should subscribe again from its checkpoint. */
+/**
+ * The subscriber reads too slowly, and this region's changes exceeded the memory quota. It should resubscribe from its
+ * checkpoint.
+ */
 export class CongestedError extends StrataError {
   readonly code = 'CHANGE_FEED_CONGESTED'
   readonly regionId: RegionId
   constructor(regionId: RegionId) {
-    super(`the changes of region ${regionId} are not read fast enough`)
+    super(`the subscriber of region ${regionId} is too slow; resubscribe from the last checkpoint`)
     this.regionId = regionId
   }
 }
@@ -18,7 +21,7 @@ export class ChangesCollectedError extends StrataError {
   readonly safePoint: Timestamp
   constructor(regionId: RegionId, checkpoint: Timestamp, safePoint: Timestamp) {
     super(
-      `region ${regionId}: changes after ${checkpoint} are wanted, but those before the GC safe point ${safePoint} may be gone`,
+      `region ${regionId}: checkpoint ${checkpoint} is before the GC safe point ${safePoint}, so changes may have been garbage collected`,
     )
     this.regionId = regionId
     this.checkpoint = checkpoint
@@ -26,7 +29,7 @@ export class ChangesCollectedError extends StrataError {
   }
 }
 
-/** An incremental scan has met corrupt data in the subscribed range. Resubscribing would meet it again. */
+/** An incremental scan found corrupt data in the subscribed range. Resubscribing would fail again. */
 export class ChangesUnreadableError extends StrataError {
   readonly code = 'CHANGE_FEED_CHANGES_UNREADABLE'
   readonly regionId: RegionId

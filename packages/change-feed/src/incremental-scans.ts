@@ -21,7 +21,7 @@ import { ScanTurns } from './scan-turns.ts'
 import type { Subscription, SubscriptionRequest } from './subscription.ts'
 import { TransactionScan } from './transaction-scan.ts'
 
-/** A region's data, and the index in the region's log up to which it has the writes: all of them, and no later ones. */
+/** A region snapshot and its applied index: it contains all writes up to that index, and no later ones. */
 export interface IndexedSnapshot {
   readonly snapshot: KvSnapshot
   readonly index: LogIndex
@@ -30,11 +30,11 @@ export interface IndexedSnapshot {
 /** What change capture needs to know of a store. */
 export interface CapturedStoreFacts {
   readonly clock: Clock
-  /** The API version of the store, which may move to V2 while it runs. */
+  /** The API version of the store, which may be migrated to V2 at run time. */
   apiVersion(): ApiVersion
   /** Like `Kv.snapshot`: throws or rejects with a RegionError. */
   snapshot(context: KvContext): MaybePromise<IndexedSnapshot>
-  /** The GC safe point of the placement driver, asked for after the call. */
+  /** Fetches the GC safe point from PD. The request must be sent after the call. */
   safePoint(): Promise<Timestamp>
 }
 
@@ -43,15 +43,18 @@ export interface IncrementalScansDeps extends CapturedStoreFacts {
 }
 
 export interface IncrementalScansOptions {
-  /** `cdc.incremental-scan-concurrency`: scans that run at the same time. */
+  /** `cdc.incremental-scan-concurrency`: maximum number of concurrent scans. */
   readonly scanConcurrency: number
-  /** `cdc.incremental-scan-concurrency-limit`: scans that run or wait. Further subscriptions are refused. */
+  /**
+   * `cdc.incremental-scan-concurrency-limit`: maximum number of running and queued scans. Further subscriptions are
+   * rejected.
+   */
   readonly maxScanCount: number
   /** `cdc.incremental-scan-speed-limit` */
   readonly scanBytesPerSecond: number
 }
 
-/** Finds for new subscriptions what was changed in their regions since their checkpoints. */
+/** Runs the incremental scans of new subscriptions, which find the changes since their checkpoints. */
 export class IncrementalScans {
   readonly #deps: IncrementalScansDeps
   readonly #options: IncrementalScansOptions
@@ -66,9 +69,10 @@ export class IncrementalScans {
   }
 
   /**
-   * Scans the subscription's region. Resolves when everything was told that the snapshot has, or when the subscription has ended.
+   * Scans the subscription's region. Resolves when all changes in the snapshot have been emitted, or when the
+   * subscription has ended.
    *
-   * @param onBegin called right before the snapshot is taken: the subscription must hear of all writes from then on
+   * @param onBegin called right before the snapshot is taken: the subscription must observe all writes from then on
    * @throws RegionError, ChangesUnreadableError, ChangesCollectedError
    */
   async run(subscription: Subscription, onBegin: () => void): Promise<void> {
@@ -97,7 +101,8 @@ export class IncrementalScans {
     const { snapshot, index } = await this.#deps.snapshot({ regionId, epoch })
     try {
       subscription.scanBegins(index)
-      // This is asked after the snapshot was taken, because what the snapshot lacks was collected below an earlier safe point.
+      // Fetch the safe point after taking the snapshot: anything that GC removed from the snapshot is below a safe
+      // point no later than this one.
       const safePoint = await this.#safePoint()
       if (checkpoint < safePoint) throw new ChangesCollectedError(regionId, checkpoint, safePoint)
       await this.#read(subscription, snapshot)
@@ -112,7 +117,7 @@ export class IncrementalScans {
     try {
       return await this.#deps.safePoint()
     } catch (cause) {
-      throw new ServerIsBusyError(`the GC safe point is not known: ${String(cause)}`)
+      throw new ServerIsBusyError(`failed to get the GC safe point: ${String(cause)}`)
     }
   }
 
@@ -141,7 +146,7 @@ export class IncrementalScans {
     }
   }
 
-  /** `undefined`: the subscriber wants no key of the region. */
+  /** Returns `undefined` if the subscribed range contains no key of the region. */
   #open(
     { range: wanted, checkpoint, mode, wantsOldValues }: SubscriptionRequest,
     snapshot: KvSnapshot,

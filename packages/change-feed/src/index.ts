@@ -1,5 +1,5 @@
 /**
- * Follows what happens to the data of the regions of one store: which past cannot change any more, and which changes come.
+ * Change data capture (CDC) and resolved timestamps for the regions of one store.
  *
  * @packageDocumentation
  * @example

@@ -4,8 +4,8 @@ import { type ChangeRow, noBytes } from './change-row.ts'
 import { RowMemory } from './row-memory.ts'
 
 /**
- * The versions of raw keys that one write of a region adds. The rows share no memory with `changes`. A range that is deleted gives no rows:
- * its keys get no versions.
+ * The versions of raw keys that one write of a region adds. The rows share no memory with `changes`. A range delete
+ * produces no rows, because it writes no versions.
  * @throws MalformedRawDataError
  */
 export function rawRows(changes: readonly Modify[], apiVersion: ApiVersion): ChangeRow[] {
@@ -21,7 +21,7 @@ export function rawRows(changes: readonly Modify[], apiVersion: ApiVersion): Cha
 }
 
 /**
- * The row of one stored version. An expired value is a put like any other: the subscriber is told when it expires.
+ * The row of one stored version. An expired value is a put like any other: the row carries its expiry time.
  * @throws MalformedRawDataError
  */
 export function rawRow(
@@ -30,7 +30,7 @@ export function rawRow(
   apiVersion: ApiVersion,
   memory: RowMemory,
 ): ChangeRow {
-  // At the time 0 nothing has expired, so only a deletion has no value.
+  // At time 0 nothing has expired, so only a deletion has no value.
   const written = apiVersion.decodeRawValue(storedValue, 0)
   return {
     stage: 'committed',

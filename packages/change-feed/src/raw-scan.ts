@@ -16,15 +16,15 @@ import { RowMemory } from './row-memory.ts'
 export interface RawScanOptions {
   /** The keys to scan, encoded. All of them are raw keys. */
   readonly range: RequestRange
-  /** Versions above this timestamp are wanted. */
+  /** Only versions above this timestamp are returned. */
   readonly checkpoint: Timestamp
   readonly apiVersion: ApiVersion
 }
 
 /**
- * Reads all versions of raw keys that were written after the checkpoint, also deletions and expired values. In key order, the newest version of a
- * key first. TiKV gives only the newest one. But then a subscriber that was away for a moment would miss the versions before it, and could not say
- * what the keys were at any time in between.
+ * Reads all versions of raw keys written after the checkpoint, including deletions and expired values, in key order and
+ * newest first. TiKV returns only the newest version, but then a subscriber that was briefly disconnected would miss
+ * earlier ones, and could not reconstruct the keys at intermediate times.
  */
 export class RawScan implements ChangeScan {
   readonly #options: RawScanOptions

@@ -1,32 +1,32 @@
 import { is, type KvSnapshot, type LogIndex, type Region, type RegionId, type Term } from '@stratakv/core'
 
-/** A region that is led on this store, as it is at one moment. */
+/** A point-in-time view of a region that this store leads. */
 export interface LeaderView {
   readonly region: Region
   readonly term: Term
-  /** Index of the last entry that the engine has. */
+  /** Index of the last entry applied to the engine. */
   readonly appliedIndex: LogIndex
   /**
-   * True when no other store can lead the region, because its leader here has a lease or is the only voter. Otherwise another store may have been
-   * elected, and this one has not heard of it.
+   * True if no other store can lead the region, because the local leader has a lease or is the only voter. Otherwise
+   * another leader may have been elected without this store knowing.
    */
   readonly isSure: boolean
 }
 
-/** What resolved timestamps ask of whoever runs the regions of a store. */
+/** What the resolver needs from the component that runs a store's regions. */
 export interface RegionLeaders {
   /**
-   * Returns `undefined` unless the region is led here and the engine has everything that was committed in earlier terms. Also returns
-   * `undefined` while the region is merged into another.
+   * Returns `undefined` unless this store leads the region and has applied everything committed in earlier terms. Also
+   * returns `undefined` while the region is being merged into another.
    */
   view(regionId: RegionId): LeaderView | undefined
-  /** The region's data as the engine has it now. Does not ask other stores. `undefined`: the region is not here. */
+  /** A local snapshot of the region, without contacting other stores. `undefined` if it has no local replica. */
   snapshot(regionId: RegionId): KvSnapshot | undefined
-  /** Resolves when the engine has every write that was answered before the call, and the observers have heard of it. */
+  /** Resolves when every write acknowledged before the call is in the engine and has been reported to the observers. */
   awaitApplied(): Promise<void>
   /**
-   * Asks the other stores. Resolves to the regions of which a majority of the voters still has the same leader, term and version as in `views`.
-   * Regions without an answer are left out after some time.
+   * Checks leadership with the other stores (CheckLeader). Resolves to the regions for which a majority of the voters
+   * still has the same leader, term and version as in `views`. Regions without a response are omitted after a timeout.
    */
   confirm(views: readonly LeaderView[]): Promise<ReadonlySet<RegionId>>
 }

@@ -1,12 +1,13 @@
 import type { ByteQuota, Modify, Region, Timestamp } from '@stratakv/core'
 import { decodeLock, MvccCorruptionError } from '@stratakv/mvcc'
 
-/** What an entry of a map with a short string and a bigint takes in V8, besides the characters of the string. */
+/** Memory overhead in V8 of a map entry with a short string key and a bigint value, excluding the characters. */
 const entryBytes = 96
 
 /**
- * The start timestamp of a transaction that may still change the locked key. `undefined` for other locks: a pessimistic lock reserves the key only,
- * and a `lock` changes nothing. Also `undefined` for bytes that are no lock: raw clients of API V1 may write anything into this column family.
+ * The start timestamp of a transaction that may still change the locked key. `undefined` for other locks: a pessimistic
+ * lock only reserves the key, and a `lock` changes nothing. Also `undefined` for bytes that are not a lock, since raw
+ * API V1 clients may write anything to this column family.
  */
 export function changeStartTs(record: Uint8Array): Timestamp | undefined {
   try {
@@ -19,16 +20,16 @@ export function changeStartTs(record: Uint8Array): Timestamp | undefined {
 }
 
 /**
- * The locks in the data of one region that announce a change, with the start timestamps of their transactions. They are complete when a scan has
- * ended and `wrote` was told of every write since the scan began.
+ * Tracks the put and delete locks of one region with their start timestamps (TiKV's `Resolver`). The set is complete
+ * once a scan has finished and `onWrite` was called for every write since the scan started.
  */
 export class RegionLocks {
   readonly #quota: ByteQuota
   readonly #startTs = new Map<string, Timestamp>()
-  /** Keys that were written since the scan began. What the scan finds there is older. `undefined` when no scan runs. */
+  /** Keys written since the scan started, for which the scan's result is stale. `undefined` when no scan is running. */
   #writtenSince: Set<string> | undefined = new Set()
   #takenBytes = 0
-  /** `undefined`: has to be searched for. */
+  /** Cached minimum; `undefined` if it must be recomputed. */
   #lowest: Timestamp | undefined
   #isForgotten = false
   #isClosed = false
@@ -83,7 +84,10 @@ export class RegionLocks {
     return true
   }
 
-  /** A lock that the scan has found. Returns false when nobody needs the scan any more: the locks do not fit, or were closed. */
+  /**
+   * Adds a lock found by the scan. Returns false if the scan is no longer needed: the quota is exceeded, or the tracker
+   * is closed.
+   */
   scanned(key: Uint8Array, startTs: Timestamp): boolean {
     const name = nameOf(key)
     if (!this.#isClosed && !this.#writtenSince?.has(name)) this.#add(name, startTs)
@@ -95,7 +99,7 @@ export class RegionLocks {
     this.#writtenSince = undefined
   }
 
-  /** Forgets the locks outside of the region's range. To be called after a split. */
+  /** Drops the locks outside the region's range. Must be called after a split. */
   keepWithin({ startKey, endKey }: Region): void {
     const start = nameOf(startKey)
     const end = nameOf(endKey)
@@ -107,7 +111,7 @@ export class RegionLocks {
     this.close()
   }
 
-  /** Gives the memory back. Later changes are ignored. */
+  /** Releases the memory. Later changes are ignored. */
   close(): void {
     this.#isClosed = true
     this.#startTs.clear()
@@ -149,7 +153,7 @@ export class RegionLocks {
   }
 }
 
-/** One character for each byte, so names sort as their keys do. */
+/** One character per byte, so the strings sort like the keys. */
 function nameOf(key: Uint8Array): string {
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1')
 }

@@ -28,21 +28,27 @@ export interface ResolvedTimestampsDeps {
   readonly placementDriver: Pick<PlacementDriver, 'timestamps'>
   readonly leaders: RegionLeaders
   readonly writes: WritesInFlight
-  /** The engine could not read the locks of a region. */
+  /** Called when the locks of a region cannot be read from the engine. */
   readonly onError: (error: Error, regionId: RegionId) => void
 }
 
 export interface ResolvedTimestampsOptions {
-  /** Memory for the locks of all regions. A region whose locks do not fit stands still, and is scanned again with each step until they do. */
+  /**
+   * Memory quota for the locks of all regions. A region whose locks do not fit stops advancing, and is rescanned on
+   * each `advance` until they do.
+   */
   readonly maxLockBytes: number
 }
 
-/** A region that is led on this store, and the timestamp up to which no change of its data can come any more. */
+/** A region that this store leads, with its resolved timestamp. */
 export interface ResolvedRegion {
   readonly region: Region
   readonly term: Term
   readonly resolvedTs: Timestamp
-  /** All changes at or below `resolvedTs` stand in the region's log at or before this entry, and the observers have heard of them. */
+  /**
+   * All changes at or below `resolvedTs` are in the region's log at or before this index, and have been reported to the
+   * observers.
+   */
   readonly appliedIndex: LogIndex
 }
 
@@ -50,19 +56,19 @@ interface LedRegion {
   region: Region
   readonly term: Term
   locks: RegionLocks
-  /** Holds for the region's present version. */
+  /** Valid for the region's current version. */
   latest: ResolvedRegion | undefined
 }
 
-/** A region whose timestamp is about to move. */
+/** A region whose timestamp is about to advance. */
 interface Candidate {
   readonly led: LedRegion
   readonly version: number
-  /** No write that chooses its own timestamp, and was under way when the step began, commits at or below this one. */
+  /** No write that chooses its own timestamp and was in flight when `advance` started commits at or below this. */
   readonly bound: Timestamp
 }
 
-/** Number of locks that a scan reads before it lets others run. */
+/** A scan yields to the event loop after this many locks. */
 const scanPauseCount = 1024
 
 const resolvedTimestampsDepsCheck = is.object<ResolvedTimestampsDeps>({
@@ -75,20 +81,22 @@ const resolvedTimestampsDepsCheck = is.object<ResolvedTimestampsDeps>({
 const resolvedTimestampsOptionsCheck = is.object<ResolvedTimestampsOptions>({ maxLockBytes: is.nonNegative })
 
 /**
- * For each region that is led on this store, the timestamp up to which no change can come any more: its resolved timestamp (TiKV
- * components/resolved_ts). The data at or below it will look the same for ever.
+ * Tracks the resolved timestamp of each region that this store leads: no further change will commit at or below it
+ * (TiKV components/resolved_ts). The data at or below it is final.
  *
- * `advance` moves the timestamps forward. It takes a new timestamp from the placement driver. Then it makes sure that this store still leads the
- * region, and that the engine has every write that was answered before. A transaction that commits later gets a later timestamp, unless it
- * has its locks already. So the resolved timestamp is the new one, or the start of the oldest transaction that has locked a key for a change.
+ * `advance` fetches a new timestamp from PD. It then confirms that this store still leads the region, and that every
+ * acknowledged write is in the engine. A transaction that commits later gets a later timestamp, unless it already holds
+ * its locks. So the resolved timestamp is the minimum of the new timestamp and the start timestamps of the put and
+ * delete locks.
  *
- * A timestamp holds for one key range, so it is monotonic only within one term and epoch version of a region. A merge can bring older locks.
+ * A timestamp holds for one key range, so it is monotonic only within one term and epoch version of a region. A merge
+ * can bring in older locks.
  */
 export class ResolvedTimestamps implements RegionObserver {
   readonly #deps: ResolvedTimestampsDeps
   readonly #quota: ByteQuota
   readonly #led = new Map<RegionId, LedRegion>()
-  /** For all replicas of this store. A follower learns its timestamps by messages. */
+  /** The safe timestamps of all local replicas. A follower receives them from its leader. */
   readonly safe = new SafeTimestamps()
   readonly #listeners = new Set<(regions: readonly ResolvedRegion[]) => void>()
   readonly #toScan = new Set<LedRegion>()
@@ -104,22 +112,23 @@ export class ResolvedTimestamps implements RegionObserver {
   }
 
   /**
-   * Calls `listener` with all regions whose timestamps have moved together. Returns a function that ends this. Before the call, the observers of
-   * the store have heard of all changes at or below the timestamps. The call is synchronous, and must not throw.
+   * Calls `listener` with each batch of regions whose timestamps have advanced. Returns a function that unregisters it.
+   * Before the call, the store's observers have been notified of all changes at or below the timestamps. The call is
+   * synchronous and must not throw.
    */
   onAdvance(listener: (regions: readonly ResolvedRegion[]) => void): () => void {
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
   }
 
-  /** The current state of each region that is led here, to be sent to its followers. */
+  /** The current state of each region that this store leads, to be sent to its followers. */
   *states(): Generator<ResolvedRegion> {
     for (const { latest } of this.#led.values()) if (latest !== undefined) yield latest
   }
 
   /**
-   * The regions led here whose timestamps locks may hold back, with the start timestamps of those locks. `startTimestamps` is `undefined` while
-   * the locks are unknown: they are being scanned, or exceed `maxLockBytes`.
+   * The local leader regions whose timestamps may be held back by locks, with the start timestamps of those locks.
+   * `startTimestamps` is `undefined` while the locks are unknown: they are being scanned, or exceed `maxLockBytes`.
    */
   *lockedRegions(): Generator<{
     readonly region: Region
@@ -131,25 +140,28 @@ export class ResolvedTimestamps implements RegionObserver {
     }
   }
 
-  /** Number of regions that are led here. */
+  /** Number of regions that this store leads. */
   get ledCount(): number {
     return this.#led.size
   }
 
-  /** Memory that the locks of all regions take. */
+  /** Memory used by the locks of all regions. */
   get lockBytes(): number {
     return this.#quota.usedBytes
   }
 
-  /** The last resolved timestamp of a region that is led here; `undefined` when its current term and key range have none yet. */
+  /**
+   * The last resolved timestamp of a region that this store leads; `undefined` when its current term and key range have
+   * none yet.
+   */
   of(regionId: RegionId): Timestamp | undefined {
     checkArgument('regionId', regionId, is.unsigned)
     return this.#led.get(regionId)?.latest?.resolvedTs
   }
 
   /**
-   * Moves the timestamps of these regions forward, or those of all regions that are led here. Calls may overlap. Resolves when every region was
-   * tried. Rejects with the error of the placement driver when that gives no timestamp.
+   * Advances the timestamps of these regions, by default of all that this store leads. Calls may overlap. Resolves when
+   * every region has been attempted. Rejects with PD's error if no timestamp can be fetched.
    */
   async advance(regionIds: Iterable<RegionId> = this.#led.keys()): Promise<void> {
     checkArgument('regionIds', regionIds, is.iterable)
@@ -157,7 +169,8 @@ export class ResolvedTimestamps implements RegionObserver {
     const timestamp = await placementDriver.timestamps(1)
     if (this.#isClosed) return
     const candidates: Candidate[] = []
-    // This and the search for writes under way are one synchronous step. A write that begins later gets a timestamp above.
+    // This and the lookup of in-flight writes are one synchronous step. A write that starts later gets a higher
+    // timestamp.
     writes.raise(timestamp)
     for (const id of regionIds) {
       const led = this.#led.get(id)
@@ -210,7 +223,8 @@ export class ResolvedTimestamps implements RegionObserver {
     if (led === undefined) return
     if (led.region.epoch.version !== region.epoch.version) led.latest = undefined
     led.region = region
-    // A scan that runs during a split would still find locks of the keys that the region has given away, and nobody would remove them.
+    // A scan that runs during a split would still find locks on keys that the region no longer owns, and they would
+    // never be removed.
     if (type === 'split' && led.locks.isComplete) led.locks.keepWithin(region)
     // After a merge: the source may have been led on another store, which alone knows its locks.
     else if (type === 'split' || type === 'merge') this.#scan(led)
@@ -221,7 +235,7 @@ export class ResolvedTimestamps implements RegionObserver {
     if (led !== undefined && !led.locks.wrote(changes)) this.#scan(led)
   }
 
-  /** To be called when locks in `[start, end)` were deleted from the engine directly, so that the observers have not heard of it. */
+  /** Must be called when locks in `[start, end)` were deleted directly from the engine, bypassing the observers. */
   locksDestroyed(start: Uint8Array, end: Uint8Array): void {
     checkBytes('start', start)
     checkBytes('end', end)
@@ -239,7 +253,9 @@ export class ResolvedTimestamps implements RegionObserver {
     this.#listeners.clear()
   }
 
-  /** The view of the region's leader, if the region is still as it was when the step began and its locks are known. */
+  /**
+   * The view of the region's leader, if the region is still as it was when `advance` started and its locks are known.
+   */
   #viewOf({ led, version }: Candidate): LeaderView | undefined {
     const { region, term, locks } = led
     if (this.#isClosed || this.#led.get(region.id) !== led || !locks.isComplete) return undefined
@@ -251,7 +267,7 @@ export class ResolvedTimestamps implements RegionObserver {
     const { region, term, appliedIndex } = view
     const { lowest } = led.locks
     const resolvedTs = lowest === undefined || lowest > bound ? bound : lowest
-    // A transaction that began earlier may have locked a key since. What was known before is still true.
+    // An older transaction may have locked a key since. The previous resolved timestamp still holds.
     if (led.latest !== undefined && led.latest.resolvedTs >= resolvedTs) return
     led.latest = { region, term, resolvedTs, appliedIndex }
     this.safe.heard(region, { appliedIndex, safeTs: resolvedTs })
@@ -262,7 +278,7 @@ export class ResolvedTimestamps implements RegionObserver {
     if (regions.length > 0) for (const listener of this.#listeners) listener(regions)
   }
 
-  /** Searches the region's data for locks, after the regions that wait for this already. */
+  /** Queues a scan of the region's locks. */
   #scan(led: LedRegion): void {
     if (this.#isClosed) return
     led.locks.close()
@@ -272,7 +288,7 @@ export class ResolvedTimestamps implements RegionObserver {
   }
 
   async #runScans(): Promise<void> {
-    // Not within the call of the store that has begun the scan.
+    // Do not scan synchronously within the store's callback.
     await Promise.resolve()
     for (const led of this.#toScan) {
       this.#toScan.delete(led)
@@ -282,12 +298,13 @@ export class ResolvedTimestamps implements RegionObserver {
         if (snapshot === undefined) locks.forget()
         else await this.#scanRegion(locks, snapshot)
       } catch (error) {
-        // The region stands still until a later step has scanned it. When a store closes, its engine may end in the middle of a scan.
+        // The region stops advancing until a later `advance` rescans it. When a store closes, its engine may close in
+        // the middle of a scan.
         locks.forget()
         if (!this.#isClosed) this.#deps.onError(error as Error, led.region.id)
       }
     }
-    // In the same step as the last look at the regions to scan, so that the next one starts a new run.
+    // Cleared synchronously after the queue was found empty, so that the next scan starts a new run.
     this.#scanning = undefined
   }
 

@@ -1,7 +1,7 @@
 import type { Modify } from '@stratakv/core'
 import { copyOf, noBytes } from './change-row.ts'
 
-/** Enough for many values, and little enough that one row which is kept for long does not keep much with it. */
+/** Large enough for many values, and small enough that a long-lived row pins little memory. */
 const maxBlockBytes = 64 * 1024
 
 /**
@@ -13,7 +13,7 @@ export class RowMemory {
   #block: Uint8Array = noBytes
   #usedBytes = 0
 
-  /** @param expectedBytes size of all copies together, about */
+  /** @param expectedBytes approximate total size of the copies */
   constructor(expectedBytes: number) {
     this.#blockBytes = Math.min(expectedBytes, maxBlockBytes)
   }

@@ -10,7 +10,7 @@ import {
   type Timestamp,
 } from '@stratakv/core'
 
-/** What the leader of a region has said: every commit at or below `safeTs` stands in the log at or before `appliedIndex`. */
+/** A leader's guarantee that every commit at or below `safeTs` is in the log at or before `appliedIndex`. */
 export interface ReadState {
   readonly appliedIndex: LogIndex
   readonly safeTs: Timestamp
@@ -19,29 +19,32 @@ export interface ReadState {
 interface Progress {
   /** Version of the region's epoch for which the timestamps hold. */
   version: number
-  /** Every commit at or below this timestamp is in the engine here. */
+  /** Every commit at or below this timestamp is in the local engine. */
   safeTs: Timestamp
-  /** Ascending. These hold once the engine here has the entries, too. */
+  /** Ascending. Each takes effect once its index is applied locally. */
   waiting: readonly ReadState[]
 }
 
-/** States that wait for entries, for each region. A further one takes the place of the newest, so the oldest can still come true. */
+/**
+ * Maximum number of pending states per region. A further one replaces the newest, so that the oldest can still take
+ * effect.
+ */
 const maxWaitingCount = 8
 
 const readStateCheck = is.having<ReadState>({ appliedIndex: is.anyNumber, safeTs: is.bigint })
 
 /**
- * For each region that has a replica on this store, the timestamp up to which the replica can be read without asking the leader. (TiKV
- * components/raftstore/src/store/util.rs, RegionReadProgress.)
+ * The safe timestamp of each local replica: the timestamp up to which it can serve stale reads without contacting the
+ * leader. (TiKV components/raftstore/src/store/util.rs, RegionReadProgress.)
  *
- * What was said once stays true, whoever leads the region later. It is lost when the store is closed.
+ * A safe timestamp stays valid across leader changes. It is not persisted.
  */
 export class SafeTimestamps implements RegionObserver {
   readonly #regions = new Map<RegionId, Progress>()
 
   /**
-   * The leader has told the state. `region` is the region as it is here, and must have the version that the leader has said with it.
-   * A leader calls this for its own regions, too.
+   * Records a read state from the leader. `region` is the local region, and must have the version that the leader sent
+   * with the state. A leader also calls this for its own regions.
    */
   heard(region: Region, state: ReadState): void {
     checkArgument('region', region, regionCheck)
@@ -54,8 +57,8 @@ export class SafeTimestamps implements RegionObserver {
   }
 
   /**
-   * Every commit at or below the returned timestamp is in the engine, and no such commit will ever be added. 0: not known.
-   * `appliedIndex`: the last entry of the region that the engine here has.
+   * Every commit at or below the returned timestamp is in the engine, and no such commit will ever be added. 0 means
+   * unknown. `appliedIndex` is the local replica's applied index.
    */
   at(regionId: RegionId, appliedIndex: LogIndex): Timestamp {
     checkArgument('regionId', regionId, is.unsigned)
@@ -86,7 +89,7 @@ export class SafeTimestamps implements RegionObserver {
       return
     }
     if (progress === undefined || progress.version === region.epoch.version) return
-    // A snapshot can contain merges that this store has not heard of.
+    // A snapshot can contain merges that this store has not applied.
     const safeTs = type === 'snapshot' ? 0n : settled(progress)
     this.#set(region, safeTs)
     if (type === 'split') for (const created of change.created) this.#set(created, safeTs)
@@ -94,7 +97,7 @@ export class SafeTimestamps implements RegionObserver {
 
   /** Forgets the regions that have left this store. */
   keepOnly(isHere: (id: RegionId) => boolean): void {
-    checkArgument('isHere', isHere, is.function)
+    checkArgument('isLocal', isHere, is.function)
     for (const id of this.#regions.keys()) if (!isHere(id)) this.#regions.delete(id)
   }
 
@@ -111,8 +114,8 @@ export class SafeTimestamps implements RegionObserver {
 }
 
 /**
- * The safe timestamp when the region gets another version. The leader has told all states of the old version before it applied that change,
- * so their entries come before the change, and the engine here has them.
+ * The safe timestamp when the region's version changes. The leader published all states of the old version before it
+ * applied that change, so their entries precede it and are applied locally.
  */
 function settled(progress: Progress | undefined): Timestamp {
   return progress?.waiting.at(-1)?.safeTs ?? progress?.safeTs ?? 0n

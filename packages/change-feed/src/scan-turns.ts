@@ -1,22 +1,22 @@
 import { type Clock, type Instant, sleep } from '@stratakv/core'
 
 export interface ScanTurnsOptions {
-  /** Scans that run at the same time. Each holds a snapshot of the engine. */
+  /** Maximum number of concurrent scans. Each holds an engine snapshot. */
   readonly concurrency: number
   /** Bytes that all scans together may read in a second. */
   readonly bytesPerSecond: number
 }
 
-/** How long a scan may keep the event loop before others have their turn. */
+/** How long a scan may run before it yields to the event loop. */
 const sliceMs = 5
 
-/** Decides when scans may run, so that they take little from other work. */
+/** Limits the concurrency and throughput of incremental scans. */
 export class ScanTurns {
   readonly #clock: Clock
   readonly #options: ScanTurnsOptions
   #runningCount = 0
   #waiting: (() => void)[] = []
-  /** Until when the bytes that were read use up the allowed speed. */
+  /** When the rate limit has caught up with the bytes read so far. */
   #busyUntil: Instant = Number.NEGATIVE_INFINITY
 
   constructor(clock: Clock, options: ScanTurnsOptions) {
@@ -32,7 +32,7 @@ export class ScanTurns {
     return this.#waiting.length
   }
 
-  /** Waits until the scan may begin. Every call needs a call of `leave` afterwards. */
+  /** Waits for a scan slot. Each call must be paired with `release`. */
   async enter(): Promise<void> {
     if (this.#runningCount < this.#options.concurrency) this.#runningCount++
     else await new Promise<void>((resolve) => this.#waiting.push(resolve))
@@ -40,14 +40,14 @@ export class ScanTurns {
 
   leave(): void {
     const next = this.#waiting.shift()
-    // The next scan takes the place over.
+    // Hand the slot directly to the next scan.
     if (next === undefined) this.#runningCount--
     else next()
   }
 
   /**
-   * To be called between two pages. Waits if the scan has run for long, or if scans read faster than allowed.
-   * @param since when the scan began or last waited
+   * Must be called between pages. Waits if the scan has used its time slice, or if scans exceed the rate limit.
+   * @param since when the scan started or last waited
    * @returns the new value for `since`
    */
   async pause(since: Instant, readBytes: number): Promise<Instant> {

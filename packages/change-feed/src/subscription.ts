@@ -20,11 +20,11 @@ import { CongestedError } from './errors.ts'
 export interface SubscriptionRequest extends SubscriptionName {
   /** The region as the subscriber knows it. Only the version matters. */
   readonly epoch: RegionEpoch
-  /** Changes that were committed after this timestamp are wanted. */
+  /** The subscription covers changes committed after this timestamp. */
   readonly checkpoint: Timestamp
-  /** The kind of keys that the subscriber wants. With API V1, `transactional` means all keys of transactions. */
+  /** The kind of keys to capture. With API V1, `transactional` means all transactional keys. */
   readonly mode: KeyMode | 'transactional'
-  /** The part of the region that is wanted, in keys as users write them. An empty end is unbounded. */
+  /** The part of the region to capture, as unencoded user keys. An empty end is unbounded. */
   readonly range: RequestRange
   readonly wantsOldValues: boolean
 }
@@ -36,14 +36,14 @@ interface HeldRows {
   readonly sizeBytes: number
 }
 
-/** Rows or a resolved timestamp that have to wait for what comes before them. */
+/** Rows or a resolved timestamp that must wait for earlier events. */
 type Held = HeldRows | { readonly type: 'resolved'; readonly timestamp: Timestamp }
 
 export interface SubscriptionDeps {
   readonly queue: ChangeQueue
-  /** Adds the old values to rows that were written. Rejects when the region cannot be read here any more. */
+  /** Adds the old values to rows that were written. Rejects when the region can no longer be read on this store. */
   readonly readOldValues: (rows: readonly ChangeRow[]) => Promise<readonly ChangeRow[]>
-  /** Called once, when nothing more will be told. */
+  /** Called once, when the subscription ends. */
   readonly onEnd: () => void
 }
 
@@ -63,12 +63,13 @@ const subscriptionDepsCheck = is.object<SubscriptionDeps>({
 })
 
 /**
- * One subscription to the changes of one region, from its scan until its end. It puts events into the queue of its stream.
+ * One subscription to the changes of one region. It pushes events to the queue of its stream.
  *
- * Every change is told once, either by the scan or as a write:
- * 1. `wrote` is called for each write of the region from a moment before the scan's snapshot is taken. The rows are held back.
- * 2. The snapshot says up to which index of the region's log it has the writes. Rows of these writes are dropped: the scan finds them.
- * 3. The rows of later writes follow when the scan has ended.
+ * Every change is emitted once, either by the incremental scan or as a write:
+ * 1. `onWrite` is called for each write of the region, starting before the scan's snapshot is taken. The rows are
+ *    buffered.
+ * 2. The rows of writes up to the snapshot's applied index are dropped, because the scan finds them.
+ * 3. The rows of later writes are emitted when the scan has finished.
  */
 export class Subscription {
   readonly request: SubscriptionRequest
@@ -100,8 +101,8 @@ export class Subscription {
   }
 
   /**
-   * A write has changed the region. `all` may have rows that the subscriber does not want. Returns true when the subscriber gets a row that does
-   * more than announce a change.
+   * Handles a write to the region. `all` may include rows outside the subscription. Returns true if the subscriber
+   * receives a row other than a prewrite.
    */
   wrote(index: LogIndex, all: readonly ChangeRow[]): boolean {
     if (this.#isEnded || (this.#scannedIndex !== undefined && index <= this.#scannedIndex)) return false
@@ -118,7 +119,7 @@ export class Subscription {
     return rows.some(({ stage }) => stage !== 'prewrite')
   }
 
-  /** No change of the region can come any more with a commit timestamp up to this one. All writes until now were told by `wrote`. */
+  /** Emits a resolved timestamp. All writes so far must have been passed to `onWrite`. */
   resolve(timestamp: Timestamp): void {
     if (this.#isEnded || !this.#isInitialized || timestamp <= this.#resolved) return
     this.#resolved = timestamp
@@ -128,7 +129,7 @@ export class Subscription {
     this.#passOn()
   }
 
-  /** The scan's snapshot is taken. It has all writes up to `index`, and none that come later. */
+  /** Records the scan's snapshot, which contains all writes up to `index` and no later ones. */
   scanBegins(index: LogIndex): void {
     assert(this.#scannedIndex === undefined, 'a subscription scans its region once')
     this.#scannedIndex = index
@@ -137,7 +138,7 @@ export class Subscription {
     this.#held = this.#held.filter(isLater)
   }
 
-  /** Rows that the scan has found. */
+  /** Emits rows from the incremental scan. */
   scanned(all: readonly ChangeRow[]): void {
     const rows = this.#wanted(all)
     if (this.#isEnded || rows.length === 0) return
@@ -146,7 +147,7 @@ export class Subscription {
     this.#queue.push({ type: 'rows', of: this.request, index: 0, rows, sizeBytes })
   }
 
-  /** Resolves when the scan may go on; `undefined`: it may at once. */
+  /** Resolves when the scan may continue. Returns `undefined` if it need not wait. */
   roomForScan(): Promise<void> | undefined {
     return this.#queue.roomForScan()
   }
@@ -158,7 +159,10 @@ export class Subscription {
     this.#passOn()
   }
 
-  /** @param error told to the subscriber as the last event. Absent: the subscriber has gone, and its events are dropped */
+  /**
+   * @param error sent to the subscriber as the last event. If omitted, the subscriber is gone and its events are
+   * dropped
+   */
   end(error?: StrataError): void {
     if (this.#isEnded) return
     this.#isEnded = true
@@ -176,7 +180,7 @@ export class Subscription {
     )
   }
 
-  /** Moves to the queue what was held back, in its order. */
+  /** Moves the buffered events to the queue, in order. */
   #passOn(): void {
     while (this.#isInitialized && !this.#isReading && this.#held.length > 0) {
       if (this.#held[0]!.type === 'rows' && this.request.wantsOldValues) void this.#passOnWithOldValues()
@@ -190,7 +194,7 @@ export class Subscription {
     else this.#queue.push({ ...next, of: this.request })
   }
 
-  /** What comes after these rows waits until their old values are read. */
+  /** Later events wait until the old values of these rows have been read. */
   async #passOnWithOldValues(): Promise<void> {
     const first = this.#held[0] as HeldRows
     this.#isReading = true

@@ -17,10 +17,11 @@ import { RowMemory } from './row-memory.ts'
 type Put = Extract<Modify, { type: 'put' }>
 
 /**
- * The changes that one write of a region makes to keys of transactions. The rows share no memory with `changes`.
+ * The changes that one write of a region makes to transactional keys. The rows share no memory with `changes`.
  *
- * Left out are locks that change nothing, and records of garbage collection. A lock that is written again, for instance by a heartbeat, gives
- * its prewrite again, but without a long value it gives nothing: the value was in the first one. (TiKV `components/cdc/src/delegate.rs`.)
+ * Locks that change nothing and GC records are omitted. A lock that is rewritten, for example by a heartbeat, emits its
+ * prewrite again, unless it has a long value, which only the first write contains. (TiKV
+ * `components/cdc/src/delegate.rs`.)
  * @throws MvccCorruptionError
  */
 export function transactionRows(changes: readonly Modify[]): ChangeRow[] {
@@ -60,7 +61,7 @@ export function lockRow(
   }
 }
 
-/** The row of a put or delete that is complete in itself. `value` is a long value. */
+/** The row of a self-contained put or delete. `value` is a long value. */
 export function committedRow(
   key: Uint8Array,
   { commitTs, write }: VersionedWrite,
@@ -87,7 +88,7 @@ function writtenRecord(
   const key = keyOf(stored)
   const commitTs = tsOf(stored)
   const write = decodeWrite(value)
-  // The record was there already. It is written again to stand for a rollback as well: see `Write.gcFence`.
+  // An existing record was rewritten to also represent an overlapped rollback: see `Write.gcFence`.
   if (write.gcFence !== undefined) return rollbackRow(key, commitTs)
   if (write.kind === 'rollback') return rollbackRow(key, write.startTs)
   if (isSecondPhase) return recordRow(key, commitTs, write, undefined, memory)
@@ -140,7 +141,7 @@ function rollbackRow(key: Uint8Array, startTs: Timestamp): ChangeRow {
   }
 }
 
-/** The long values in one write of a region. They come in the order of the locks and records that they belong to. */
+/** The long values in one write of a region. They appear in the order of the locks and records that they belong to. */
 class LongValues {
   readonly #changes: readonly Modify[]
   #at = 0

@@ -15,21 +15,21 @@ import { committedRow, lockRow } from './transaction-rows.ts'
 export interface TransactionScanOptions {
   /** The keys to scan, encoded. */
   readonly range: RequestRange
-  /** Versions that were committed after this timestamp are wanted. */
+  /** Only versions committed after this timestamp are returned. */
   readonly checkpoint: Timestamp
   readonly readsOldValues: boolean
 }
 
 /**
- * Reads the present prewrites of a region, and all versions that were committed after the checkpoint. In key order; the lock of a key comes
- * first, then its versions from the newest on. (TiKV `src/storage/mvcc/reader/scanner/forward.rs`, the delta scanner.)
+ * Reads a region's current prewrites and all versions committed after the checkpoint, in key order. The lock of a key
+ * comes first, then its versions, newest first. (TiKV `src/storage/mvcc/reader/scanner/forward.rs`, the delta scanner.)
  */
 export class TransactionScan implements ChangeScan {
   readonly #options: TransactionScanOptions
   readonly #reader: MvccReader
   readonly #locks: EngineIterator
   readonly #writes: EngineIterator
-  /** For the rows of the present page. */
+  /** For the rows of the current page. */
   #memory = new RowMemory(maxPageBytes)
   #isStarted = false
 

@@ -1,14 +1,14 @@
 import { is, type Region, type Timestamp } from '@stratakv/core'
 
 /**
- * The writes of this store that choose their commit timestamps themselves: async commits, one-phase commits and raw writes with versions.
- * While such a write is under way, the region's data does not show it yet.
+ * The store's in-flight writes that choose their own commit timestamps: async commits, one-phase commits and versioned
+ * raw writes. They are not visible in the region's data yet.
  */
 export interface WritesInFlight {
-  /** From this call on, no write that chooses its timestamp takes one at or below `timestamp`. */
+  /** Raises `max_ts`: from this call on, no write chooses a timestamp at or below `timestamp`. */
   raise(timestamp: Timestamp): void
-  /** All writes to the region that are under way will commit above this timestamp. `undefined`: none is under way. */
+  /** All in-flight writes to the region will commit above this timestamp. `undefined` if there are none. */
   lowest(region: Region): Timestamp | undefined
 }
 
-export const writesInFlightCheck = is.implementing('WritesInFlight', 'raise', 'lowest')
+export const writesInFlightCheck = is.implementing('WritesInFlight', 'updateMaxTs', 'minLockTs')

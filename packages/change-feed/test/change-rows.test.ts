@@ -7,7 +7,7 @@ import { TestTransactions } from './support/transactions.ts'
 
 const long = 'v'.repeat(300)
 
-/** A store with a subscriber that has been told everything so far. */
+/** A store with a subscriber that has consumed all events so far. */
 async function subscribed(request: Partial<typeof wanted> = {}, options = {}) {
   const store = new CapturedStore(options)
   const stream = new TestStream(store)
@@ -22,7 +22,7 @@ async function subscribed(request: Partial<typeof wanted> = {}, options = {}) {
 }
 
 describe('a write of a transaction', () => {
-  it('is told as a prewrite, and then as a commit', async () => {
+  it('is emitted as a prewrite, and then as a commit', async () => {
     const { transactions, told } = await subscribed()
     await transactions.prewrite(10n, [
       { kind: 'put', key: 'a', value: 'short' },
@@ -51,14 +51,14 @@ describe('a write of a transaction', () => {
     expect(await told()).toEqual(['prewrite put a = 300 bytes start 10'])
   })
 
-  it('is told as a rollback', async () => {
+  it('is emitted as a rollback', async () => {
     const { transactions, told } = await subscribed()
     await transactions.prewrite(10n, [{ kind: 'put', key: 'a', value: 'x' }])
     await transactions.rollback(10n, ['a'])
     expect(await told()).toEqual(['prewrite put a = x start 10', 'rollback a start 10'])
   })
 
-  it('that only locks a key is not told', async () => {
+  it('that only locks a key is not emitted', async () => {
     const { transactions, told } = await subscribed()
     await transactions.lock(10n, ['a'])
     await transactions.prewrite(10n, [{ kind: 'lock', key: 'b' }])
@@ -66,7 +66,7 @@ describe('a write of a transaction', () => {
     expect(await told()).toEqual([])
   })
 
-  it('in one phase is complete, also after a pessimistic lock', async () => {
+  it('in one phase is self-contained, even after a pessimistic lock', async () => {
     const { transactions, told } = await subscribed()
     await transactions.lock(10n, ['a', 'b', 'd'])
     await transactions.commitAtOnce(10n, 12n, [
@@ -83,7 +83,7 @@ describe('a write of a transaction', () => {
     ])
   })
 
-  it('comes with the value before it, if the subscriber asks', async () => {
+  it('includes the old value if the subscriber requests it', async () => {
     const { transactions, told } = await subscribed({ wantsOldValues: true })
     await transactions.commitAtOnce(10n, 11n, [{ kind: 'put', key: 'a', value: 'first' }])
     await transactions.prewrite(20n, [{ kind: 'put', key: 'a', value: 'second' }])
@@ -97,7 +97,7 @@ describe('a write of a transaction', () => {
     ])
   })
 
-  it('that rewrites a record for a rollback is told as that rollback', async () => {
+  it('that rewrites a record for a rollback is emitted as that rollback', async () => {
     const { store, transactions, told } = await subscribed()
     await transactions.commitAtOnce(10n, 20n, [{ kind: 'put', key: 'a', value: 'x' }])
     await told()
@@ -121,14 +121,14 @@ describe('a raw write of API V2', () => {
   const version = (timestamp: bigint, key = raw) =>
     apiVersion.rawVersions!.versionKey(apiVersion.encodeRawKey(key), timestamp)
 
-  it('is told as a version, with its expiry or as a deletion', async () => {
+  it('is emitted as a version, with its expiry or as a deletion', async () => {
     const { store, told } = await subscribed({ mode: 'raw' }, { apiVersion })
     const put = (key: Uint8Array, value: Uint8Array) =>
       store.regions.write({ regionId: 1 }, [{ type: 'put', cf: 'default', key, value }])
     await put(version(5n), apiVersion.encodeRawValue(bytes('v'), 0))
     await put(version(6n), apiVersion.encodeRawValue(bytes('w'), 99))
     await put(version(7n), apiVersion.rawVersions!.tombstone)
-    // Keys of transactions are told to others.
+    // Transactional keys go to other subscribers.
     await put(version(8n, keyspaceKey('txn', 0, bytes('a'))), bytes('x'))
     const key = 'r\0\0\0a'
     expect(await told()).toEqual([

@@ -19,7 +19,7 @@ const encoded = (name: string) => encodeKey(new TextEncoder().encode(name))
 class Place {
   readonly kv: Kv
   maxTs: Timestamp = 0n
-  /** Keys of such writes that are under way, with the start timestamps of their transactions. */
+  /** Keys of such writes that are in flight, with the start timestamps of their transactions. */
   readonly locks = new Map<Uint8Array, Timestamp>()
 
   constructor(kv: Kv) {
@@ -35,18 +35,23 @@ class Place {
   }
 }
 
-/** Transactions of all kinds, in regions that are split, merged, lost and won back, while the resolved timestamps move forward. */
+/**
+ * Runs transactions of all kinds while regions split, merge and change leaders, and the resolved timestamps advance.
+ */
 class History {
   readonly world: LedRegions
   readonly #random: SeededRandom
   readonly #here: Place
   readonly #elsewhere: Place
-  /** What was said about ranges of keys: every change that is not there yet commits above the timestamp. It has to stay true for ever. */
+  /**
+   * The guarantees published for key ranges: every change not yet written commits above the timestamp. They must hold
+   * forever.
+   */
   readonly #promises: { readonly region: Region; readonly timestamp: Timestamp }[] = []
   readonly #told = new Map<string, Timestamp>()
-  /** Changes that broke a promise. */
+  /** Changes that violated a guarantee. */
   readonly #broken: string[] = []
-  /** Writes that are answered, but of which the observers have not heard yet. */
+  /** Acknowledged writes that have not been reported to the observers yet. */
   readonly #answered = new Set<Promise<void>>()
   #keyCount = 0
   #regionCount = 1
@@ -68,7 +73,7 @@ class History {
     this.#here = new Place(regions)
     this.#elsewhere = new Place(regions.elsewhere)
     regions.observe({
-      // Whoever begins to lead takes a new timestamp before it chooses any itself.
+      // A new leader fetches a fresh timestamp before it chooses any itself.
       onBeginLeading: () => this.#here.raise(this.world.now()),
       onEndLeading: () => this.#elsewhere.raise(this.world.now()),
       onWrite: (_region, { changes }) => this.#check(changes),
@@ -98,7 +103,7 @@ class History {
     for (const id of this.world.ledIds) expect(this.world.resolved.of(id)).toBe(newest)
   }
 
-  /** Lets others go on, for a random time. */
+  /** Yields for a random time. */
   async #pause(): Promise<void> {
     for (let count = below(this.#random, 12); count > 0; count--) await Promise.resolve()
   }
@@ -134,7 +139,10 @@ class History {
     }
   }
 
-  /** Writes to the leader of the key's region, wherever that is, until it takes the write. `lockTs`: locks the key in memory meanwhile. */
+  /**
+   * Writes to the leader of the key's region, wherever that is, until it accepts the write. `lockTs`: locks the key in
+   * memory meanwhile.
+   */
   async #write(key: Uint8Array, lockTs: Timestamp | undefined, decide: (place: Place) => Modify[]): Promise<void> {
     for (;;) {
       const { id } = this.world.regions.regions.find((region) => keyInRange(key, region.startKey, region.endKey))!
@@ -142,7 +150,7 @@ class History {
       const changes = decide(place)
       if (lockTs !== undefined) place.locks.set(key, lockTs)
       try {
-        // The writer is answered when the write can no longer fail. The engine gets it later, as in a real store.
+        // The write is acknowledged once it can no longer fail. It reaches the engine later, as in a real store.
         await new Promise<void>((resolve, reject) => {
           const written = place.kv.write({ regionId: id }, changes, (stage) => {
             if (stage !== 'proposed') return
@@ -174,7 +182,7 @@ class History {
     await Promise.all(running)
   }
 
-  /** Splits, merges, loses and wins regions, one after another. */
+  /** Splits and merges regions and changes their leaders, one at a time. */
   async #reshape(): Promise<void> {
     const { regions } = this.world
     for (let count = 0; count < 12; count++) {
@@ -205,7 +213,7 @@ class History {
       const { key, timestamp } = splitTs(change.key)
       for (const { region, timestamp: promised } of this.#promises) {
         if (timestamp > promised || !keyInRange(key, region.startKey, region.endKey)) continue
-        this.#broken.push(`region ${region.id} promised ${promised}, and then came ${timestamp}`)
+        this.#broken.push(`region ${region.id} resolved ${promised}, but a change then committed at ${timestamp}`)
       }
     }
   }
@@ -221,7 +229,7 @@ function record(key: Uint8Array, startTs: Timestamp, commitTs: Timestamp): Modif
 }
 
 describe('a resolved timestamp', () => {
-  it('stays true whatever happens to its region, and never goes back within a term and version', async () => {
+  it('stays true whatever happens to its region, and never decreases within a term and version', async () => {
     await forSeeds(300, (_seed, random) => new History(random).run())
   })
 })

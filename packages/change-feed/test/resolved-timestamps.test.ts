@@ -38,7 +38,7 @@ describe('the lock tracker', () => {
 })
 
 describe('resolved timestamps', () => {
-  it('follow the placement driver while nothing is locked', async () => {
+  it("follow PD's timestamps while nothing is locked", async () => {
     const { resolved, told } = new LedRegions()
     await resolved.advance()
     expect(told).toMatchObject([{ resolvedTs: 101n, term: 5 }])
@@ -57,7 +57,7 @@ describe('resolved timestamps', () => {
     expect(told.map(({ resolvedTs }) => resolvedTs)).toEqual([40n, 50n, 103n])
   })
 
-  it('do not go back for a transaction that began earlier and locks later', async () => {
+  it('do not decrease for a transaction that began earlier and locks later', async () => {
     const { resolved, regions, told } = new LedRegions()
     await resolved.advance()
     await regions.write({ regionId: 1 }, [lock('a', 50n)])
@@ -68,7 +68,7 @@ describe('resolved timestamps', () => {
     expect(told.map(({ resolvedTs }) => resolvedTs)).toEqual([101n, 103n])
   })
 
-  it('count the locks that another leader has left', async () => {
+  it('account for locks left by a previous leader', async () => {
     const { resolved, regions } = new LedRegions()
     await regions.loseLeadership(1)
     await regions.elsewhere.write({ regionId: 1 }, [lock('a', 50n)])
@@ -78,7 +78,7 @@ describe('resolved timestamps', () => {
     expect(resolved.of(1)).toBe(50n)
   })
 
-  it('do not wait for a lock that the region gave away by a split while it was scanned', async () => {
+  it('do not wait for a lock that a split moved out of the region during the scan', async () => {
     const { resolved, regions } = new LedRegions()
     await regions.write({ regionId: 1 }, [lock('a', 50n)])
     await regions.loseLeadership(1)
@@ -115,7 +115,7 @@ describe('resolved timestamps', () => {
     expect(resolved.of(1)).toBe(102n)
   })
 
-  it('stand still while the locks do not fit into the memory', async () => {
+  it('stop advancing while the locks exceed the memory quota', async () => {
     const { resolved, regions, told } = new LedRegions({ maxLockBytes: 300 })
     const names = ['a', 'b', 'c', 'd']
     await regions.write(

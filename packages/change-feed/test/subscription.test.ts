@@ -8,7 +8,7 @@ import { TestTransactions } from './support/transactions.ts'
 
 const put = (key: string, value: string) => ({ kind: 'put', key, value }) as const
 
-/** Subscribes, and returns what was told. */
+/** Subscribes, and returns the emitted events. */
 async function told(store: CapturedStore, request: Partial<typeof wanted> = {}) {
   const stream = new TestStream(store)
   const subscription = store.capture.subscribe({ ...wanted, ...request }, stream.queue)
@@ -17,8 +17,8 @@ async function told(store: CapturedStore, request: Partial<typeof wanted> = {}) 
   return { lines, stream, subscription }
 }
 
-describe('the scan of a new subscription', () => {
-  it('finds the present prewrites and all newer versions, the newest first', async () => {
+describe('the incremental scan of a new subscription', () => {
+  it('finds the current prewrites and all newer versions, newest first', async () => {
     const store = new CapturedStore()
     const transactions = new TestTransactions(store.regions)
     await transactions.commitAtOnce(10n, 11n, [put('a', 'one'), put('b', 'one')])
@@ -34,7 +34,7 @@ describe('the scan of a new subscription', () => {
     ])
   })
 
-  it('keeps to the range that is wanted', async () => {
+  it('stays within the requested range', async () => {
     const store = new CapturedStore()
     const transactions = new TestTransactions(store.regions)
     await transactions.commitAtOnce(10n, 11n, [put('a', '1'), put('b', '2'), put('c', '3')])
@@ -44,7 +44,7 @@ describe('the scan of a new subscription', () => {
     expect(stream.read().flatMap(shown)).toEqual(['committed put b = 2 start 20 commit 21'])
   })
 
-  it('of raw keys finds all versions, also deletions', async () => {
+  it('of raw keys finds all versions, including deletions', async () => {
     const apiVersion = v2()
     const store = new CapturedStore({ apiVersion })
     const write = (key: string, timestamp: bigint, value: Uint8Array) => {
@@ -66,7 +66,7 @@ describe('the scan of a new subscription', () => {
     ])
   })
 
-  it('is refused when the wanted changes may have been collected', async () => {
+  it('is rejected if the requested changes may have been garbage collected', async () => {
     const store = new CapturedStore()
     store.safePoint = 100n
     const { stream } = await told(store, { checkpoint: 99n })
@@ -77,7 +77,7 @@ describe('the scan of a new subscription', () => {
     expect(stream.read()).toEqual([])
   })
 
-  it('is refused when too many are waiting', async () => {
+  it('is rejected if too many scans are queued', async () => {
     const store = new CapturedStore({ maxScanCount: 2 })
     const stream = new TestStream(store)
     for (const requestId of [1, 2, 3]) store.capture.subscribe({ ...wanted, requestId }, stream.queue)
@@ -87,7 +87,7 @@ describe('the scan of a new subscription', () => {
 })
 
 describe('a subscription', () => {
-  it('ends with the error that tells how to go on', async () => {
+  it('ends with an error that indicates how to resume', async () => {
     const store = new CapturedStore()
     const epoch = { confVer: 1, version: 1 }
     const before = await told(store)
@@ -114,7 +114,7 @@ describe('a subscription', () => {
     expect(store.memory.usedBytes).toBe(0)
   })
 
-  it('hears of writes only while it lasts', async () => {
+  it('observes writes only while it is active', async () => {
     const store = new CapturedStore()
     expect(store.observerCount).toBe(0)
     const { subscription, stream } = await told(store)
@@ -126,7 +126,7 @@ describe('a subscription', () => {
     expect(store.memory.usedBytes).toBe(0)
   })
 
-  it('gets resolved timestamps behind the changes that they cover, and a slow reader gets fewer', async () => {
+  it('receives resolved timestamps after the changes that they cover, and fewer if it reads slowly', async () => {
     const store = new CapturedStore()
     store.resolvedTs = 5n
     const { lines, stream } = await told(store)
@@ -142,7 +142,7 @@ describe('a subscription', () => {
     expect(stream.read().flatMap(shown)).toEqual(['resolved 11'])
   })
 
-  it('whose client does not read is ended, and gives its memory back, while writers go on', async () => {
+  it('whose client does not read is ended and releases its memory, without blocking writers', async () => {
     const store = new CapturedStore({ memoryBytes: 100_000 })
     const slow = await told(store)
     const fast = await told(store)
@@ -222,7 +222,7 @@ interface Commit {
   readonly value: string
 }
 
-it('tells every change once, whenever a subscription begins', async () => {
+it('emits every change exactly once, whenever a subscription starts', async () => {
   await forSeeds(100, async (_seed, random) => {
     const later = async () => {
       for (let count = below(random, 8); count > 0; count--) await Promise.resolve()
@@ -232,7 +232,7 @@ it('tells every change once, whenever a subscription begins', async () => {
     const commits: Commit[] = []
     let now = 0n
 
-    /** Changes one key again and again, as others do with their keys. */
+    /** Changes one key repeatedly, concurrently with the writers of other keys. */
     const change = async (key: string) => {
       for (let count = 0; count < 6; count++) {
         await later()

@@ -1,5 +1,6 @@
 /**
- * Tests of what the client must do over every transport and with every server. A test file runs them with one call.
+ * Client compliance suites, which must pass over every transport and against every server. A test file runs each with
+ * one call.
  *
  * @packageDocumentation
  */

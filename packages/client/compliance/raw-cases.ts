@@ -16,13 +16,13 @@ export interface RawClientFixture {
   dispose(): Promise<void> | void
 }
 
-/** Features of the cluster. The tests also check the answers of a cluster without them. */
+/** Features of the cluster. The tests also check the errors from a cluster without them. */
 export interface RawClientSupports {
   /** `storage.enable-ttl`. */
   readonly ttl: boolean
   /** RawChecksum is served. */
   readonly checksum: boolean
-  /** False: the client has a keyspace, and API V2 has no column families. Absent: it has them. */
+  /** False if the client uses a keyspace, because API V2 has no column families. Default: true. */
   readonly columnFamilies?: boolean
 }
 
@@ -32,7 +32,7 @@ export interface RawClientCasesOptions {
   create(): Promise<RawClientFixture>
 }
 
-/** Tests of the raw calls. */
+/** Compliance suite for the raw API. */
 export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void {
   const { describe, it, expect } = t
   const { supports } = options
@@ -49,7 +49,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
   }
 
   describe('raw: single keys', () => {
-    test('gives back what was put, and nothing for what was not', async ({ raw }) => {
+    test('returns a stored value, and undefined for a missing key', async ({ raw }) => {
       expect(await raw.get('k')).toBe(undefined)
       await raw.put('k', 'v')
       expect(textOf(await raw.get('k'))).toBe('v')
@@ -58,38 +58,38 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
       expect(await raw.get('k\0')).toBe(undefined)
     })
 
-    test('deletes, and does not mind when nothing is there', async ({ raw }) => {
+    test('deletes a key, and ignores a missing one', async ({ raw }) => {
       await raw.put('k', 'v')
       await raw.delete('k')
       expect(await raw.get('k')).toBe(undefined)
       await raw.delete('k')
     })
 
-    test('tells an empty value from none', async ({ raw }) => {
+    test('distinguishes an empty value from a missing one', async ({ raw }) => {
       await raw.put('k', '')
       expect(bytesOf(await raw.get('k'))).toEqual([])
       expect((await collect(raw.scan({}))).map(({ value }) => bytesOf(value))).toEqual([[]])
     })
 
-    test('takes text for its UTF-8 bytes', async ({ raw }) => {
+    test('encodes strings as UTF-8', async ({ raw }) => {
       const key = new TextEncoder().encode('schlüssel ☂')
       await raw.put('schlüssel ☂', 'größe')
       expect(bytesOf(await raw.get(key))).toEqual(bytesOf(new TextEncoder().encode('größe')))
     })
 
-    test('keeps every byte', async ({ raw }) => {
+    test('preserves all byte values', async ({ raw }) => {
       const every = Uint8Array.from({ length: 256 }, (_, byte) => byte)
       await raw.put(every, every)
       expect(bytesOf(await raw.get(every))).toEqual(bytesOf(every))
     })
 
-    test('carries values of a megabyte', async ({ raw }) => {
+    test('stores 1 MiB values', async ({ raw }) => {
       const value = Uint8Array.from({ length: 1 << 20 }, (_, index) => (index * 31) & 0xff)
       await raw.put('k', value)
       expect(compareBytes((await raw.get('k'))!, value)).toBe(0)
     })
 
-    test('takes the empty key, which comes before all others', async ({ raw }) => {
+    test('accepts the empty key, which sorts first', async ({ raw }) => {
       for (const key of ['', 'a', 'b']) await raw.put(key, `of ${key}`)
       expect(textOf(await raw.get(''))).toBe('of ')
       const keysOf = async (pairs: AsyncIterable<{ readonly key: Uint8Array }>) => {
@@ -103,14 +103,14 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
       expect(await raw.get('')).toBeUndefined()
     })
 
-    test('refuses a key that is too long by name', async ({ raw }) => {
+    test('rejects an oversized key with KeyTooLargeError', async ({ raw }) => {
       const error = await failure(raw.put('k'.repeat(20_000), 'v'))
       expect(error).toBeInstanceOf(KeyTooLargeError)
       expect((error as KeyTooLargeError).keyBytes).toBe(20_000 + (supports.columnFamilies === false ? 4 : 0))
     })
 
     if (supports.columnFamilies === false) {
-      test('refuses column families', async ({ raw }) => {
+      test('rejects column families', async ({ raw }) => {
         expect(await failure(raw.put('k', 'v', { columnFamily: 'default' }))).toBeInstanceOf(InvalidArgumentError)
         expect(await failure(raw.get('k', { columnFamily: 'write' }))).toBeInstanceOf(InvalidArgumentError)
         expect(await failure(raw.deleteRange({ prefix: 'k' }, { columnFamily: 'write' }))).toBeInstanceOf(
@@ -120,7 +120,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
       return
     }
 
-    test('keeps column families apart', async ({ raw }) => {
+    test('isolates column families', async ({ raw }) => {
       await raw.put('k', 'in default')
       await raw.put('k', 'in write', { columnFamily: 'write' })
       expect(textOf(await raw.get('k'))).toBe('in default')
@@ -132,7 +132,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
   })
 
   describe('raw: buffers', () => {
-    test('does not mind what happens to a buffer once the call has returned', async ({ raw }) => {
+    test('allows the caller to reuse a buffer as soon as the call returns', async ({ raw }) => {
       const key = new TextEncoder().encode('k1')
       const value = new TextEncoder().encode('v1')
       const put = raw.put(key, value)
@@ -156,7 +156,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
       expect((await collect(scan)).map(({ key }) => textOf(key))).toEqual(['k1', 'k2'])
     })
 
-    test('gives out bytes that nobody else reads or writes', async ({ raw }) => {
+    test('returns bytes that the caller owns', async ({ raw }) => {
       await raw.put('k1', 'value 1')
       await raw.put('k2', 'value 2')
       const results = [
@@ -177,7 +177,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
   })
 
   describe('raw: batches', () => {
-    test('gets in the order of the keys, with gaps and repetitions', async ({ raw }) => {
+    test('returns values in key order, with missing and duplicate keys', async ({ raw }) => {
       await raw.batchPut([
         { key: 'a', value: '1' },
         { key: 'c', value: '3' },
@@ -186,7 +186,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
       expect(found.map(textOf)).toEqual(['3', undefined, '1', '3'])
     })
 
-    test('cuts large batches', async ({ raw }) => {
+    test('splits large batches', async ({ raw }) => {
       const pairs = Array.from({ length: 2000 }, (_, index) => ({
         key: `k${String(index).padStart(5, '0')}`,
         value: `${index}`.repeat(10),
@@ -198,7 +198,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
       expect((await collect(raw.scan({}))).length).toBe(500)
     })
 
-    test('carries a pair larger than a batch', async ({ raw }) => {
+    test('writes a pair that exceeds the batch size', async ({ raw }) => {
       await raw.batchPut([
         { key: 'a', value: 'x'.repeat(100_000) },
         { key: 'b', value: 'y'.repeat(100_000) },
@@ -206,7 +206,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
       expect((await raw.batchGet(['a', 'b'])).map((value) => value?.length)).toEqual([100_000, 100_000])
     })
 
-    test('does nothing for nothing', async ({ raw }) => {
+    test('accepts empty batches', async ({ raw }) => {
       expect(await raw.batchGet([])).toEqual([])
       await raw.batchPut([])
       await raw.batchDelete([])
@@ -229,7 +229,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
       }
     })
 
-    test('keeps to its bounds: the start belongs to it, the end does not', async (client) => {
+    test('includes the start key and excludes the end key', async (client) => {
       await fill(client)
       const range = { start: 'k10', end: 'k13' }
       expect(await keysOf(client.raw.scan(range))).toEqual(['k10', 'k11', 'k12'])
@@ -243,7 +243,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
       expect(await keysOf(client.raw.scan({ prefix: Uint8Array.of(0xff, 0xff) }))).toEqual([])
     })
 
-    test('finds nothing in an empty or upside-down range', async (client) => {
+    test('finds nothing in an empty or inverted range', async (client) => {
       await fill(client)
       for (const range of [
         { start: 'k10', end: 'k10' },
@@ -258,7 +258,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
       expect((await keysOf(client.raw.scan({}))).length).toBe(50)
     })
 
-    test('ends where its reader stops', async (client) => {
+    test('stops when the consumer breaks', async (client) => {
       await fill(client)
       const seen: string[] = []
       for await (const { key } of client.raw.scan({}, { pageSize: 3 })) {
@@ -268,14 +268,14 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
       expect(seen).toEqual(keys.slice(0, 5))
     })
 
-    test('leaves values out when only keys are wanted', async (client) => {
+    test('omits values with keyOnly', async (client) => {
       await fill(client)
       const found = await collect(client.raw.scan({ prefix: 'k0' }, { keyOnly: true }))
       expect(found.map(({ key }) => textOf(key))).toEqual(keys.slice(0, 10))
       expect(found.every(({ value }) => value.length === 0)).toBe(true)
     })
 
-    test('refuses a page of a size that makes no sense', async ({ raw }) => {
+    test('rejects an invalid page size', async ({ raw }) => {
       for (const pageSize of [0, -1, 1.5, 10_241, Number.NaN]) {
         const scan = async () => raw.scan({}, { pageSize })
         expect(await failure(scan())).toBeInstanceOf(InvalidArgumentError)
@@ -300,7 +300,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
       expect(await keysOf(client.raw.scan({}))).toEqual([])
     })
 
-    test(supports.checksum ? 'sums a range up' : 'says that sums are not served', async (client) => {
+    test(supports.checksum ? 'computes the checksum of a range' : 'reports that checksums are unsupported', async (client) => {
       await fill(client)
       if (!supports.checksum) {
         expect(await failure(client.raw.checksum({}))).toBeInstanceOf(CallRefusedError)
@@ -318,7 +318,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
   })
 
   describe('raw: compare and swap', () => {
-    test('puts where nothing is, once', async ({ raw }) => {
+    test('creates a missing key exactly once', async ({ raw }) => {
       expect(await raw.compareAndSwap('k', { previous: undefined, value: 'a' })).toEqual({
         swapped: true,
         previous: undefined,
@@ -328,7 +328,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
       expect(textOf(await raw.get('k'))).toBe('a')
     })
 
-    test('swaps what is there, and nothing else', async ({ raw }) => {
+    test('swaps only if the previous value matches', async ({ raw }) => {
       await raw.put('k', 'a', { atomic: true })
       const missed = await raw.compareAndSwap('k', { previous: 'b', value: 'c' })
       expect([missed.swapped, textOf(missed.previous)]).toEqual([false, 'a'])
@@ -339,14 +339,14 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
       expect(gone).toEqual({ swapped: false, previous: undefined })
     })
 
-    test('tells an empty value from none', async ({ raw }) => {
+    test('distinguishes an empty value from a missing one', async ({ raw }) => {
       await raw.put('k', '', { atomic: true })
       const missed = await raw.compareAndSwap('k', { previous: undefined, value: 'a' })
       expect([missed.swapped, bytesOf(missed.previous)]).toEqual([false, []])
       expect((await raw.compareAndSwap('k', { previous: '', value: 'a' })).swapped).toBe(true)
     })
 
-    test('loses no increment of many at the same time', async ({ raw }) => {
+    test('loses no concurrent increments', async ({ raw }) => {
       const increment = async () => {
         for (;;) {
           const previous = await raw.get('counter')
@@ -359,18 +359,18 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
     })
   })
 
-  describe('raw: time to live', () => {
+  describe('raw: TTL', () => {
     if (supports.ttl) {
-      test('is given with puts and told by key', async ({ raw }) => {
-        await raw.put('for-ever', 'v')
+      test('is set by writes and returned by getKeyTtl', async ({ raw }) => {
+        await raw.put('no-ttl', 'v')
         await raw.put('an-hour', 'v', { ttlSeconds: 3600 })
         await raw.batchPut([
           { key: 'a-day', value: 'v', ttlSeconds: 86_400 },
-          { key: 'for-ever-too', value: 'v' },
+          { key: 'no-ttl-too', value: 'v' },
         ])
         await raw.compareAndSwap('swapped', { previous: undefined, value: 'v' }, { ttlSeconds: 3600 })
-        expect(await raw.getKeyTtl('for-ever')).toBe(0)
-        expect(await raw.getKeyTtl('for-ever-too')).toBe(0)
+        expect(await raw.getKeyTtl('no-ttl')).toBe(0)
+        expect(await raw.getKeyTtl('no-ttl-too')).toBe(0)
         const within = async (key: string, seconds: number) => {
           const left = await raw.getKeyTtl(key)
           expect(left! > seconds - 100 && left! <= seconds).toBe(true)
@@ -381,7 +381,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
         expect(await raw.getKeyTtl('none')).toBe(undefined)
       })
     } else {
-      test('is refused in the words of the server', async ({ raw }) => {
+      test('is rejected with the error from the server', async ({ raw }) => {
         expect(await failure(raw.put('k', 'v', { ttlSeconds: 60 }))).toBeInstanceOf(ServerError)
         expect(await failure(raw.batchPut([{ key: 'k', value: 'v', ttlSeconds: 60 }]))).toBeInstanceOf(ServerError)
         expect(await failure(raw.getKeyTtl('k'))).toBeInstanceOf(ServerError)
@@ -389,15 +389,15 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
       })
     }
 
-    test('makes sense', async ({ raw }) => {
+    test('must be a non-negative integer', async ({ raw }) => {
       for (const ttlSeconds of [-1, 0.5, Number.NaN]) {
         expect(await failure(raw.put('k', 'v', { ttlSeconds }))).toBeInstanceOf(InvalidArgumentError)
       }
     })
   })
 
-  describe('raw: the end of a call', () => {
-    test('comes with its signal', async ({ raw }) => {
+  describe('raw: cancellation', () => {
+    test('aborts calls through their signal', async ({ raw }) => {
       const signal = AbortSignal.abort(new Error('enough'))
       const calls = [
         raw.get('k', { signal }),
@@ -412,7 +412,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
       expect(await raw.get('k')).toBe(undefined)
     })
 
-    test('comes with the end of the client', async (client) => {
+    test('rejects calls after the client is closed', async (client) => {
       await client.raw.put('k', 'v')
       await client.close()
       await client.close()

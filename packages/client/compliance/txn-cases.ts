@@ -27,7 +27,7 @@ export interface TxnClientCasesOptions {
   create(): Promise<TxnClientFixture>
 }
 
-/** Tests of transactions. */
+/** Compliance suite for transactions. */
 export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void {
   const { describe, it, expect } = t
 
@@ -42,8 +42,8 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
     })
   }
 
-  describe('transactions: one at a time', () => {
-    test('show what they wrote to themselves at once, to others after the commit', async (client, other) => {
+  describe('transactions: sequential', () => {
+    test('read their own writes immediately, and expose them to others after the commit', async (client, other) => {
       const txn = await client.begin()
       txn.put('k', 'v')
       expect(textOf(await txn.get('k'))).toBe('v')
@@ -54,7 +54,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       expect(textOf(await (await other.snapshot()).get('k'))).toBe('v')
     })
 
-    test('delete, and tell an empty value from none', async (client) => {
+    test('delete, and distinguish an empty value from a missing one', async (client) => {
       await client.txn((txn) => {
         txn.put('a', '')
         txn.put('b', 'b')
@@ -66,7 +66,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       expect((await snapshot.batchGet(['b', 'a', 'c', 'a'])).map(bytesOf)).toEqual([undefined, [], undefined, []])
     })
 
-    test('give what the work gave, and nothing of it when it throws', async (client) => {
+    test('return the result of the callback, and roll back when it throws', async (client) => {
       const value = await client.txn(async (txn) => {
         txn.put('k', 'v')
         return textOf(await txn.get('k'))
@@ -82,13 +82,13 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       expect(textOf(await (await client.snapshot()).get('k'))).toBe('v')
     })
 
-    test('have no timestamp when they wrote nothing', async (client) => {
+    test('have no commit timestamp if they wrote nothing', async (client) => {
       const txn = await client.begin()
       await txn.get('k')
       expect(await txn.commit()).toBe(undefined)
     })
 
-    test('carry many keys and large values', async (client) => {
+    test('write many keys and large values', async (client) => {
       const large = new Uint8Array(100_000).fill(7)
       await client.txn((txn) => {
         for (let index = 0; index < 600; index++) txn.put(`key ${String(index).padStart(3, '0')}`, `value ${index}`)
@@ -101,7 +101,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       expect(bytesOf(await snapshot.get('large'))).toEqual(bytesOf(large))
     })
 
-    test('keep copies: buffers stay their callers own', async (client) => {
+    test('copy buffers, so the caller may reuse them', async (client) => {
       const key = new TextEncoder().encode('k')
       const value = new TextEncoder().encode('v')
       await client.txn((txn) => {
@@ -115,7 +115,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       expect(textOf(await (await client.snapshot()).get('k'))).toBe('v')
     })
 
-    test('end once', async (client) => {
+    test('finish only once', async (client) => {
       const committed = await client.begin()
       committed.put('k', 'v')
       await committed.commit()
@@ -139,7 +139,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       expect(await (await client.snapshot()).get('k')).toBe(undefined)
     })
 
-    test('refuse what is over a limit, and go on', async (client) => {
+    test('reject a write over a size limit and stay usable', async (client) => {
       const txn = await client.begin({ maxEntryCount: 2, maxEntryBytes: 10, maxTransactionBytes: 15 })
       expect(() => txn.put('k', '0123456789')).toThrow(EntryTooLargeError)
       txn.put('a', '01234567')
@@ -150,13 +150,13 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       expect((await collect((await client.snapshot()).scan())).map(({ key }) => textOf(key))).toEqual(['a', 'b'])
     })
 
-    test('are refused with a key that is too long for the store', async (client) => {
+    test('fail if a key is too long for the store', async (client) => {
       const refused = await failure(client.txn((txn) => txn.put('k'.repeat(20_000), 'v')))
       expect(refused).toBeInstanceOf(KeyRefusedError)
     })
   })
 
-  describe('transactions: side by side', () => {
+  describe('transactions: concurrent', () => {
     test('let the first of two writers win', async (client, other) => {
       const first = await client.begin()
       const second = await other.begin()
@@ -171,7 +171,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       expect(textOf(await (await client.snapshot()).get('k'))).toBe('first')
     })
 
-    test('lose no update when they run again on conflict', async (client, other) => {
+    test('lose no update when retried on conflict', async (client, other) => {
       const increment = (by: TikvClient) =>
         by.txn(async (txn) => {
           const before = Number(textOf(await txn.get('counter')) ?? 0)
@@ -181,7 +181,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       expect(textOf(await (await client.snapshot()).get('counter'))).toBe('10')
     })
 
-    test('read what was there when they began', async (client, other) => {
+    test('read from the snapshot at their start timestamp', async (client, other) => {
       await client.txn((txn) => {
         txn.put('a', 'old')
         txn.put('b', 'old')
@@ -197,7 +197,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       expect((await collect(txn.scan())).map(({ key }) => textOf(key))).toEqual(['a', 'b'])
     })
 
-    test('see a commit whose timestamp they read at, and none before it', async (client) => {
+    test('see a commit when reading at its timestamp, but not before', async (client) => {
       const txn = await client.begin()
       txn.put('k', 'v')
       const commitTs = (await txn.commit())!
@@ -206,7 +206,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       expect((await client.timestamp()) > txn.startTs).toBe(true)
     })
 
-    test('insert only what is not there', async (client, other) => {
+    test('insert only keys that do not exist', async (client, other) => {
       await client.txn((txn) => txn.put('k', 'v'))
       const exists = await failure(client.txn((txn) => txn.insert('k', 'w')))
       expect(exists).toBeInstanceOf(KeyExistsError)
@@ -219,7 +219,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       expect(textOf(await (await client.snapshot()).get('k'))).toBe('again')
     })
 
-    test('check an insertion that they took back', async (client) => {
+    test('check an inserted key even if they delete it again', async (client) => {
       await client.txn((txn) => txn.put('k', 'v'))
       const insertAndDelete = (key: string) =>
         client.txn((txn) => {
@@ -231,7 +231,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       expect(await (await client.snapshot()).get('free')).toBe(undefined)
     })
 
-    test('with a lock on what they read, notice that it changed', async (client, other) => {
+    test('conflict when a key they locked has changed', async (client, other) => {
       await client.txn((txn) => txn.put('a', '1'))
       const reader = await client.begin()
       await reader.get('a')
@@ -248,7 +248,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
   describe('pessimistic transactions', () => {
     const mode = 'pessimistic'
 
-    test('see what the keys that they lock hold now, in later reads too', async (client, other) => {
+    test('read the latest values of locked keys, in later reads too', async (client, other) => {
       await client.txn((txn) => {
         for (const key of ['a', 'b', 'c']) txn.put(key, 'old')
       })
@@ -275,7 +275,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       expect((await (await other.snapshot()).batchGet(['a', 'b', 'd'])).map(textOf)).toEqual(['mine', undefined, 'new'])
     })
 
-    test('keep others from locking and writing their keys until they end', async (client, other) => {
+    test('block others from locking and writing their keys until they finish', async (client, other) => {
       const ends = [
         (txn: PessimisticTransaction) => txn.commit(),
         (txn: PessimisticTransaction) => txn.rollback(),
@@ -288,7 +288,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
         const locked = await failure(late.lock(['b', 'k'], { lockWaitMs: 0 }))
         expect(locked).toBeInstanceOf(KeyLockedError)
         expect((locked as KeyLockedError).lockStartTs).toBe(txn.startTs)
-        // The failed call has given up its other key.
+        // The failed call has released its other key.
         await client.txn((third) => third.getForUpdate('b', { lockWaitMs: 0 }), { mode })
         expect(textOf((locked as KeyLockedError).key)).toBe('k')
         const waiting = late.getForUpdate('k')
@@ -300,7 +300,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       }
     })
 
-    test('lose no money between accounts that all of them want', async (client, other) => {
+    test('preserve balances under contended transfers', async (client, other) => {
       const accounts = ['ann', 'bob', 'cid']
       await client.txn((txn) => {
         for (const account of accounts) txn.insert(account, '100')
@@ -319,12 +319,12 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
         )
       await Promise.all(Array.from({ length: 30 }, (_, index) => transfer(index % 2 === 0 ? client : other, index)))
       const balances = (await (await client.snapshot()).batchGet(accounts)).map((value) => Number(textOf(value)))
-      // Account 0 gave 0 + 3 + ... + 27 and got 2 + 5 + ... + 29, and so on.
+      // Account 0 sent 0 + 3 + ... + 27 and received 2 + 5 + ... + 29, and so on.
       expect(balances).toEqual([100 - 135 + 155, 100 - 145 + 135, 100 - 155 + 145])
       expect(runCount >= 30).toBe(true)
     })
 
-    test('run again when they have waited for each other', async (client, other) => {
+    test('are retried after a deadlock', async (client, other) => {
       let runCount = 0
       let arrivedCount = 0
       let meet = () => {}
@@ -339,7 +339,8 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       const lockBoth = async (by: TikvClient, first: string, second: string) => {
         await by.txn(
           async (txn) => {
-            // The one that gave up could otherwise get its first lock again before the other one does, and there would be another deadlock.
+            // Otherwise the aborted transaction could reacquire its first lock before the other one gets it, causing
+            // another deadlock.
             if (++runCount > 2) await oneHasEnded
             await txn.lock([first])
             if (++arrivedCount === 2) meet()
@@ -362,7 +363,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       expect(textOf(circle[1]!.key)).toBe(textOf(key))
     })
 
-    test('check at the commit what they wrote without a lock', async (client, other) => {
+    test('check unlocked writes for conflicts at commit', async (client, other) => {
       await client.txn((txn) => txn.put('k', '1'))
       for (const locksFirst of [true, false]) {
         const txn = await client.begin({ mode })
@@ -380,7 +381,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       expect(textOf(await (await client.snapshot()).get('count'))).toBe('10')
     })
 
-    test('insert only what is not there', async (client) => {
+    test('insert only keys that do not exist', async (client) => {
       await client.txn((txn) => txn.put('k', 'v'))
       const insert = (lockedBefore: string[], lockedAfter: string[], isTakenBack = false) =>
         failure(
@@ -409,7 +410,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       expect((await (await client.snapshot()).batchGet(['free', 'k'])).map(textOf)).toEqual(['w', undefined])
     })
 
-    test('commit many locked keys at once', async (client) => {
+    test('commit many locked keys', async (client) => {
       const keys = Array.from({ length: 600 }, (_, index) => `key ${String(index).padStart(3, '0')}`)
       await client.txn(
         async (txn) => {
@@ -423,7 +424,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       expect(pairs.map(({ value }) => textOf(value))).toEqual(keys)
     })
 
-    test('end calls that wait for a lock when they are rolled back or their caller gives up', async (client, other) => {
+    test('abort lock waits on rollback or cancellation', async (client, other) => {
       await using holder = await client.begin({ mode })
       await holder.lock(['k'])
       const waiting = await other.begin({ mode })
@@ -445,7 +446,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
         for (const key of ['a', 'b', 'c', 'd', 'e', 'f']) txn.put(key, key.toUpperCase())
       })
 
-    test('go both ways, in pages of any size', async (client) => {
+    test('work in both directions, with any page size', async (client) => {
       await fill(client)
       const snapshot = await client.snapshot()
       for (const pageSize of [1, 2, 3, 100]) {
@@ -460,7 +461,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       }
     })
 
-    test('end when their reader leaves, and fetch no values that nobody wants', async (client) => {
+    test('stop when the consumer breaks, and omit values with keyOnly', async (client) => {
       await fill(client)
       const snapshot = await client.snapshot()
       const seen: string[] = []
@@ -472,7 +473,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       expect(seen).toEqual(['a', 'b'])
     })
 
-    test('lay their own writes over what is stored', async (client) => {
+    test('merge their own writes with stored data', async (client) => {
       await fill(client)
       const txn = await client.begin()
       txn.put('aa', 'new')
@@ -489,13 +490,13 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
         expect(await show(txn.reverseScan({}, { pageSize }))).toEqual([...expected].reverse())
         expect(await show(txn.scan({ start: 'b', end: 'f' }, { pageSize, limit: 3 }))).toEqual(expected.slice(2, 5))
       }
-      // A loop may change the keys that it walks over. It goes on with those that were there when it began.
+      // A loop may modify the keys it iterates over. It continues with the keys that existed when it started.
       for await (const { key } of txn.scan()) txn.delete(key)
       await txn.commit()
       expect(await collect((await client.snapshot()).scan())).toEqual([])
     })
 
-    test('refuse counts that are none', async (client) => {
+    test('reject an invalid page size or limit', async (client) => {
       const snapshot = await client.snapshot()
       for (const options of [{ pageSize: 0 }, { pageSize: 1.5 }, { limit: -1 }]) {
         const scan = async () => snapshot.scan({}, options)
@@ -505,7 +506,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
   })
 
   describe('transactions: the client', () => {
-    test('gives up when its caller does', async (client) => {
+    test('aborts when the signal is aborted', async (client) => {
       const given = AbortSignal.abort(new Error('not any more'))
       expect(await failure(client.begin({ signal: given }))).toBeInstanceOf(CallAbortedError)
       const txn = await client.begin()
@@ -516,13 +517,13 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       expect(await (await client.snapshot()).get('k')).toBe(undefined)
     })
 
-    test('sweeps a range in which nobody left a lock', async (client) => {
+    test('resolves locks in a range that has none', async (client) => {
       await client.txn((txn) => txn.put('k', 'v'))
       const report = await client.resolveLocksBefore(await client.timestamp(), { prefix: 'no such' })
       expect(report).toEqual({ removedCount: 0, aliveCount: 0, oldestAliveStartTs: undefined })
     })
 
-    test('takes no calls once closed', async (client) => {
+    test('rejects calls once closed', async (client) => {
       const snapshot = await client.snapshot()
       await client.close()
       for (const call of [client.begin(), client.timestamp(), snapshot.get('k'), client.txn(() => {})]) {

@@ -1,6 +1,6 @@
 import { below, type Random } from '@stratakv/core'
 
-/** The reason why a retry waits. Each reason has its own curve, as in client-go (`config/retry/config.go`). */
+/** The reason for a backoff. Each reason has its own curve, as in client-go (`config/retry/config.go`). */
 export type BackoffKind =
   | 'tikv-rpc'
   | 'pd-rpc'
@@ -46,14 +46,17 @@ export const backoffCurves: Readonly<Record<BackoffKind, BackoffCurve>> = {
 }
 
 /**
- * The wait after a store has asked for at least `retryAfterMs`: up to a quarter longer, because otherwise all clients that were refused
- * together would come back together.
+ * Returns the backoff when a store requests at least `retryAfterMs`. Adds up to 25% jitter, so that clients rejected
+ * together do not retry together.
  */
 export function requestedBackoffMs(retryAfterMs: number, random: Random): number {
   return retryAfterMs + below(random, Math.ceil(retryAfterMs / 4) + 1)
 }
 
-/** The wait before the next attempt in whole milliseconds, after `waitCount` waits of this kind. */
+/**
+ * Returns the backoff before the next attempt, in integer milliseconds, after `waitCount` earlier backoffs of this
+ * kind.
+ */
 export function backoffMs(curve: BackoffCurve, waitCount: number, random: Random): number {
   const fullMs = Math.min(curve.capMs, curve.baseMs * 2 ** waitCount)
   if (curve.jitter === 'none') return fullMs

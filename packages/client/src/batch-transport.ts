@@ -28,18 +28,21 @@ export interface BatchTransportDeps {
 }
 
 export interface BatchTransportOptions {
-  /** Most commands in one message. Further ones go into the next. */
+  /** Maximum number of commands per BatchCommands message. Default: 128. */
   readonly maxBatchCount: number
-  /** Most unanswered commands of one store. Further ones wait, in order. */
+  /** Maximum number of in-flight commands per store. Further commands are queued in order. Default: 4096. */
   readonly maxInFlight: number
-  /** Most commands that wait for one store. Further ones are sent as separate calls. */
+  /** Maximum number of queued commands per store. Further commands are sent as unary calls. Default: 65,536. */
   readonly maxWaiting: number
-  /** Wait before a new stream after one has failed. It doubles, up to `maxReopenMs`, with each stream that fails without an answer. */
+  /**
+   * Initial backoff before reopening a failed stream. It doubles, up to `maxReconnectDelayMs`, for each stream that
+   * fails without a response. Defaults: 100 and 3000.
+   */
   readonly minReopenMs: number
   readonly maxReopenMs: number
 }
 
-/** `maxBatchCount` is client-go's (`max-batch-size`). */
+/** `maxBatchSize` matches client-go's `max-batch-size`. */
 export const defaultBatchTransportOptions: BatchTransportOptions = {
   maxBatchCount: 128,
   maxInFlight: 4096,
@@ -48,7 +51,7 @@ export const defaultBatchTransportOptions: BatchTransportOptions = {
   maxReopenMs: 3000,
 }
 
-/** A command that waits or has been sent. */
+/** A queued or in-flight command. */
 interface Entry {
   readonly command: TransportCommand<unknown, unknown>
   readonly request: unknown
@@ -57,24 +60,24 @@ interface Entry {
   readonly resolve: (response: MaybePromise<unknown>) => void
   readonly reject: (error: Error) => void
   onAbort: (() => void) | undefined
-  /** The id with which the command was sent; 0 while it waits. */
+  /** The request ID, or 0 while the command is queued. */
   id: number
 }
 
 /**
- * Sends commands in BatchCommands messages, over one stream per store. Commands that are given at the same moment share a message. A
- * lone command is sent at once, and the busier the program, the larger the batches. Nothing waits a fixed time for more commands;
- * client-go can do this for overloaded stores, but not by default. Commands that BatchCommands does not support are sent as separate
- * calls. So are all commands while no stream can be opened.
+ * Creates a transport that sends commands in BatchCommands messages, over one stream per store. Commands submitted
+ * together share a message: a single command is sent immediately, and batches grow with load. There is no fixed
+ * batching delay (client-go has one for overloaded stores, off by default). Commands that BatchCommands does not
+ * support are sent as unary calls, as are all commands while no stream can be opened.
  */
 export function batchTransport(deps: BatchTransportDeps, options: BatchTransportOptions): CommandTransport {
   const direct = directTransport(deps.rpc)
   const batchRequests = deps.telemetry.histogram({
     name: 'tikv_client_batch_requests',
-    help: 'Commands of one BatchCommands message.',
+    help: 'Number of commands per BatchCommands message.',
     buckets: sizeBuckets,
   })
-  /** By address. It grows only with the number of addresses that stores have had since the client was made. */
+  /** Keyed by address. Bounded by the number of distinct store addresses seen during the client's lifetime. */
   const connections = new Map<string, BatchConnection>()
   let isClosed = false
 
@@ -113,7 +116,10 @@ export function batchTransport(deps: BatchTransportDeps, options: BatchTransport
   }
 }
 
-/** Runs a callback after those of all events that are due by now. Browsers have no `setImmediate`, but they do not send batches either. */
+/**
+ * Runs a callback after all currently pending I/O events. Browsers have no `setImmediate`, but they do not send batches
+ * either.
+ */
 const endOfTurn: (run: () => void) => void = typeof setImmediate === 'function' ? setImmediate : queueMicrotask
 
 /** Powers of two up to 1024. */
@@ -126,7 +132,7 @@ interface BatchConnectionDeps extends BatchTransportDeps {
 
 type BatchStream = RpcCallStream<BatchCommandsRequest, BatchCommandsResponse>
 
-/** The stream to one store, and the commands that wait or are unanswered. A failed stream is replaced. */
+/** The stream to one store, with its queued and in-flight commands. A failed stream is replaced. */
 class BatchConnection {
   readonly #deps: BatchConnectionDeps
   readonly #options: BatchTransportOptions
@@ -189,14 +195,14 @@ class BatchConnection {
     signal.addEventListener('abort', entry.onAbort)
   }
 
-  /** Ends a command before its answer. If it was sent, it may have been executed. */
+  /** Fails a command before its response arrives. If it was sent, it may have been executed. */
   #take(entry: Entry, status: 'cancelled' | 'deadlineExceeded' = 'cancelled'): void {
-    const error = new RpcStatusError(rpcStatus[status], `${this.#address} has not answered`)
+    const error = new RpcStatusError(rpcStatus[status], `no response from ${this.#address}`)
     if (entry.id === 0) {
       this.#waiting.splice(this.#waiting.indexOf(entry), 1)
       this.#fail(entry, new NotSentError(error))
     } else {
-      // An answer that comes later is ignored.
+      // A late response is ignored.
       this.#inFlight.delete(entry.id)
       this.#fail(entry, error)
       this.#flushSoon()
@@ -204,9 +210,9 @@ class BatchConnection {
   }
 
   /**
-   * Sends the waiting commands. With nothing under way this happens as soon as the running code returns, so that a lone command does not
-   * wait. Otherwise it happens after all events that are due, so that commands of different events share a message. With 64 callers this
-   * makes five times as many gets per second of CPU.
+   * Schedules sending the queued commands. With nothing in flight, they are sent in a microtask, so that a single
+   * command is not delayed. Otherwise they are sent after all pending events, so that commands from different events
+   * share a message. With 64 callers, this yields five times as many gets per CPU second.
    */
   #flushSoon(): void {
     if (this.#isFlushing || this.#waiting.length === 0) return
@@ -246,7 +252,7 @@ class BatchConnection {
     this.#isBlocked = !stream.write(BatchCommandsRequest.create({ requests, requestIds }))
   }
 
-  /** Opens a stream. `undefined`: that has failed, and all waiting commands with it. */
+  /** Opens a stream. On failure, fails all queued commands and returns `undefined`. */
   #open(): BatchStream | undefined {
     let stream: BatchStream
     try {
@@ -293,7 +299,7 @@ class BatchConnection {
     // A server that does not know the command sends an empty response.
     else
       entry.reject(
-        new RpcStatusError(rpcStatus.unimplemented, `${this.#address} does not batch ${entry.command.batchName}`),
+        new RpcStatusError(rpcStatus.unimplemented, `${this.#address} does not support ${entry.command.batchName} in BatchCommands`),
       )
   }
 
@@ -311,7 +317,7 @@ class BatchConnection {
     this.#stopTimer()
     const why = cause === undefined ? 'the server ended it' : cause.message
     for (const entry of sent) {
-      // A single command that the server does not know ends the stream for all. So each command is sent again by itself.
+      // One unsupported command terminates the whole stream, so resend each command as a unary call.
       if (cause?.status === rpcStatus.unimplemented) this.#sendDirectly(entry)
       else
         this.#fail(
@@ -344,7 +350,7 @@ class BatchConnection {
     return this.#inFlight.size === 0 && this.#waiting.length === 0
   }
 
-  /** One timer for all commands. It is due no later than the earliest deadline. */
+  /** All commands share one timer, which fires no later than the earliest deadline. */
   #armTimer(deadline: Instant, now: Instant): void {
     if (deadline >= this.#timerDue) return
     this.#stopTimer()

@@ -1,7 +1,7 @@
 /// <reference lib="es2024.string" />
 import { type Check, checkArgument, emptyBytes, InvalidArgumentError, is, type Shape } from '@stratakv/core'
 
-/** A key or a value as callers pass it. Text means its UTF-8 bytes. */
+/** A key or value argument. Strings are encoded as UTF-8. */
 export type Bytes = Uint8Array | string
 
 const byteArray = is.satisfying(
@@ -32,14 +32,14 @@ function isDetached(view: Uint8Array): boolean {
   }
 }
 
-/** Size of a slab. It holds many small arrays, because an allocation for each would cost more than the copies. */
+/** Size of a slab. Small arrays share a slab, because allocating each one would cost more than copying it. */
 const slabBytes = 16 * 1024
-/** An array of this size or more gets memory of its own, so that no slab is left half empty. */
+/** Arrays of at least this size get their own allocation, so that slabs are not left half empty. */
 const minOwnBytes = 2048
 
 /**
- * Copies bytes, so that the caller may go on using the originals. Small copies share a slab of memory, which lives as long as any of them.
- * So bytes that are kept for long and bytes that are not should come from different instances.
+ * Copies bytes, so that the caller may reuse the originals. Small copies share a slab, which stays alive as long as any
+ * of them does. Use separate instances for long-lived and short-lived data.
  */
 export class ByteSlab {
   readonly #encoder = new TextEncoder()
@@ -72,7 +72,7 @@ export class ByteSlab {
 
   #takeText(text: string): Uint8Array {
     if (text === '') return emptyBytes
-    // UTF-8 takes at most three bytes for a UTF-16 unit.
+    // UTF-8 needs at most three bytes per UTF-16 code unit.
     const longest = text.length * 3
     if (longest >= minOwnBytes) return this.#encoder.encode(text)
     const start = this.#room(longest)
@@ -90,7 +90,7 @@ export class ByteSlab {
   }
 }
 
-/** The keys in `[start, end)`, where an absent bound means no limit, or all keys that begin with `prefix`. */
+/** Either the keys in `[start, end)`, where an omitted bound is unbounded, or all keys that start with `prefix`. */
 export type KeyRange =
   | { readonly start?: Bytes; readonly end?: Bytes; readonly prefix?: undefined }
   | { readonly prefix: Bytes; readonly start?: undefined; readonly end?: undefined }
@@ -116,7 +116,7 @@ export function toByteRange(slab: ByteSlab, range: KeyRange, name = 'range', che
   return { start, end: endOfPrefix(start) }
 }
 
-/** The first key that is greater than all that begin with `prefix`; empty when there is none. */
+/** Returns the smallest key greater than all keys that start with `prefix`, or empty bytes if there is none. */
 function endOfPrefix(prefix: Uint8Array): Uint8Array {
   let length = prefix.length
   while (length > 0 && prefix[length - 1] === 0xff) length--

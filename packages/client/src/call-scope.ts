@@ -2,30 +2,33 @@ import { type Clock, ClosedError, type Histogram, type Random, type Telemetry } 
 import { type BackoffKind, backoffCurves, backoffMs, requestedBackoffMs } from './backoff-curve.ts'
 import { BackoffExhaustedError, type BackoffStep, CallAbortedError, NoAnswerInTimeError } from './errors.ts'
 
-/** One call of a user with all its attempts: its cancellation, and the time that it may still wait. */
+/**
+ * The state of one API call across all its attempts: its abort signal and its remaining backoff budget. Similar to
+ * client-go's `Backoffer`.
+ */
 export interface CallScope {
   readonly signal: AbortSignal | undefined
   readonly telemetry: Telemetry
-  /** Attempts so far that may have been executed although no answer came. */
+  /** Number of attempts so far that got no response but may have been executed. */
   readonly undeterminedCount: number
   /**
-   * Waits before the next attempt. With `retryAfterMs`, waits at least that long instead of what the curve of `kind` says, and fails at once
-   * if the call may not wait that long. 0 or absent: the curve decides.
-   * @throws BackoffExhaustedError with the reasons of all waits, CallAbortedError
+   * Backs off before the next attempt. If `retryAfterMs` is positive, waits at least that long instead of following the
+   * curve for `kind`, and fails immediately if that exceeds the remaining budget.
+   * @throws BackoffExhaustedError with the backoff history, CallAbortedError
    */
   backoff(kind: BackoffKind, cause: Error, retryAfterMs?: number): Promise<void>
-  /** @throws CallAbortedError when the caller has given up */
+  /** @throws CallAbortedError if the signal is aborted */
   check(): void
   noteUndetermined(): void
   /**
-   * Waits for an answer of the placement driver. Its client retries for a while by itself, so this wait also counts against the budget.
-   * The request goes on even when the wait ends early.
-   * @throws NoAnswerInTimeError when the budget is used up first, CallAbortedError
+   * Waits for a response from PD. The PD client retries internally, so this wait counts against the budget too. The
+   * request is not cancelled if the wait ends early.
+   * @throws CallTimeoutError if the budget runs out first, CallAbortedError
    */
   within<T>(answer: Promise<T>): Promise<T>
   /**
-   * Makes a scope for one of several parts that run side by side. It starts with the waits so far and then counts
-   * its own. Its undetermined attempts count here too.
+   * Creates a child scope for one of several concurrent subrequests. It starts with the backoff used so far and then
+   * tracks its own. Its undetermined attempts also count in this scope.
    */
   fork(): CallScope
 }
@@ -37,18 +40,18 @@ export interface CallScopesDeps {
 }
 
 export interface CallScopeOptions {
-  /** Limit for all waits of one call together, in milliseconds. At the limit the call fails. */
+  /** Maximum total backoff time of one call, in milliseconds. The call fails once it is used up. */
   readonly budgetMs: number
   readonly signal?: AbortSignal | undefined
 }
 
-/** Most waits that a BackoffExhaustedError lists one by one. Earlier ones are only counted. */
+/** Maximum number of backoffs listed in a BackoffExhaustedError. Earlier ones are only counted. */
 const maxHistory = 16
 
 /** Node warns about an eleventh listener on a signal. The module is looked up at run time, because the client also runs without Node. */
 const nodeEvents = globalThis.process?.getBuiltinModule?.('node:events')
 
-/** Makes the scopes of one client. Holds what all its calls share. */
+/** Creates the call scopes of one client, and holds their shared dependencies. */
 export class CallScopes {
   readonly deps: CallScopesDeps
   readonly backoffSeconds: Histogram
@@ -57,7 +60,7 @@ export class CallScopes {
     this.deps = deps
     this.backoffSeconds = deps.telemetry.histogram({
       name: 'tikv_client_backoff_seconds',
-      help: 'Waits between two tries, by reason.',
+      help: 'Backoff time between attempts, by reason.',
       labels: ['type'],
     })
   }
@@ -69,7 +72,7 @@ export class CallScopes {
   }
 }
 
-/** The waits of one call so far. Made with the first wait, because most calls never wait. */
+/** The backoffs of one call so far. Created lazily, because most calls never back off. */
 interface Waits {
   usedMs: number
   readonly counts: Map<BackoffKind, number>
@@ -169,7 +172,7 @@ class Call implements CallScope {
     return this.#waits
   }
 
-  /** Resolves after `waitMs`, or as soon as the caller gives up. */
+  /** Resolves after `waitMs`, or as soon as the signal is aborted. */
   #wait(waitMs: number): Promise<void> {
     const { clock } = this.#scopes.deps
     const { signal } = this
@@ -186,7 +189,7 @@ class Call implements CallScope {
 }
 
 /**
- * Asks the placement driver until it answers. `failed` turns an error of the placement driver into one that names what was asked.
+ * Retries a PD request until it succeeds. `wrapError` converts a PD error to one that describes the request.
  * @throws BackoffExhaustedError, CallAbortedError, ClosedError
  */
 export async function askUntilAnswered<T>(

@@ -57,21 +57,21 @@ export interface ClientDeps {
   readonly telemetry: Telemetry
 }
 
-/** What a client needs to know of its keyspace. */
+/** The keyspace metadata that a client needs. */
 export type ClientKeyspace = Pick<KeyspaceInfo, 'id' | 'name'>
 
 export interface ClientOptions {
   /**
-   * The client speaks API V2 and sees only the keys of this keyspace: see `findKeyspace`. Absent: it speaks API V1, which clusters with
-   * API V1 or V1TTL need, and TiDB's keys in any cluster.
+   * Uses API V2 and restricts the client to this keyspace (see `findKeyspace`). If omitted, the client uses API V1,
+   * which is required for V1 and V1TTL clusters, and for TiDB's keys in any cluster.
    */
   readonly keyspace?: ClientKeyspace | undefined
   readonly raw?: Partial<RawClientOptions>
   readonly txn?: Partial<TxnClientOptions>
   readonly regionCache?: Partial<RegionCacheOptions>
-  /** Ignored where batching does not pay (`rpc.supports.batchingPays`). */
+  /** BatchCommands options. Ignored unless `rpc.supports.prefersBatching` is true. */
   readonly batch?: Partial<BatchTransportOptions>
-  /** Names the origin of requests (`Context.request_source`) in the server's metrics. */
+  /** Identifies the origin of requests (`Context.request_source`) in the server's metrics. */
   readonly requestSource?: string
 }
 
@@ -84,7 +84,7 @@ const validDeps = is.having<ClientDeps>({
 })
 
 export const clientOptionsShape: Shape<ClientOptions> = {
-  // A key has three bytes for the keyspace id.
+  // The keyspace ID occupies three bytes of each key.
   keyspace: is.having<ClientKeyspace>({ id: is.integer(0, 2 ** 24 - 1), name: is.string }),
   raw: validRawClientOptions,
   txn: validTxnClientOptions,
@@ -104,53 +104,68 @@ export const clientOptionsShape: Shape<ClientOptions> = {
 }
 const validOptions = is.options<ClientOptions>(clientOptionsShape)
 
-/** A client of one cluster. One is enough for a whole program, and its calls share what it learns. */
+/**
+ * A client for one cluster. Use a single instance per application, so that all calls share its region and store caches.
+ */
 export interface TikvClient extends AsyncDisposable {
+  /** The raw (non-transactional) key-value API. */
   readonly raw: RawClient
   /**
-   * Runs `work` in a transaction and commits it, unless `work` has committed or rolled it back itself. Resolves to the result
-   * of `work`. If another transaction was in the way and this one surely has no effect, `work` runs again in a new transaction.
-   * So it must be safe to run `work` more than once. With `mode: 'pessimistic'` it can lock keys first, and then rarely runs again.
+   * Runs `work` in a transaction and commits it, unless `work` has already committed or rolled it back. Resolves to the
+   * result of `work`.
    *
-   * @throws what `work` throws, after a rollback, and the errors of `Transaction.commit`. After an undetermined commit `work` is not run
-   * again.
+   * If the transaction conflicts with another and definitely had no effect, `work` is retried in a new transaction, so
+   * it must be safe to run more than once. With `mode: 'pessimistic'`, it can lock keys up front and is then rarely
+   * retried.
+   *
+   * @throws whatever `work` throws (after a rollback), and the errors of `Transaction.commit`. An undetermined commit
+   * is not retried.
    */
   txn<T, Mode extends TransactionMode = 'optimistic'>(
     work: (txn: TransactionByMode[Mode]) => Promise<T> | T,
     options?: RunOptions<Mode>,
   ): Promise<T>
-  /** Begins a transaction that the caller commits or rolls back. `signal` can abort only the beginning. */
+  /**
+   * Begins a transaction that the caller must commit or roll back. `signal` aborts only this call, not the transaction.
+   */
   begin<Mode extends TransactionMode = 'optimistic'>(options?: RunOptions<Mode>): Promise<TransactionByMode[Mode]>
-  /** All keys of the keyspace or, without one, of the cluster, as they are now, or as they were at an earlier timestamp. */
+  /**
+   * Returns a read-only snapshot of the keyspace (or of the cluster, without a keyspace), at the current or an earlier
+   * timestamp.
+   */
   snapshot(options?: SnapshotAtOptions): Promise<Snapshot>
   /**
-   * Everything that is stored about a transactional key: its versions and its lock. For people who look at data; programs read a snapshot.
+   * Returns the MVCC versions and the lock of a transactional key. Intended for debugging; applications should read
+   * from a snapshot.
    *
    * @throws ServerError, BackoffExhaustedError, CallAbortedError, CallRefusedError, ClosedError
    */
   versions(key: Bytes, options?: TxnCallOptions): Promise<KeyVersions>
   /**
-   * What is written and deleted from now on, or since `from`, in commit order over all regions. The iteration goes on through splits, merges,
-   * lost leaders and restarts of stores, and then gives no change twice. It waits for as long as that takes.
+   * Subscribes to puts and deletes (change data capture), starting now or after `from`, in commit order across all
+   * regions. The iteration survives splits, merges, leader changes and store restarts without duplicating changes, and
+   * retries indefinitely.
    *
-   * Errors of the iteration: ChangesGoneError, ChangesUnavailableError, CallAbortedError, CallRefusedError, ClosedError.
+   * The iteration may throw ChangesGoneError, ChangesUnavailableError, CallAbortedError, CallRefusedError or
+   * ClosedError.
    */
   changes(options?: ChangesOptions): Changes
-  /** A timestamp greater than all that were given out before, to any client. */
+  /** Fetches a timestamp from PD. It is greater than all timestamps allocated before, to any client. */
   timestamp(options?: TxnCallOptions): Promise<Timestamp>
   /**
-   * Removes the locks in `range` of transactions that began at or before `safePoint` and are over. Keys of committed transactions get their
-   * commit. Other transactions are rolled back once their time to live is over. Garbage collection needs this before it drops versions.
+   * Resolves the locks in `range` of transactions that started at or before `safePoint`. Locks of committed
+   * transactions are committed, and other transactions are rolled back once their TTL has expired. GC must do this
+   * before it deletes versions.
    */
   resolveLocksBefore(safePoint: Timestamp, range?: KeyRange, options?: LockSweepOptions): Promise<LockSweepReport>
   /**
-   * New calls fail with ClosedError. The second phases of commits get `txn.background.closeWaitMs` to finish.
-   * Calls that still run after that may fail. Idempotent.
+   * Closes the client, so that new calls fail with ClosedError. Background commits of secondary keys get
+   * `txn.background.closeTimeoutMs` to finish. Calls still in flight after that may fail. Idempotent.
    */
   close(): Promise<void>
 }
 
-/** Makes a client. Nothing is asked or connected before the first call. @throws InvalidArgumentError */
+/** Creates a client. It does not connect or send any request until the first call. @throws InvalidArgumentError */
 export function createClient(deps: ClientDeps, options: ClientOptions = {}, ...surplus: []): TikvClient {
   checkArgument('deps', deps, validDeps)
   checkArgument('options', options, validOptions)
@@ -169,7 +184,7 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}, ...s
   )
   const calls = new UserCalls(
     { ...deps, scopes },
-    { name: 'tikv_client_rawkv_cmd_seconds', help: 'Raw calls as their callers see them.' },
+    { name: 'tikv_client_rawkv_cmd_seconds', help: 'End-to-end latency of raw API calls.' },
   )
   const { keyspace } = options
   const regionsFor = (mode: 'raw' | 'txn') =>

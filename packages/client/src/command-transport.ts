@@ -5,9 +5,9 @@ import { ClientError } from './errors.ts'
 /** A command of tikvpb.Tikv as transports need it. */
 export interface TransportCommand<Req, Res> {
   readonly method: MethodDefinition<Req, Res>
-  /** Name of the command in BatchCommands. Absent: the command is always sent as a separate call. */
+  /** Name of the command in BatchCommands. If omitted, the command is always sent as a unary call. */
   readonly batchName?: BatchCommandsRequest_Request_Cmd['case']
-  /** Longest time for one attempt. */
+  /** Timeout for one attempt. */
   readonly timeoutMs: number
 }
 
@@ -23,11 +23,11 @@ export interface CommandTransport {
     signal: AbortSignal | undefined,
   ): MaybePromise<Res>
   readonly isClosed: boolean
-  /** New commands fail with ClosedError. Commands without an answer may fail too. The `Rpc` below stays open. */
+  /** Makes new commands fail with ClosedError. In-flight commands may fail too. The underlying `Rpc` stays open. */
   close(): void
 }
 
-/** Sends each command as a separate call. For an `Rpc` whose calls cost next to nothing. */
+/** Creates a transport that sends each command as a unary call. Suited to an `Rpc` whose calls are nearly free. */
 export function directTransport(rpc: Rpc): CommandTransport {
   let isClosed = false
   return {
@@ -44,7 +44,7 @@ export function directTransport(rpc: Rpc): CommandTransport {
   }
 }
 
-/** The command ended before it was sent: no store has seen it. */
+/** The command failed before it was sent, so no store has seen it. */
 export class NotSentError extends ClientError {
   readonly code = 'CLIENT_NOT_SENT'
 

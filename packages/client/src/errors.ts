@@ -5,29 +5,32 @@ export { InvalidArgumentError } from '@stratakv/core'
 
 /** Base class of this package's errors. */
 export abstract class ClientError extends StrataError {
-  /** True: an attempt may have been executed although its answer never came. A write may then be there, now or a moment later. */
+  /**
+   * True if an attempt got no response but may have been executed. A write may then have taken effect, or may do so
+   * shortly.
+   */
   readonly isUndetermined: boolean = false
 }
 
-/** Sets `isUndetermined` on an error of this package. Other errors stay as they are. */
+/** Sets `isUndetermined` on an error of this package. Other errors are left unchanged. */
 export function markUndetermined(error: unknown): void {
   if (error instanceof ClientError) (error as { isUndetermined: boolean }).isUndetermined = true
 }
 
-/** One wait, and the error that made it necessary. */
+/** One backoff, and the error that caused it. */
 export interface BackoffStep {
   readonly kind: BackoffKind
   readonly waitMs: number
   readonly cause: Error
 }
 
-/** The call has used up the time that it may wait, or would do so with the next wait. `cause` is the last error that it met. */
+/** The call has used up its backoff budget, or the next backoff would exceed it. `cause` is the last error. */
 export class BackoffExhaustedError extends ClientError {
   readonly code = 'CLIENT_BACKOFF_EXHAUSTED'
   readonly budgetMs: number
-  /** Number of waits by kind. */
+  /** Number of backoffs by kind. */
   readonly waitCounts: ReadonlyMap<BackoffKind, number>
-  /** The last waits, oldest first. */
+  /** The most recent backoffs, oldest first. */
   readonly history: readonly BackoffStep[]
 
   constructor(
@@ -35,16 +38,16 @@ export class BackoffExhaustedError extends ClientError {
     waitCounts: ReadonlyMap<BackoffKind, number>,
     history: readonly BackoffStep[],
     cause: Error,
-    /** Wait that a store has asked for. 0: none. */
+    /** The backoff requested by the store, or 0 if none. */
     retryAfterMs = 0,
   ) {
     const counts = [...waitCounts].map(([kind, count]) => `${kind} ${count}x`).join(', ')
     const waits = counts === '' ? '' : ` (${counts})`
     const limit =
       retryAfterMs > 0
-        ? `gave up${waits}: the store asks for a wait of ${retryAfterMs} ms, and all waits together may take ${budgetMs} ms`
-        : `gave up after ${budgetMs} ms of waiting${waits}`
-    super(`${limit}; met last: ${cause.message}`, { cause })
+        ? `retries exhausted${waits}: the store requested a backoff of ${retryAfterMs} ms, which does not fit the budget of ${budgetMs} ms`
+        : `retries exhausted after ${budgetMs} ms of backoff${waits}`
+    super(`${limit}; last error: ${cause.message}`, { cause })
     this.budgetMs = budgetMs
     this.waitCounts = waitCounts
     this.history = history
@@ -60,20 +63,20 @@ export class CallAbortedError extends ClientError {
   }
 }
 
-/** The server ended the call with a gRPC status that no retry cures, such as UNIMPLEMENTED. The status is in `cause`. */
+/** The server failed the call with a non-retryable gRPC status, such as UNIMPLEMENTED. The status is in `cause`. */
 export class CallRefusedError extends ClientError {
   readonly code = 'CLIENT_CALL_REFUSED'
   readonly address: string
   readonly method: string
 
   constructor(address: string, method: string, cause: RpcStatusError) {
-    super(`${address} refused ${method}: ${cause.message} (status ${cause.status})`, { cause })
+    super(`${address} rejected ${method}: ${cause.message} (status ${cause.status})`, { cause })
     this.address = address
     this.method = method
   }
 }
 
-/** The region refused the request, and would refuse it again. */
+/** The region rejected the request with a non-retryable error. */
 export abstract class RegionRefusedError extends ClientError {
   readonly regionId: RegionId
   constructor(regionId: RegionId, message: string) {
@@ -93,12 +96,12 @@ export class WriteTooLargeError extends RegionRefusedError {
   }
 }
 
-/** The cluster is being set back to an earlier time (a flashback), and serves nothing else meanwhile. */
+/** A flashback to an earlier timestamp is in progress, and the cluster serves no other requests meanwhile. */
 export class FlashbackError extends RegionRefusedError {
   readonly code = 'CLIENT_FLASHBACK'
 }
 
-/** The timestamp of a read is greater than any that the placement driver has given out. */
+/** The read timestamp is greater than any that PD has allocated. */
 export class InvalidTimestampError extends RegionRefusedError {
   readonly code = 'CLIENT_INVALID_TIMESTAMP'
 }
@@ -111,7 +114,7 @@ export class RegionErrorMet extends ClientError {
   readonly code = 'CLIENT_REGION_ERROR_MET'
   readonly label: string
   readonly regionId: RegionId
-  /** How long the store, which is busy, asks the client to wait. 0: it does not say. */
+  /** The backoff requested by a busy store, or 0 if none. */
   readonly retryAfterMs: number
 
   constructor(label: string, regionId: RegionId, detail: string, retryAfterMs = 0) {
@@ -122,28 +125,28 @@ export class RegionErrorMet extends ClientError {
   }
 }
 
-/** The placement driver did not answer within the time that the call may wait. */
+/** PD did not respond within the call's backoff budget. */
 export class NoAnswerInTimeError extends ClientError {
   readonly code = 'CLIENT_NO_ANSWER_IN_TIME'
   constructor() {
-    super('no answer within the time that the call may wait')
+    super('no response within the backoff budget of the call')
   }
 }
 
-/** The placement driver could not tell where a region or a store is. `cause` is the placement driver's own error, if there was one. */
+/** A region or store could not be looked up in PD. `cause` is PD's error, if any. */
 export class RouteUnknownError extends ClientError {
   readonly code = 'CLIENT_ROUTE_UNKNOWN'
-  /** What was asked for, e.g. `region of key 6B`. */
+  /** What was looked up, e.g. `region of key 6B`. */
   readonly what: string
 
   constructor(what: string, options?: ErrorOptions) {
     const detail = options?.cause instanceof Error ? `: ${options.cause.message}` : ''
-    super(`the placement driver does not know the ${what}${detail}`, options)
+    super(`failed to get the ${what} from PD${detail}`, options)
     this.what = what
   }
 }
 
-/** The server executed the command and answered with an error text. */
+/** The server executed the command and returned an error message. */
 export class ServerError extends ClientError {
   readonly code: string = 'CLIENT_SERVER'
   /** E.g. `raw_put`. */
@@ -161,7 +164,7 @@ export class ServerError extends ClientError {
 /** A key is longer than the store's `storage.max-key-size`. */
 export class KeyTooLargeError extends ServerError {
   override readonly code = 'CLIENT_KEY_TOO_LARGE'
-  /** As stored: a keyspace adds four bytes. */
+  /** The stored key size, including the four-byte prefix of a keyspace. */
   readonly keyBytes: number
   readonly limitBytes: number
 
@@ -176,8 +179,8 @@ export class KeyTooLargeError extends ServerError {
 const keyTooLargeText = /max key size exceeded, size: (\d+), limit: (\d+)/
 
 /**
- * The cluster stores another API version than the client speaks, so it refuses the client's requests. A client with the option `keyspace`
- * speaks API V2, any other API V1.
+ * The cluster rejects the client's requests because it uses a different API version. A client uses API V2 if it has the
+ * `keyspace` option, and API V1 otherwise.
  */
 export class ApiVersionMismatchError extends ClientError {
   readonly code = 'CLIENT_API_VERSION_MISMATCH'
@@ -189,30 +192,31 @@ export class ApiVersionMismatchError extends ClientError {
   constructor(storageVersion: string, text: string) {
     const advice =
       storageVersion === 'V2'
-        ? "the cluster stores API V2: connect with a keyspace, such as { keyspace: 'DEFAULT' }"
+        ? "the cluster uses API V2: connect with a keyspace, such as { keyspace: 'DEFAULT' }"
         : storageVersion === 'V1ttl'
-          ? 'the cluster stores API V1ttl, which has neither keyspaces nor transactions: use the raw API without the option keyspace'
-          : `the cluster stores API ${storageVersion}, which has no keyspaces: connect without the option keyspace`
-    super(`${advice}. The server says: ${text}`)
+          ? 'the cluster uses API V1ttl, which has neither keyspaces nor transactions: use the raw API without the keyspace option'
+          : `the cluster uses API ${storageVersion}, which has no keyspaces: connect without the keyspace option`
+    super(`${advice}. Server error: ${text}`)
     this.storageVersion = storageVersion
     this.text = text
   }
 }
 
 /**
- * TiKV reports these errors only as text (`src/storage/errors.rs`), for raw commands as a sentence, for others as Rust prints the error. A
- * client of API V1 may use TiDB's keys in a cluster with API V2. For its other keys TiKV says that their mode is wrong.
+ * TiKV reports these errors only as text (`src/storage/errors.rs`): as a sentence for raw commands, and in Rust's debug
+ * format for others. An API V1 client may access TiDB's keys in an API V2 cluster; for any other key, TiKV reports a
+ * key mode mismatch.
  */
 const wrongVersionText =
   /(?:Api version in request does not match|ApiVersionNotMatched|Key mode mismatched|InvalidKey(?:Range)?Mode).*storage(?:_api_version)?: (V\w+)/
 
-/** `undefined`: the text is about something else. */
+/** Parses an API version mismatch from a server error message. Returns `undefined` for any other message. */
 export function apiVersionMismatch(text: string): ApiVersionMismatchError | undefined {
   const found = wrongVersionText.exec(text)
   return found === null ? undefined : new ApiVersionMismatchError(found[1]!, text)
 }
 
-/** The error for the text in a response's `error` field. */
+/** Converts the message in a response's `error` field to an error. */
 export function serverError(command: string, text: string): ServerError | ApiVersionMismatchError {
   const mismatch = apiVersionMismatch(text)
   if (mismatch !== undefined) return mismatch
@@ -221,7 +225,10 @@ export function serverError(command: string, text: string): ServerError | ApiVer
   return new KeyTooLargeError(command, text, Number(found[1]), Number(found[2]))
 }
 
-/** A write failed, but may have been executed: a connection broke, or an answer did not come. `cause` is the reason. */
+/**
+ * A write failed but may have been executed, because the connection broke or no response arrived. `cause` is the
+ * underlying error.
+ */
 export class UndeterminedError extends ClientError {
   readonly code = 'CLIENT_UNDETERMINED'
   readonly command: string
@@ -229,7 +236,7 @@ export class UndeterminedError extends ClientError {
 
   constructor(command: string, cause: unknown) {
     const detail = cause instanceof Error ? cause.message : String(cause)
-    super(`whether ${command} was executed is not known: ${detail}. Read the keys before you repeat it`, { cause })
+    super(`the result of ${command} is undetermined: ${detail}. Read the keys before retrying`, { cause })
     this.command = command
   }
 }

@@ -8,15 +8,15 @@ import type { RegionRoute } from './region-route.ts'
 import type { StoreCache } from './store-cache.ts'
 
 /**
- * Which replica of a region serves a read. `leader` (default), or `follower`: any other replica, which takes load off the leader. Both return
- * what was written last. A follower asks the leader how far it must have applied the region's log, so a read takes longer there. When a
- * follower cannot serve a read, the client asks the leader.
+ * Which replica serves a read: the `leader` (default), or a `follower`, which offloads the leader. Both return the
+ * latest data. A follower read is slower, because the follower first fetches the read index from the leader. If the
+ * follower cannot serve the read, the client falls back to the leader.
  */
 export type ReadFrom = 'leader' | 'follower'
 
 export const validReadFrom = is.oneOf('leader', 'follower')
 
-/** The context of a raw read. `undefined`: the defaults. */
+/** Returns the request context for a raw read, or `undefined` for the defaults. */
 export function contextFor(readFrom: ReadFrom | undefined): Context | undefined {
   return readFrom === 'follower' ? Context.create({ replicaRead: true }) : undefined
 }
@@ -28,7 +28,7 @@ export interface FollowerReadsDeps {
   readonly onRegionError: (error: errorpb.Error) => void
 }
 
-/** Longest time for an attempt at a follower. After it the leader is asked, so this must leave time for that. */
+/** Timeout for an attempt on a follower. It must leave time to fall back to the leader. */
 const maxFollowerTimeoutMs = 5_000
 
 /** Sends reads to followers. */
@@ -39,7 +39,7 @@ export class FollowerReads {
     this.#deps = deps
   }
 
-  /** Asks one follower of the region. Returns `undefined` when it cannot serve the read, or when there is none. */
+  /** Sends the read to one random follower. Returns `undefined` if there is none or it cannot serve the read. */
   async try<Req extends RegionRequest, Res extends RegionResponse>(
     scope: CallScope,
     command: RegionCommand<Req, Res>,
@@ -63,7 +63,7 @@ export class FollowerReads {
       onRegionError(response.regionError)
     } catch (error) {
       if (!(error instanceof RpcStatusError || error instanceof NotSentError)) throw error
-      // The store may have come back under another address.
+      // The store may have restarted at a different address.
       stores.doubt(store)
     }
     return undefined
@@ -75,7 +75,7 @@ export function isForFollower({ context }: RegionRequest): boolean {
   return context !== undefined && (context.replicaRead || context.staleRead)
 }
 
-/** The same read for the leader. */
+/** Converts a follower read to a leader read. */
 export function atLeader<Req extends RegionRequest>(request: Req): Req {
   return { ...request, context: request.context && { ...request.context, replicaRead: false, staleRead: false } }
 }

@@ -23,16 +23,13 @@ import { type ClientOptions, clientOptionsShape, createClient, type TikvClient }
 import { findKeyspace } from './keyspace/find-keyspace.ts'
 
 export interface ConnectOptions extends Omit<ClientOptions, 'keyspace'> {
-  /** `host:port` of one or more placement drivers. The client learns the others, and the stores, from them. */
+  /** `host:port` of one or more PD members. The client discovers the other members and the stores from them. */
   readonly pd: readonly string[]
-  /**
-   * Name of the keyspace whose keys the client reads and writes, e.g. `DEFAULT`. It makes the client speak API V2. Leave it out for clusters
-   * with API V1 or V1TTL.
-   */
+  /** Name of the keyspace to use, e.g. `DEFAULT`. Setting it selects API V2. Omit it for V1 and V1TTL clusters. */
   readonly keyspace?: string | undefined
-  /** Receives metrics and spans. Absent: nothing is recorded. */
+  /** Receives metrics and spans. By default, nothing is recorded. */
   readonly telemetry?: Telemetry
-  /** Options for the connections to placement drivers and stores. */
+  /** Options for the connections to PD and the stores. */
   readonly grpc?: GrpcRpcOptions
 }
 
@@ -45,10 +42,10 @@ const validOptions = is.options<ConnectOptions>({
 })
 
 /**
- * Makes a client of the cluster behind these placement drivers. Closing the client closes its
- * connections. Until then they keep the process alive.
+ * Connects to the cluster with these PD endpoints. The connections keep the process alive until the client is closed.
  *
- * @throws InvalidArgumentError, PdUnavailableError when none of them answers, KeyspaceNotFoundError, KeyspaceNotEnabledError; nothing is left open then
+ * @throws InvalidArgumentError, PdUnavailableError if no endpoint responds, KeyspaceNotFoundError,
+ * KeyspaceNotEnabledError. No connection is left open on failure.
  */
 export async function connect(options: ConnectOptions, ...surplus: []): Promise<TikvClient> {
   checkArgument('options', options, validOptions)

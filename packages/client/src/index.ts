@@ -1,6 +1,6 @@
 /**
- * A TiKV client for TypeScript: raw keys and transactions, with any TiKV or StrataKV cluster, over gRPC or in this process. To connect over
- * gRPC, use `connect` of `@stratakv/client/grpc`; `createClient` takes any other `Rpc`.
+ * A TypeScript client for TiKV and StrataKV clusters, with raw and transactional APIs, over gRPC or in-process. To
+ * connect over gRPC, use `connect` from `@stratakv/client/grpc`; `createClient` accepts any other `Rpc`.
  *
  * @packageDocumentation
  */

@@ -3,24 +3,24 @@ import { CallRefusedError, ServerError } from './errors.ts'
 import type { KeyValue } from './raw-options.ts'
 import { KeyRefusedError } from './txn/errors.ts'
 
-/** Target size of a page. Well below the limits of stores (64 MiB) and gRPC, and quick to send. */
+/** Target size of a page: well below the limits of stores (64 MiB) and gRPC, and quick to send. */
 const maxPageBytes = 16 * 1024 * 1024
 
 /**
- * A refused page is tried again with its count divided by this. A store reads a page before it refuses it, so few
- * steps should lead from thousands of pairs to one.
+ * A rejected page is retried with its size divided by this. A store reads a page before rejecting it, so the size must
+ * drop from thousands of pairs to one in few steps.
  */
 const divisor = 8
 
 /**
- * Decides how many pairs a scan asks for at once. Requests limit pairs, but answers limit bytes. So the count
- * follows from the size of the pairs in the last answer.
+ * Adapts the number of pairs that a scan requests per page. Requests are limited by pair count but responses by bytes,
+ * so the count is derived from the pair sizes in the last response.
  */
 export class PageSize {
   readonly #maxCount: number
   #count: number
 
-  /** @param maxCount most pairs that the caller wants at once */
+  /** @param maxCount the maximum number of pairs per page */
   constructor(maxCount: number) {
     this.#maxCount = maxCount
     this.#count = maxCount
@@ -37,7 +37,10 @@ export class PageSize {
     this.#count = Math.max(1, Math.min(this.#maxCount, fittingCount))
   }
 
-  /** Lowers the count if the request may have failed because its answer was too large. True: try again with the new count. */
+  /**
+   * Lowers the count if the response may have been too large. Returns true if the request should be retried with the
+   * new count.
+   */
   shrinksFor(error: unknown, askedCount: number): boolean {
     if (askedCount <= 1 || !mayBeTooLarge(error)) return false
     this.#count = Math.ceil(askedCount / divisor)
@@ -46,8 +49,8 @@ export class PageSize {
 }
 
 /**
- * Splits a request whose answer may have been too large into smaller ones. `undefined`: the error has
- * another reason, or the request has only one key.
+ * Splits a request whose response may have been too large. Returns `undefined` if the error has another cause or the
+ * request has only one key.
  */
 export function smallerRequests<T>(error: unknown, keys: readonly T[]): readonly (readonly T[])[] | undefined {
   if (keys.length <= 1 || !mayBeTooLarge(error)) return undefined
@@ -57,7 +60,10 @@ export function smallerRequests<T>(error: unknown, keys: readonly T[]): readonly
   )
 }
 
-/** Stores report an answer that is too large only as text. Reads can be repeated, so every refusal with a text is tried again with less. */
+/**
+ * Stores report an oversized response only as text. Reads are safe to retry, so any textual error triggers a retry with
+ * a smaller request.
+ */
 function mayBeTooLarge(error: unknown): boolean {
   if (error instanceof ServerError || error instanceof KeyRefusedError) return true
   if (!(error instanceof CallRefusedError) || !(error.cause instanceof RpcStatusError)) return false

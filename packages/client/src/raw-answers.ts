@@ -3,12 +3,15 @@ import { serverError } from './errors.ts'
 import type { KeyValue } from './raw-options.ts'
 import type { CallKind } from './user-calls.ts'
 
-/** @throws ServerError when the response contains an error text */
+/** @throws ServerError if the response contains an error message */
 export function refuseText(kind: CallKind, response: { readonly error: string }): void {
   if (response.error !== '') throw serverError(kind.name, response.error)
 }
 
-/** The pairs of an answer, with keys and values passed through `own`. @throws ServerError when a pair is an error */
+/**
+ * Converts the pairs of a response, passing keys and values through `toOwned`. @throws ServerError if a pair has an
+ * error
+ */
 export function ownPairs(
   kind: CallKind,
   pairs: readonly kvrpcpb.KvPair[],

@@ -7,8 +7,9 @@ export interface RawChunk {
 }
 
 /**
- * Cuts groups into requests. A request is full when it has `maxCount` entries or has reached `maxBytes`. The entry that reaches `maxBytes`
- * still belongs to it, so that an entry of any size can be sent. `bytesOf` gives the size of the entry at a position.
+ * Splits groups into requests. A request is full once it has `maxCount` entries or reaches `maxBytes`. The entry that
+ * reaches `maxBytes` is still included, so that entries of any size can be sent. `bytesOf` returns the size of the
+ * entry at a position.
  */
 export function cutIntoChunks(
   groups: readonly RegionGroup[],
@@ -34,8 +35,8 @@ export function cutIntoChunks(
 }
 
 /**
- * Runs `work` for all items, at most `maxParallel` at a time. After a failure no new item is started. The first failure is thrown when all
- * running work has ended, so that nothing of the call is under way any more.
+ * Runs `work` for all items, at most `maxParallel` at a time. No new item starts after a failure. The first failure is
+ * thrown once all running work has settled, so that nothing is left in flight.
  */
 export async function runBounded<T>(
   items: readonly T[],

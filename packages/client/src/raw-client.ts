@@ -43,7 +43,7 @@ export interface RawClientDeps {
   readonly requests: RegionRequests
   readonly calls: UserCalls
   readonly telemetry: Telemetry
-  /** True: the server is in this process and its messages contain its own bytes, so results are copied. */
+  /** True if the server is in this process and its messages reference its own buffers, so results must be copied. */
   readonly sharesMessages: boolean
 }
 
@@ -69,7 +69,7 @@ const kinds = {
   checksum: { name: 'raw_checksum', isWrite: false, arity: 2, options: validOptions.checksum },
 } as const satisfies Record<string, RawCallKind>
 
-/** The default of `options`. Most calls have none, and skip their validation. */
+/** The default for `options`. Most calls pass none, which lets them skip validation. */
 const noOptions = {}
 
 function checkOptions(kind: RawCallKind, options: unknown, surplus: []): void {
@@ -78,14 +78,15 @@ function checkOptions(kind: RawCallKind, options: unknown, surplus: []): void {
 }
 
 /**
- * Plain keys and values, without transactions. Text means its UTF-8 bytes. Without a keyspace, a key must be written either by this API or by
- * transactions, never by both. In a keyspace, raw and transactional keys are apart.
+ * The raw (non-transactional) key-value API. Strings are encoded as UTF-8. Without a keyspace, each key must be written
+ * either through this API or by transactions, never both. In a keyspace, raw and transactional keys are separate.
  *
- * **Buffers.** Arguments are copied before the call returns, so the caller may change them at once. Results belong to the caller. Several
- * may share one ArrayBuffer, so it must not be transferred.
+ * **Buffers.** Arguments are copied before the call returns, so the caller may reuse them immediately. The caller owns
+ * the results, but several may share one ArrayBuffer, so do not transfer it.
  *
- * **Errors** of every call: InvalidArgumentError, BackoffExhaustedError, CallAbortedError, CallRefusedError, RegionRefusedError, ServerError, ClosedError. A
- * write that failed but may have been executed rejects with UndeterminedError, whatever went wrong.
+ * **Errors.** Any call may fail with InvalidArgumentError, BackoffExhaustedError, CallAbortedError, CallRefusedError,
+ * RegionRefusedError, ServerError or ClosedError. A failed write that may have been executed rejects with
+ * UndeterminedError instead, regardless of the cause.
  */
 export class RawClient {
   readonly #deps: RawClientDeps
@@ -130,7 +131,7 @@ export class RawClient {
     })
   }
 
-  /** `undefined`: not found. */
+  /** Returns the value of `key`, or `undefined` if it does not exist. */
   get(key: Bytes, options: RawReadOptions = noOptions, ...surplus: []): Promise<Uint8Array | undefined> {
     return this.#run(kinds.get, options, surplus, (scope) => {
       const keyBytes = this.#callBytes.takeArgument('key', key)
@@ -142,6 +143,7 @@ export class RawClient {
     })
   }
 
+  /** Sets `key` to `value`, optionally with a TTL. */
   put(key: Bytes, value: Bytes, options: RawPutOptions = noOptions, ...surplus: []): Promise<void> {
     return this.#run(kinds.put, options, surplus, (scope) => {
       const keyBytes = this.#writtenBytes.takeArgument('key', key)
@@ -162,7 +164,7 @@ export class RawClient {
     })
   }
 
-  /** A missing key is not an error. */
+  /** Deletes `key`. A missing key is not an error. */
   delete(key: Bytes, options: RawWriteOptions = noOptions, ...surplus: []): Promise<void> {
     return this.#run(kinds.delete, options, surplus, (scope) => {
       const keyBytes = this.#writtenBytes.takeArgument('key', key)
@@ -178,7 +180,10 @@ export class RawClient {
     })
   }
 
-  /** Values in the order of `keys`; `undefined`: not found. Not a snapshot: keys are read at slightly different times. */
+  /**
+   * Returns the values in the order of `keys`, with `undefined` for missing keys. Not a snapshot: the keys are read at
+   * slightly different times.
+   */
   batchGet(
     keys: readonly Bytes[],
     options: RawReadOptions = noOptions,
@@ -210,8 +215,8 @@ export class RawClient {
   }
 
   /**
-   * Writes all pairs. Many pairs, or pairs in several regions, take several requests. Each request is written as a whole or not at all, but
-   * the call is not. If a key is given twice, either value may stay.
+   * Writes all pairs. Large batches and pairs in different regions are sent as several requests; each request is
+   * atomic, but the call as a whole is not. If a key appears twice, either value may win.
    */
   batchPut(pairs: readonly RawPair[], options: RawWriteOptions = noOptions, ...surplus: []): Promise<void> {
     return this.#run(kinds.batchPut, options, surplus, async (scope) => {
@@ -231,8 +236,8 @@ export class RawClient {
           context: undefined,
           pairs: indexes.map((index) => copies[index]!),
           ttls: ttls.length === 0 ? [] : indexes.map((index) => ttls[index]!),
-          // Old servers read this field and do not know `ttls`. The value is right only when all pairs have
-          // the same one, but such servers support no more.
+          // Older servers read this field instead of `ttls`. It is correct only if all pairs have the same TTL, which
+          // is all that such servers support.
           ttl: ttls[indexes[0]!] ?? 0,
           cf,
           forCas,
@@ -244,7 +249,7 @@ export class RawClient {
     })
   }
 
-  /** Deletes all keys, in several requests like `batchPut`. */
+  /** Deletes all keys. Like `batchPut`, it may use several requests and is not atomic. */
   batchDelete(keys: readonly Bytes[], options: RawWriteOptions = noOptions, ...surplus: []): Promise<void> {
     return this.#run(kinds.batchDelete, options, surplus, async (scope) => {
       const keyBytes = this.#writtenBytes.takeKeys(keys)
@@ -259,8 +264,8 @@ export class RawClient {
   }
 
   /**
-   * Pairs in ascending order. Pages are fetched when they are needed, and leaving the loop ends the scan. It is not a snapshot: it sees new
-   * writes to keys that it has not reached yet. Every page has the budget of a separate call.
+   * Iterates over the pairs in `range` in ascending key order. Pages are fetched lazily, and leaving the loop ends the
+   * scan. Not a snapshot: it sees new writes to keys that it has not reached yet. Each page has its own backoff budget.
    */
   scan(range: KeyRange, options: RawScanOptions = noOptions, ...surplus: []): AsyncIterableIterator<KeyValue> {
     const bytes = toByteRange(this.#callBytes, range)
@@ -268,14 +273,14 @@ export class RawClient {
     return this.#walk(kinds.scan, bytes, { ...options }, false)
   }
 
-  /** Pairs of `[start, end)` in descending order; otherwise as `scan`. */
+  /** Like `scan`, but iterates over `[start, end)` in descending key order. */
   reverseScan(range: KeyRange, options: RawScanOptions = noOptions, ...surplus: []): AsyncIterableIterator<KeyValue> {
     const bytes = toByteRange(this.#callBytes, range)
     checkOptions(kinds.reverseScan, options, surplus)
     return this.#walk(kinds.reverseScan, bytes, { ...options }, true)
   }
 
-  /** The first `limit` pairs of each range, in ascending order. */
+  /** Returns the first `limit` pairs of each range, in ascending key order. */
   batchScan(
     ranges: readonly KeyRange[],
     limit: number,
@@ -297,10 +302,10 @@ export class RawClient {
   }
 
   /**
-   * Deletes all keys of the range, region by region and not at one moment.
+   * Deletes all keys in the range. Not atomic: regions are processed one by one.
    *
-   * @throws InvalidArgumentError if the range covers all keys and `allowAll` is not set, if `start` or `end` is present but `undefined`,
-   * or if `start` is greater than `end`
+   * @throws InvalidArgumentError if the range covers all keys and `allowAll` is not set, if `start` or `end` is present
+   * but `undefined`, or if `start` is greater than `end`
    */
   async deleteRange(range: KeyRange, options: RawDeleteRangeOptions = noOptions, ...surplus: []): Promise<void> {
     // Checked before the options, so that the error for `deleteRange(start, end)` names the range.
@@ -315,7 +320,7 @@ export class RawClient {
     )
   }
 
-  /** Checksum of the range in column family `default`. Regions are read one by one, not at one moment. */
+  /** Computes the checksum of a range in the `default` column family. Not a snapshot: regions are read one by one. */
   checksum(
     range: KeyRange,
     options: Omit<RawCallOptions, 'columnFamily'> = noOptions,
@@ -327,10 +332,11 @@ export class RawClient {
   }
 
   /**
-   * Writes `value` if the key now has the value `previous`. Atomic against other compare-and-swaps, and against writes with `atomic`.
+   * Writes `value` if the key's current value is `previous`. Atomic with respect to other compare-and-swaps and to
+   * writes with `atomic`.
    *
-   * @throws UndeterminedError also when an attempt went unanswered and a later one found another value than `previous`. The first attempt
-   * may have written that value, or somebody else after it.
+   * @throws UndeterminedError also if one attempt got no response and a retry found a value other than `previous`. That
+   * value may come from the first attempt or from another writer.
    */
   compareAndSwap(
     key: Bytes,
@@ -352,7 +358,7 @@ export class RawClient {
       return chain(this.#deps.requests.callKey(scope, this.#compareAndSwap, keyBytes, request), (response) => {
         refuseText(kinds.compareAndSwap, response)
         if (!response.succeed && scope.undeterminedCount > 0) {
-          throw new UndeterminedError(kinds.compareAndSwap.name, new Error('an earlier try was not answered'))
+          throw new UndeterminedError(kinds.compareAndSwap.name, new Error('an earlier attempt got no response'))
         }
         const previous = response.previousNotExist ? undefined : this.#own(response.previousValue)
         return { swapped: response.succeed, previous }
@@ -360,7 +366,7 @@ export class RawClient {
     })
   }
 
-  /** Seconds until the key expires; 0: never; `undefined`: not found. */
+  /** Returns the remaining TTL of `key` in seconds: 0 if it never expires, or `undefined` if it does not exist. */
   getKeyTtl(key: Bytes, options: RawCallOptions = noOptions, ...surplus: []): Promise<number | undefined> {
     return this.#run(kinds.getKeyTtl, options, surplus, (scope) => {
       const keyBytes = this.#callBytes.takeArgument('key', key)
@@ -412,7 +418,10 @@ export class RawClient {
     return { kind, cf: this.#cf(options), keyOnly, readFrom, reverse, pageSize }
   }
 
-  /** Groups keys by region and sends the requests of each region. Keys whose region has changed meanwhile are grouped again. */
+  /**
+   * Groups keys by region and sends the requests for each region. Keys whose region has changed in the meantime are
+   * regrouped.
+   */
   async #inChunks(
     scope: CallScope,
     keys: readonly Uint8Array[],
@@ -453,14 +462,14 @@ const sizeBuckets = Array.from({ length: 21 }, (_, index) => 16 * 2 ** index)
 /** For requests that contain only keys: their number is limited, not their size. */
 const keyCountOnly = () => 0
 
-/** Puts the values of an answer at the positions of their keys. The server leaves out keys that it does not find. */
+/** Stores each value of a response at the position of its key. The server omits missing keys. */
 function placePairs(
   pairs: readonly KeyValue[],
   keys: readonly Uint8Array[],
   indexes: readonly number[],
   values: (Uint8Array | undefined)[],
 ): void {
-  // Stores answer in the order of the keys. If a server does not, the values are matched by key below.
+  // Stores return pairs in request order. If a server does not, the values are matched by key below.
   let next = 0
   for (const index of indexes) {
     const pair = pairs[next]

@@ -5,7 +5,10 @@ import type { ReadFrom } from './follower-reads.ts'
 export interface RawCallOptions {
   /** Aborting ends the call with CallAbortedError, or with UndeterminedError if it is a write that may have been executed. */
   readonly signal?: AbortSignal | undefined
-  /** `default`, `lock` or `write`. Absent: the client's default. Refused in a keyspace, because API V2 has no column families. */
+  /**
+   * `default`, `lock` or `write`. Default: the client's `raw.columnFamily`. Rejected in a keyspace, because API V2 has
+   * no column families.
+   */
   readonly columnFamily?: string | undefined
 }
 
@@ -16,23 +19,25 @@ export interface RawReadOptions extends RawCallOptions {
 
 export interface RawWriteOptions extends RawCallOptions {
   /**
-   * Orders the write with compare-and-swaps of the same key (`for_cas`). Where compare-and-swap is used, all
-   * writers must set this. Absent: the client's default.
+   * Serializes the write with compare-and-swaps on the same key (`for_cas`). All writers of a key that is used with
+   * compare-and-swap must set this. Default: the client's `raw.atomic`.
    */
   readonly atomic?: boolean | undefined
 }
 
 export interface RawPutOptions extends RawWriteOptions {
-  /** Seconds to live; 0 or absent is for ever. The cluster must have API V2, or `storage.enable-ttl`. */
+  /** Time to live in seconds. If 0 or omitted, the key never expires. Requires API V2 or `storage.enable-ttl`. */
   readonly ttlSeconds?: number | undefined
 }
 
 export interface RawScanOptions extends RawReadOptions {
-  /** Maximum number of pairs that the scan returns. Absent: no limit. */
+  /** Maximum number of pairs to return. Default: no limit. */
   readonly limit?: number | undefined
-  /** Pairs fetched at once; 1 to {@link maxScanPageSize}. */
+  /**
+   * Number of pairs fetched per request, from 1 to {@link maxScanPageSize}. Default: the client's `raw.scanPageSize`.
+   */
   readonly pageSize?: number | undefined
-  /** Values come back empty, and are not sent. */
+  /** If true, values are not fetched and are returned as empty. */
   readonly keyOnly?: boolean | undefined
 }
 
@@ -50,12 +55,12 @@ export interface KeyValue {
 export interface RawPair {
   readonly key: Bytes
   readonly value: Bytes
-  /** Seconds to live; 0 or absent is for ever. */
+  /** Time to live in seconds. If 0 or omitted, the key never expires. */
   readonly ttlSeconds?: number | undefined
 }
 
 export interface CompareAndSwap {
-  /** Value that the key must have; `undefined`: the key must not exist. */
+  /** The expected current value, or `undefined` if the key must not exist. */
   readonly previous: Bytes | undefined
   /** New value of the key. */
   readonly value: Bytes
@@ -63,7 +68,7 @@ export interface CompareAndSwap {
 
 export interface CompareAndSwapResult {
   readonly swapped: boolean
-  /** Value before the call; `undefined`: the key did not exist. */
+  /** The value before the call, or `undefined` if the key did not exist. */
   readonly previous: Uint8Array | undefined
 }
 
@@ -76,29 +81,37 @@ export interface RawChecksum {
   readonly totalBytes: number
 }
 
-/** Most pairs that a scan may fetch at once (client-go's MaxRawKVScanLimit). */
+/** Maximum page size of a scan (client-go's MaxRawKVScanLimit). */
 export const maxScanPageSize = 10_240
 
 export interface RawClientOptions {
-  /** Limit for all waits of one call together, in milliseconds. */
+  /** Maximum total backoff time of one call, in milliseconds. Default: 20,000. */
   readonly budgetMs: number
-  /** Longest time for one attempt, in milliseconds. */
+  /** Timeout for one attempt, in milliseconds. Default: 30,000. */
   readonly timeoutMs: number
-  /** Longest time for one attempt of commands that walk whole regions (deleteRange, checksum), in milliseconds. */
+  /**
+   * Timeout for one attempt of a command that covers a whole region (deleteRange, checksum), in milliseconds. Default:
+   * 60,000.
+   */
   readonly rangeTimeoutMs: number
-  /** Requests of one batch call that run at the same time. Further ones wait. */
+  /** Maximum number of concurrent requests per batch call. Default: 32. */
   readonly maxParallelRequests: number
-  /** Most keys in one batchGet or batchDelete request. */
+  /** Maximum number of keys per batch request. Default: 512. */
   readonly maxBatchKeyCount: number
-  /** A batchPut request is full at this size of keys and values. The pair that reaches the limit is still included. */
+  /**
+   * Soft limit on the size of keys and values per batchPut request. The pair that reaches the limit is still included.
+   * Default: 16 KiB.
+   */
   readonly maxBatchBytes: number
-  /** Pairs that a scan fetches at once. */
+  /** Number of pairs that a scan fetches per request. Default: 512. */
   readonly scanPageSize: number
+  /** Column family for calls that specify none. Default: the server's default column family. */
   readonly columnFamily: string
+  /** Default for {@link RawWriteOptions.atomic}. Default: false. */
   readonly atomic: boolean
 }
 
-/** client-go's values (`rawkv/rawkv.go`), except `maxParallelRequests`, which client-go does not have. */
+/** client-go's values (`rawkv/rawkv.go`), except `maxConcurrentRequests`, which client-go does not have. */
 export const defaultRawClientOptions: RawClientOptions = {
   budgetMs: 20_000,
   timeoutMs: 30_000,

@@ -12,7 +12,7 @@ import type { CallKind } from './user-calls.ts'
 
 export interface RawRangesDeps {
   readonly requests: RegionRequests
-  /** Turns bytes of a message into bytes that the caller may keep and change. */
+  /** Returns a message's bytes in a form that the caller may keep and modify, copying them if necessary. */
   readonly own: (bytes: Uint8Array) => Uint8Array
 }
 
@@ -21,20 +21,20 @@ export interface RawScan {
   readonly cf: string
   readonly keyOnly: boolean
   readonly readFrom: ReadFrom | undefined
-  /** True: in descending order. */
+  /** If true, scans in descending order. */
   readonly reverse: boolean
-  /** Number of pairs in a page. It adapts to their size while the scan goes on. */
+  /** Number of pairs per page, which adapts to their size during the scan. */
   readonly pageSize: PageSize
 }
 
 export interface RawPage {
   /** In the scan's order. May be empty although more pairs follow. */
   readonly pairs: readonly KeyValue[]
-  /** The part of the range that is left; `undefined`: nothing. */
+  /** The remaining range, or `undefined` if the scan is complete. */
   readonly rest: ByteRange | undefined
 }
 
-/** Commands over ranges of raw keys, walked region by region. */
+/** Range commands on raw keys, executed region by region. */
 export class RawRanges {
   readonly #deps: RawRangesDeps
   readonly #scan: RegionCommand<kvrpcpb.RawScanRequest, kvrpcpb.RawScanResponse>
@@ -139,7 +139,7 @@ function isEmpty({ start, end }: ByteRange): boolean {
   return end.length > 0 && compareBytes(start, end) >= 0
 }
 
-/** The part of a range that lies in the region. */
+/** Clips a range to the region. */
 function within(region: Region, { start, end }: ByteRange): ByteRange {
   const endsInside = end.length > 0 && (region.endKey.length === 0 || compareBytes(end, region.endKey) <= 0)
   return {
@@ -167,7 +167,7 @@ function restAfter(
   isReverse: boolean,
 ): ByteRange | undefined {
   if (pairs.length < limit) return isReverse ? before(region, range) : behind(region, range)
-  // A copy, because the caller may change its key while the scan goes on.
+  // Copy the key, because the caller may modify it during the scan.
   const lastKey = new Uint8Array(pairs[pairs.length - 1]!.key)
   // No key comes before the empty key. As an end, the empty key would mean "no limit".
   if (isReverse && lastKey.length === 0) return undefined

@@ -21,16 +21,19 @@ export interface RegionCacheDeps {
   readonly clock: Clock
   readonly random: Random
   readonly telemetry: Telemetry
-  /** Makes the entry for a region. */
+  /** Creates the cache entry for a region. */
   readonly makeRoute: (region: Region, leader: Region['peers'][number] | undefined) => RegionRoute
 }
 
 export interface RegionCacheOptions {
-  /** Most regions kept. At the limit the region that was loaded longest ago is dropped. */
+  /** Maximum number of cached regions. At the limit, the region that was loaded first is evicted. Default: 100,000. */
   readonly maxRegionCount: number
-  /** A region that was not used for this long is loaded again, in milliseconds. */
+  /** A region that has not been used for this many milliseconds is reloaded. Default: 600,000. */
   readonly maxIdleMs: number
-  /** A random time up to this is added to `maxIdleMs`, so that regions that were loaded together do not expire together. */
+  /**
+   * Maximum random jitter added to `maxIdleMs`, so that regions loaded together do not expire together. Default:
+   * 60,000.
+   */
   readonly idleJitterMs: number
 }
 
@@ -41,7 +44,7 @@ export const defaultRegionCacheOptions: RegionCacheOptions = {
   idleJitterMs: 60_000,
 }
 
-/** Most regions fetched in one request when many keys are looked up. */
+/** Maximum number of regions fetched per request when many keys are looked up. */
 const maxRangeLoadCount = 128
 
 interface RunningLoad {
@@ -50,8 +53,8 @@ interface RunningLoad {
 }
 
 /**
- * The regions that the client knows, by key and by id. Entries never overlap: of two regions that overlap, the one with the newer epoch
- * stays.
+ * The client's region cache, indexed by key and by ID. Entries never overlap: of two overlapping regions, the one with
+ * the newer epoch is kept.
  */
 export class RegionCache {
   readonly #deps: RegionCacheDeps
@@ -68,7 +71,7 @@ export class RegionCache {
     this.#options = options
     this.#operations = deps.telemetry.counter({
       name: 'tikv_client_region_cache_operations_total',
-      help: 'Questions to the placement driver about regions, regions learned from stores, and regions dropped.',
+      help: 'Region cache operations: lookups in PD and evictions.',
       labels: ['type', 'result'],
     })
   }
@@ -86,7 +89,7 @@ export class RegionCache {
       this.invalidate(route)
       return undefined
     }
-    // The expiry is extended only now and then: drawing the random part costs more than the lookup.
+    // Extend the expiry only occasionally, because drawing the jitter costs more than the lookup.
     if (route.expiresAt - now < this.#options.maxIdleMs) route.expiresAt = this.#expiry(now)
     return route
   }
@@ -96,8 +99,7 @@ export class RegionCache {
   }
 
   /**
-   * Asks the placement driver for the region of `key`. If a request is running whose answer may
-   * well hold `key` too, that answer is awaited first.
+   * Loads the region of `key` from PD. If an in-flight request may return the same region, waits for that first.
    *
    * @throws BackoffExhaustedError, CallAbortedError
    */
@@ -109,7 +111,8 @@ export class RegionCache {
       const running = this.#loads.find((load) => this.#inOneGap(load.key, key))
       try {
         const route = await scope.within(running?.done ?? this.#ask(key))
-        // If the answer is older than what is known of a neighbour, it is not kept. It may still serve this call: the store corrects it.
+        // A region that is older than a cached neighbor is not cached. It can still serve this call, because the store
+        // corrects a stale route.
         if (route !== undefined && contains(route, key)) return route
         if (running !== undefined) continue
       } catch (error) {
@@ -122,8 +125,8 @@ export class RegionCache {
   }
 
   /**
-   * Asks for the regions that hold keys from `start` until before `end`, or as many as one answer brings. An empty `end` is the end of the key
-   * space. Regions that are still missing are loaded one by one when they are needed.
+   * Prefetches the regions in `[start, end)`, or as many as fit in one response. An empty `end` is unbounded. Regions
+   * that are still missing are loaded individually on demand.
    */
   async loadRange(scope: CallScope, start: Uint8Array, end: Uint8Array): Promise<void> {
     let routes: Awaited<ReturnType<PlacementDriver['regionsInRange']>>
@@ -131,7 +134,7 @@ export class RegionCache {
       routes = await scope.within(this.#deps.placementDriver.regionsInRange(start, end, maxRangeLoadCount))
     } catch (error) {
       if (error instanceof ClosedError || error instanceof CallAbortedError) throw error
-      // Not thrown: when the regions are loaded one by one, the error comes again and is handled with the proper waits.
+      // Ignore the error. If it persists, the individual loads hit it again and back off.
       this.#operations.add(1, 'scan_regions', 'err')
       return
     }
@@ -139,13 +142,12 @@ export class RegionCache {
     for (const { region, leader } of routes) this.insert(this.#deps.makeRoute(region, leader))
   }
 
-  /** Adds a region unless a newer one is known. Returns the valid entry for the region, or `route` itself when it was refused. */
+  /** Caches a region unless a newer one is known. Returns the cached entry, or `route` itself if it was not cached. */
   insert(route: RegionRoute): RegionRoute {
     const known = this.#byId.get(route.id)
     if (known !== undefined && isOlder(route, known)) return route
     if (known !== undefined && isSame(route, known)) {
-      // The known entry is kept. It has learned the leader from the stores, and the placement driver hears of a new leader later than they
-      // do.
+      // Keep the cached entry: it has learned the leader from the stores, which know of a new leader before PD does.
       known.expiresAt = this.#expiry(this.#deps.clock.now())
       return known
     }
@@ -177,7 +179,7 @@ export class RegionCache {
       return
     }
     const at = this.#indexAt(route.startKey)
-    assert(this.#sorted[at] === route, 'a region that is known by its id is known by its keys')
+    assert(this.#sorted[at] === route, 'a region indexed by ID must also be indexed by key')
     this.#sorted.splice(at, 1)
     this.#forget(route)
   }
@@ -211,7 +213,7 @@ export class RegionCache {
     return low - 1
   }
 
-  /** For two keys whose regions are unknown: true when no known region lies between them, so that one region may hold both. */
+  /** For two uncached keys: true if no cached region is between them, so that they may be in the same region. */
   #inOneGap(left: Uint8Array, right: Uint8Array): boolean {
     return this.#indexAt(left) === this.#indexAt(right)
   }

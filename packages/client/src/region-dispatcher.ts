@@ -46,7 +46,7 @@ export interface RegionDispatcherOptions {
   readonly context: ContextDefaults
 }
 
-/** Statuses that another attempt would meet again. All others come from a connection or a server that may work again in a moment. */
+/** Non-retryable gRPC statuses. All others indicate a connection or server failure that may be transient. */
 export const finalStatuses: ReadonlySet<RpcStatusCode> = new Set([
   rpcStatus.invalidArgument,
   rpcStatus.notFound,
@@ -58,31 +58,35 @@ export const finalStatuses: ReadonlySet<RpcStatusCode> = new Set([
 ])
 
 /**
- * Result of one attempt, with the store that it went to. Calls to the same region share a route, which may lead to another store by now.
+ * Result of one attempt, with its target store. Calls to the same region share a route, which may point to another
+ * store by now.
  */
 type Outcome<Res> = { readonly store: StoreEntry } & ({ readonly response: Res } | { readonly error: unknown })
 
-/** Where a request goes next: to the same region (`again`), or to the region that now holds its key (`moved`). */
+/** Where a request is retried: in the same region (`again`), or in the region that now holds its key (`moved`). */
 type Next = 'again' | 'moved'
 
 /** State of one request over all its attempts. */
 interface Attempts {
   tryCount: number
-  /** "Not leader" answers so far. Only the first is followed at once, because two peers may name each other. */
+  /**
+   * Number of NotLeader errors so far. Only the first is retried without backoff, because two peers may point at each
+   * other.
+   */
   notLeaderCount: number
   /** Peers of this region that have failed. */
   failedPeerCount: number
   isUndetermined: boolean
   /**
-   * True after an attempt without an answer. Later attempts are sent as separate calls: if this request has
-   * broken a shared stream, it must not do so again.
+   * True after an attempt without a response. Later attempts are sent as unary calls, so that a request that broke a
+   * shared stream cannot do so again.
    */
   wasLost: boolean
 }
 
 /**
- * Implements {@link RegionRequests} with a region cache and a transport. If the region is known and its store answers at once, no promise
- * is made.
+ * Implements {@link RegionRequests} with a region cache and a transport. If the region is cached and its store responds
+ * synchronously, no promise is created.
  */
 export class RegionDispatcher implements RegionRequests {
   readonly #transport: CommandTransport
@@ -107,12 +111,12 @@ export class RegionDispatcher implements RegionRequests {
     })
     this.#regionErrors = deps.telemetry.counter({
       name: 'tikv_client_region_err_total',
-      help: 'Region errors that stores answered, by kind.',
+      help: 'Region errors returned by stores, by type.',
       labels: ['type'],
     })
     this.#rpcErrors = deps.telemetry.counter({
       name: 'tikv_client_rpc_err_total',
-      help: 'Calls to stores that ended without an answer, by gRPC status.',
+      help: 'Calls to stores that failed without a response, by gRPC status.',
       labels: ['type'],
     })
   }
@@ -139,7 +143,7 @@ export class RegionDispatcher implements RegionRequests {
     request: Req,
   ): MaybePromise<Res | RegionMoved> {
     scope.check()
-    assert(region instanceof RegionRoute, 'a region comes from locate or groupByRegion')
+    assert(region instanceof RegionRoute, 'the region must come from locate or groupByRegion')
     if (!region.isCurrent) return 'moved'
     if (isForFollower(request)) return this.#callRegionAtFollower(scope, command, region, request)
     const attempts = newAttempts()
@@ -185,7 +189,7 @@ export class RegionDispatcher implements RegionRequests {
     return found ?? this.callRegion(scope, command, route, atLeader(request))
   }
 
-  /** Makes one attempt. A good answer is returned as it came; anything else goes to `recover`. */
+  /** Makes one attempt. A successful response is returned directly, and any other outcome is passed to `recover`. */
   #try<Req extends RegionRequest, Res extends RegionResponse, End>(
     scope: CallScope,
     command: RegionCommand<Req, Res>,
@@ -222,7 +226,7 @@ export class RegionDispatcher implements RegionRequests {
     let outcome = firstOutcome
     let route = firstRoute
     for (;;) {
-      // The outcome of the first attempt is about the route that it took, even if that route has been dropped since.
+      // The outcome of the first attempt applies to the route it used, even if that route has since been invalidated.
       if (route === undefined || (outcome === undefined && !route.isCurrent)) {
         try {
           route = await this.locate(scope, key)
@@ -239,7 +243,7 @@ export class RegionDispatcher implements RegionRequests {
     }
   }
 
-  /** Sends the request until the region has served it or has changed. `outcome` is the result of an attempt that was made before. */
+  /** Sends the request until the region has served it or has changed. `outcome` is the result of an earlier attempt. */
   async #callOneRegion<Req extends RegionRequest, Res extends RegionResponse>(
     scope: CallScope,
     command: RegionCommand<Req, Res>,
@@ -283,7 +287,7 @@ export class RegionDispatcher implements RegionRequests {
     request: Req,
     attempts: Attempts,
   ): Promise<Outcome<Res>> {
-    // A copy, because an earlier attempt may still be under way, and a message that was handed over must not change.
+    // Copy the context, because an earlier attempt may still be in flight and a sent message must not be modified.
     const context = route.contextOver(request.context, command.timeoutMs)
     context.isRetryRequest = attempts.tryCount > 0
     const { store } = route
@@ -309,7 +313,7 @@ export class RegionDispatcher implements RegionRequests {
     if (verdict.isUndetermined) this.#noteUndetermined(scope, attempts)
     const met = regionErrorMet(error, verdict.label, route.id)
     switch (verdict.action) {
-      case 'refuse':
+      case 'fail':
         throw refusal(error, route.id)
       case 'follow-leader':
         if (!route.followLeader(leaderOf(error))) {
@@ -321,7 +325,7 @@ export class RegionDispatcher implements RegionRequests {
       case 'next-peer':
         this.#giveUpPeer(route, store, attempts)
         break
-      case 'adopt':
+      case 'update-cache':
         return this.#adopt(scope, route, store, error.epochNotMatch!, met)
       case 'relocate-store':
         this.#stores.doubt(store)
@@ -337,7 +341,7 @@ export class RegionDispatcher implements RegionRequests {
     return route.isCurrent ? 'again' : 'moved'
   }
 
-  /** Takes over the regions that the store has named in place of the outdated one. */
+  /** Replaces the stale region with the current regions reported by the store. */
   async #adopt(
     scope: CallScope,
     route: RegionRoute,
@@ -350,12 +354,12 @@ export class RegionDispatcher implements RegionRequests {
       ({ id, epoch }) =>
         id === route.id && (epoch.version < route.epoch.version || epoch.confVer < route.epoch.confVer),
     )
-    // If the store is behind, it is a follower that has not applied the change yet. It will.
+    // A store that is behind is a follower that has not applied the change yet, so keep the route.
     if (!isBehind) {
       this.#cache.invalidate(route)
       for (const region of regions) {
         const known = this.#makeRoute(region, undefined)
-        // The store knows these regions because it leads them, or did a moment ago.
+        // The store reports these regions because it is, or recently was, their leader.
         known.followStore(store)
         this.#cache.insert(known)
       }
@@ -387,7 +391,7 @@ export class RegionDispatcher implements RegionRequests {
     attempts.wasLost = true
     scope.check()
     if (this.#transport.isClosed) throw new ClosedError('client')
-    // The store may have come back under another address.
+    // The store may have restarted at a different address.
     if (error.status === rpcStatus.unavailable) this.#stores.doubt(store)
     // Another peer may be the leader by now.
     this.#giveUpPeer(route, store, attempts)
@@ -396,8 +400,8 @@ export class RegionDispatcher implements RegionRequests {
   }
 
   /**
-   * Turns to the next peer, or drops the region when all have failed. Another call may already have turned the shared route
-   * to another store: then the route stays as it is.
+   * Switches to the next peer, or invalidates the region once all peers have failed. If another call has already
+   * switched the shared route to a different store, the route is left unchanged.
    */
   #giveUpPeer(route: RegionRoute, store: StoreEntry, attempts: Attempts): void {
     attempts.failedPeerCount++
@@ -417,7 +421,7 @@ function newAttempts(): Attempts {
 
 function leaderOf(error: errorpb.Error): Region['peers'][number] {
   const leader = error.notLeader?.leader
-  assert(leader !== undefined, 'a leader is followed that was named')
+  assert(leader !== undefined, 'the NotLeader error must name a leader')
   return { id: leader.id, storeId: leader.storeId, role: 'voter' }
 }
 

@@ -17,7 +17,7 @@ export class RegionLookup {
     return this.#cache.peek(key) ?? this.#cache.load(scope, key)
   }
 
-  /** As `locate`. An unknown region is loaded together with those behind it, up to `end`. */
+  /** Like `locate`, but on a cache miss also prefetches the following regions up to `end`. */
   locateOnwards(scope: CallScope, key: Uint8Array, end: Uint8Array): MaybePromise<RegionRoute> {
     return (
       this.#cache.peek(key) ?? this.#cache.loadRange(scope, key, end).then(async () => await this.locate(scope, key))
@@ -25,8 +25,8 @@ export class RegionLookup {
   }
 
   async locateBefore(scope: CallScope, end: Uint8Array): Promise<RegionRoute> {
-    // The last key before `end` cannot be written down, so the search begins at a key close before it. In the rare case that a region ends
-    // between the two, the loop takes a step or two more.
+    // The greatest key before `end` is not representable in general, so start from a key just before it. In the rare
+    // case that a region ends between the two, the loop advances.
     let region = await this.locate(scope, justBefore(end))
     while (region.endKey.length > 0 && (end.length === 0 || compareBytes(region.endKey, end) < 0)) {
       region = await this.locate(scope, region.endKey)
@@ -56,7 +56,7 @@ export class RegionLookup {
       await this.#cache.loadRange(scope, missing[0]!, keyAfter(missing[missing.length - 1]!))
       const before = missing.length
       missing = stillMissing()
-      // The answer brought nothing. The regions are then loaded one by one, with the proper waits.
+      // The request loaded nothing, so fall back to loading the regions individually, with backoff.
       if (missing.length === before) break
     }
     const routes: RegionRoute[] = []
@@ -75,7 +75,7 @@ function groupsOf(routes: readonly RegionRoute[]): readonly RegionGroup[] {
   return [...groups].map(([region, indexes]) => ({ region, indexes }))
 }
 
-/** Number of 0xff bytes to append, about as many as a key is long. */
+/** Number of 0xff bytes to append, roughly the length of a typical key. */
 const tailBytes = 16
 
 /** A key close before `end`. If `end` ends with a zero byte, it is the last key before `end`. */

@@ -21,23 +21,29 @@ export interface RegionGroup {
   readonly indexes: readonly number[]
 }
 
-/** The region has changed (split, merged or moved). Look up again where the keys are. The wait before the next attempt is already over. */
+/**
+ * The region has split, merged or moved, so the caller must locate its keys again. The backoff has already been
+ * applied.
+ */
 export type RegionMoved = 'moved'
 
 /**
- * Sends requests to regions. It finds the region and its leader, and retries within the scope's budget when a store answers that the region
- * is elsewhere or cannot be served yet. Errors about the data (key errors, error texts) are in the response and left to the caller.
+ * Sends requests to regions, like client-go's `RegionRequestSender`. It locates the region and its leader, and retries
+ * region errors within the scope's backoff budget. Data errors (key errors, error messages) are left in the response
+ * for the caller.
  *
- * The context of a request may say how to read and write (isolation, resolved and committed locks, priority). It is never changed in place.
- * Region, epoch, peer, time limit and the mark of a retry are added for each attempt. Without a context the defaults hold.
+ * A request's context may carry options such as isolation, resolved and committed locks, and priority. It is never
+ * modified in place. The region, epoch, peer, timeout and retry flag are added for each attempt. Without a context, the
+ * defaults apply.
  *
- * Requests are handed over: `context` may be replaced, and the caller must not change the rest until the answer has come.
+ * The callee takes ownership of a request: it may replace `context`, and the caller must not modify the rest until the
+ * call completes.
  *
- * @throws BackoffExhaustedError, CallAbortedError, CallRefusedError, RegionRefusedError, ClosedError. If `isUndetermined` is set on a
- * ClientError, an attempt of this request may have been executed although no answer came.
+ * @throws BackoffExhaustedError, CallAbortedError, CallRefusedError, RegionRefusedError, ClosedError. If
+ * `isUndetermined` is set on a ClientError, an attempt got no response but may have been executed.
  */
 export interface RegionRequests {
-  /** Sends a command about one key. `key` is raw or encoded, as the region's boundaries are. */
+  /** Sends a single-key command. `key` is raw or encoded, to match the region boundaries. */
   callKey<Req extends RegionRequest, Res extends RegionResponse>(
     scope: CallScope,
     command: RegionCommand<Req, Res>,
@@ -45,8 +51,8 @@ export interface RegionRequests {
     request: Req,
   ): MaybePromise<Res>
   /**
-   * Sends a command about many keys or a range of one region, and retries while the same region can still serve it.
-   * `region` must come from `locate` or `groupByRegion`.
+   * Sends a multi-key or range command to one region, and retries while the same region can still serve it. `region`
+   * must come from `locate` or `groupByRegion`.
    */
   callRegion<Req extends RegionRequest, Res extends RegionResponse>(
     scope: CallScope,
@@ -54,14 +60,14 @@ export interface RegionRequests {
     region: Region,
     request: Req,
   ): MaybePromise<Res | RegionMoved>
-  /** The region that holds a raw or encoded key, as far as known. */
+  /** Returns the region that holds a raw or encoded key, according to the cache or PD. */
   locate(scope: CallScope, key: Uint8Array): MaybePromise<Region>
-  /**
-   * As `locate`, for a caller that goes on to the regions behind, up to `end`: the placement driver is asked for many regions at once. An empty
-   * `end` is the end of the key space.
-   */
+  /** Like `locate`, but prefetches the following regions up to `end` in one PD request. An empty `end` is unbounded. */
   locateOnwards(scope: CallScope, key: Uint8Array, end: Uint8Array): MaybePromise<Region>
-  /** The region of the last keys before `end` (raw or encoded). An empty `end` is the end of the key space. For walking backwards. */
+  /**
+   * Returns the region that holds the last keys before `end` (raw or encoded), for reverse scans. An empty `end` is
+   * unbounded.
+   */
   locateBefore(scope: CallScope, end: Uint8Array): MaybePromise<Region>
   /** Groups raw or encoded keys by region. The groups are in order of first occurrence. */
   groupByRegion(scope: CallScope, keys: readonly Uint8Array[]): MaybePromise<readonly RegionGroup[]>

@@ -4,21 +4,21 @@ import { Context } from '@stratakv/proto/kvrpcpb'
 import type { StoreCache, StoreEntry } from './store-cache.ts'
 
 /**
- * Fields of the context that are the same in every request of a client: the origin, for the server's metrics, and the keyspace. Without one the
- * requests are of API V1.
+ * Context fields that are the same in all requests of a client: the request source, for the server's metrics, and the
+ * keyspace. Without a keyspace, requests use API V1.
  */
 export type ContextDefaults = Partial<Pick<Context, 'requestSource' | 'apiVersion' | 'keyspaceName' | 'keyspace'>>
 
-/** A region, and its peer that requests go to. */
+/** A cached region and the peer that its requests are sent to. */
 export class RegionRoute implements Region {
   readonly id: RegionId
   readonly startKey: Uint8Array
   readonly endKey: Uint8Array
   readonly epoch: RegionEpoch
   readonly peers: readonly Peer[]
-  /** False once the region is known to have changed. Never true again after that. */
+  /** Permanently false once the region is known to have changed. */
   isCurrent = true
-  /** The route is not used after this time. {@link RegionCache} extends it with use. */
+  /** When the route expires. {@link RegionCache} extends this on use. */
   expiresAt = 0
   readonly #stores: StoreCache
   readonly #defaults: ContextDefaults
@@ -36,7 +36,8 @@ export class RegionRoute implements Region {
     this.peers = region.peers
     this.#stores = stores
     this.#defaults = defaults
-    // Learners never lead. A region without voters makes no sense; its first peer is then asked, and can say so.
+    // Learners never lead. A region without voters is invalid; requests then go to its first peer, which can report
+    // the error.
     const voters = region.peers.filter((peer) => peer.role !== 'learner')
     this.#candidates = voters.length > 0 ? voters : region.peers
     this.#target = this.#candidates.find((peer) => peer.id === leader?.id) ?? this.#candidates[0] ?? noPeer
@@ -55,13 +56,13 @@ export class RegionRoute implements Region {
     return this.#candidates.length
   }
 
-  /** The context for requests that set none. They all share it, because nobody changes a message that was handed over. */
+  /** Returns the context for requests without one. They can share it, because sent messages are never modified. */
   context(timeoutMs: number): Context {
     if (this.#context?.maxExecutionDurationMs !== timeoutMs) this.#context = this.contextOver(undefined, timeoutMs)
     return this.#context!
   }
 
-  /** A new context. `given` says how to execute the request; where it goes and its time limit are added. */
+  /** Creates a context from the request options in `given`, plus the routing fields and the timeout. */
   contextOver(given: Context | undefined, timeoutMs: number, peer = this.#target): Context {
     return {
       ...(given ?? Context.create()),
@@ -73,7 +74,7 @@ export class RegionRoute implements Region {
     }
   }
 
-  /** Sends requests to `peer` from now on. False: the region has no such voter. */
+  /** Sends requests to `peer` from now on. Returns false if the region has no such voter. */
   followLeader(peer: Peer): boolean {
     const known = this.#candidates.find((candidate) => candidate.id === peer.id)
     if (known === undefined) return false
@@ -81,13 +82,13 @@ export class RegionRoute implements Region {
     return true
   }
 
-  /** As `followLeader`, when only the leader's store is known. */
+  /** Like `switchLeader`, when only the leader's store is known. */
   followStore(store: StoreEntry): void {
     const known = this.#candidates.find((candidate) => candidate.storeId === store.id)
     if (known !== undefined) this.#aimAt(known)
   }
 
-  /** Turns to the next peer, and after the last one to the first. */
+  /** Switches to the next peer, round-robin. */
   tryNextPeer(): void {
     const at = this.#candidates.indexOf(this.#target)
     this.#aimAt(this.#candidates[(at + 1) % this.#candidates.length] ?? noPeer)

@@ -10,24 +10,24 @@ import {
 } from './errors.ts'
 
 /**
- * What to do about a region error:
- * - `again`: the same peer may serve the request in a while;
- * - `follow-leader`: the error names the leader;
- * - `next-peer`: another peer may be the leader;
- * - `adopt`: the error says what the region has become;
- * - `relocate`: the region is not on this store any more, so ask the placement driver;
- * - `relocate-store`: as `relocate`, and the store's address may belong to another store by now;
- * - `refuse`: no retry helps.
+ * How to handle a region error:
+ * - `again`: retry on the same peer after a backoff.
+ * - `follow-leader`: retry on the leader named in the error.
+ * - `next-peer`: try another peer, which may be the leader.
+ * - `update-cache`: cache the current regions listed in the error.
+ * - `relocate`: the region has left this store, so reload it from PD.
+ * - `relocate-store`: like `relocate`, and also reload the store's address.
+ * - `fail`: the error is not retryable.
  */
-export type RegionAction = 'again' | 'follow-leader' | 'next-peer' | 'adopt' | 'relocate' | 'relocate-store' | 'refuse'
+export type RegionAction = 'again' | 'follow-leader' | 'next-peer' | 'update-cache' | 'relocate' | 'relocate-store' | 'fail'
 
 export interface RegionVerdict {
-  /** client-go's name for the kind of error, for metrics and texts. */
+  /** client-go's name for the kind of error, for metrics and messages. */
   readonly label: string
   readonly action: RegionAction
-  /** Kind of the wait before the action. */
+  /** The backoff to apply before the action. */
   readonly backoff: BackoffKind
-  /** True: the command may have been executed in spite of the error. */
+  /** True if the command may have been executed despite the error. */
   readonly isUndetermined: boolean
 }
 
@@ -41,17 +41,18 @@ const deadlineExceeded = verdict('deadline_exceeded', 'again', 'tikv-rpc')
 const unknown = verdict('unknown', 'relocate', 'region-miss')
 
 /**
- * Verdicts by the field that is set in errorpb.Error. The first match in this order counts (client-go `internal/locate/region_request.go`).
+ * Policies by the field that is set in errorpb.Error. The first match wins (client-go
+ * `internal/locate/region_request.go`).
  */
 const byField: readonly (readonly [Exclude<keyof errorpb.Error, 'message'>, RegionVerdict])[] = [
   ['regionNotFound', verdict('region_not_found', 'relocate', 'region-miss')],
   ['keyNotInRegion', verdict('key_not_in_region', 'relocate', 'region-miss')],
-  ['epochNotMatch', verdict('epoch_not_match', 'adopt', 'region-miss')],
+  ['epochNotMatch', verdict('epoch_not_match', 'update-cache', 'region-miss')],
   ['serverIsBusy', verdict('server_is_busy', 'again', 'server-busy')],
-  // The leader's term has ended. Nobody knows whether the next leader has kept the entry.
+  // The leader's term has ended, and the next leader may or may not have kept the entry.
   ['staleCommand', verdict('stale_command', 'again', 'stale-command', true)],
   ['storeNotMatch', verdict('store_not_match', 'relocate-store', 'region-miss')],
-  ['raftEntryTooLarge', verdict('raft_entry_too_large', 'refuse', 'region-miss')],
+  ['raftEntryTooLarge', verdict('raft_entry_too_large', 'fail', 'region-miss')],
   ['maxTimestampNotSynced', verdict('max_timestamp_not_synced', 'again', 'max-ts-not-synced')],
   ['readIndexNotReady', verdict('read_index_not_ready', 'again', 'region-scheduling')],
   ['proposalInMergingMode', verdict('proposal_in_merging_mode', 'again', 'region-scheduling')],
@@ -59,8 +60,8 @@ const byField: readonly (readonly [Exclude<keyof errorpb.Error, 'message'>, Regi
   ['regionNotInitialized', verdict('region_not_initialized', 'again', 'region-not-initialized')],
   ['diskFull', verdict('disk_full', 'again', 'disk-full')],
   ['recoveryInProgress', verdict('recovery_in_progress', 'relocate', 'region-recovery')],
-  ['flashbackInProgress', verdict('flashback_in_progress', 'refuse', 'region-miss')],
-  ['flashbackNotPrepared', verdict('flashback_not_prepared', 'refuse', 'region-miss')],
+  ['flashbackInProgress', verdict('flashback_in_progress', 'fail', 'region-miss')],
+  ['flashbackNotPrepared', verdict('flashback_not_prepared', 'fail', 'region-miss')],
   ['isWitness', verdict('peer_is_witness', 'relocate', 'is-witness')],
   ['mismatchPeerId', verdict('mismatch_peer_id', 'relocate', 'region-miss')],
   ['bucketVersionNotMatch', verdict('bucket_version_not_match', 'relocate', 'region-miss')],
@@ -71,12 +72,12 @@ const byField: readonly (readonly [Exclude<keyof errorpb.Error, 'message'>, Regi
 const byText: readonly (readonly [RegExp, RegionVerdict])[] = [
   [/Deadline is exceeded/, deadlineExceeded],
   [/mismatch peer id/, verdict('mismatch_peer_id', 'relocate', 'region-miss')],
-  // The store is shutting down and hands over its regions' leadership if it can.
+  // The store is shutting down, and transfers its leaders away if it can.
   [/TiKV is Closing/i, verdict('tikv_is_closing', 'next-peer', 'tikv-rpc')],
-  [/invalid max_ts update/, verdict('invalid_max_ts_update', 'refuse', 'region-miss')],
+  [/invalid max_ts update/, verdict('invalid_max_ts_update', 'fail', 'region-miss')],
 ]
 
-/** Decides by the error alone. */
+/** Returns the retry policy for a region error. */
 export function judgeRegionError(error: errorpb.Error): RegionVerdict {
   if (error.notLeader !== undefined) return error.notLeader.leader === undefined ? noLeader : notLeader
   for (const [field, found] of byField) {
@@ -89,7 +90,7 @@ export function judgeRegionError(error: errorpb.Error): RegionVerdict {
   return unknown
 }
 
-/** The error to throw when the verdict is `refuse`. */
+/** Creates the error to throw when the action is `fail`. */
 export function refusal(error: errorpb.Error, regionId: RegionId): RegionRefusedError {
   const { raftEntryTooLarge, flashbackInProgress, flashbackNotPrepared, message } = error
   if (raftEntryTooLarge !== undefined) return new WriteTooLargeError(regionId, raftEntryTooLarge.entrySize)
@@ -103,7 +104,7 @@ export function refusal(error: errorpb.Error, regionId: RegionId): RegionRefused
   return new InvalidTimestampError(regionId, message)
 }
 
-/** The error as it appears in causes and histories. */
+/** Wraps a region error for use as a `cause` or in a backoff history. */
 export function regionErrorMet(error: errorpb.Error, label: string, regionId: RegionId): RegionErrorMet {
   const { serverIsBusy, message } = error
   return new RegionErrorMet(label, regionId, serverIsBusy?.reason || message, serverIsBusy?.backoffMs)

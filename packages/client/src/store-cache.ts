@@ -2,14 +2,14 @@ import type { PlacementDriver, StoreId } from '@stratakv/core'
 import { askUntilAnswered, type CallScope } from './call-scope.ts'
 import { RouteUnknownError } from './errors.ts'
 
-/** A store as far as the client knows it. Shared by all regions that have a peer on it. */
+/** A cached store, shared by all regions that have a peer on it. */
 export interface StoreEntry {
   readonly id: StoreId
-  /** `host:port`. Absent until it is looked up, and again after `doubt`. */
+  /** `host:port`. Undefined until it is looked up, and again after `invalidate`. */
   address: string | undefined
 }
 
-/** Addresses of stores. It grows only with the number of stores that the cluster has had since the client was made. */
+/** Caches store addresses. Bounded by the number of stores seen during the client's lifetime. */
 export class StoreCache {
   readonly #placementDriver: PlacementDriver
   readonly #entries = new Map<StoreId, StoreEntry>()
@@ -28,14 +28,14 @@ export class StoreCache {
     return entry
   }
 
-  /** Forgets the address, because the store may have moved. The address is looked up again before the next use. */
+  /** Clears the address, because the store may have moved. It is looked up again before the next use. */
   doubt(entry: StoreEntry): void {
     entry.address = undefined
   }
 
   /**
-   * Asks the placement driver for the address. Callers at the same time share one request.
-   * `undefined`: the store does not exist, or not any more.
+   * Fetches the address from PD. Concurrent callers share one request. Resolves to `undefined` if the store is unknown
+   * or a tombstone.
    * @throws BackoffExhaustedError, CallAbortedError
    */
   load(scope: CallScope, entry: StoreEntry): Promise<string | undefined> {

@@ -2,10 +2,10 @@ import { type Clock, ClosedError, type Histogram, isPromise, type MaybePromise, 
 import type { CallScope, CallScopes } from './call-scope.ts'
 import { UndeterminedError } from './errors.ts'
 
-/** One kind of user call, e.g. `raw_get`. */
+/** One kind of API call, e.g. `raw_get`. */
 export interface CallKind {
   readonly name: string
-  /** True: a failure that leaves open whether the call was executed becomes an UndeterminedError. */
+  /** If true, a failure after which the call may have been executed becomes an UndeterminedError. */
   readonly isWrite: boolean
 }
 
@@ -16,8 +16,8 @@ export interface UserCallsDeps {
 }
 
 /**
- * Runs the calls of users. Each has a scope, a span and a measured duration. A write that failed but may
- * have been executed rejects with UndeterminedError.
+ * Runs API calls, each with a scope, a span and a latency metric. A failed write that may have been executed rejects
+ * with UndeterminedError.
  */
 export class UserCalls {
   readonly #deps: UserCallsDeps

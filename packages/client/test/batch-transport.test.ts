@@ -19,7 +19,7 @@ import { NotSentError } from '../src/command-transport.ts'
 const get = { method: tikvMethods.rawGet, batchName: 'rawGet', timeoutMs: 1000 } as const
 const unbatched = { method: tikvMethods.rawGet, timeoutMs: 1000 }
 
-/** The server's end of a stream, controlled by the test. */
+/** The server side of a stream, controlled by the test. */
 class ScriptedStream implements RpcCallStream<BatchCommandsRequest, BatchCommandsResponse> {
   readonly written: BatchCommandsRequest[] = []
   isOpenForMore = true
@@ -51,7 +51,7 @@ class ScriptedStream implements RpcCallStream<BatchCommandsRequest, BatchCommand
   fail(error: RpcStatusError | undefined): void {
     this.#end(error)
   }
-  /** Answers these requests. The value of each key is the key itself. */
+  /** Responds to these requests, with each key as its own value. */
   answer(ids: readonly number[]): void {
     const requests = new Map(
       this.written.flatMap((message) => message.requestIds.map((id, index) => [id, message.requests[index]!] as const)),
@@ -107,7 +107,7 @@ function failure(promise: Promise<unknown>): Promise<unknown> {
 }
 
 describe('batch transport', () => {
-  it('sends what one turn asks for in one message, and a lone command at once', async () => {
+  it('batches commands from one event loop iteration, and sends a single command immediately', async () => {
     const { send, streams, clock } = start()
     const first = [send('a'), send('b'), send('c')]
     await settled()
@@ -122,7 +122,7 @@ describe('batch transport', () => {
     clock.assertIdle()
   })
 
-  it('cuts at the largest batch and waits at the most unanswered', async () => {
+  it('respects maxBatchSize and maxInFlight', async () => {
     const { send, streams } = start({ maxBatchCount: 3, maxInFlight: 5 })
     const all = Array.from({ length: 9 }, (_, index) => send(String(index)))
     await settled()
@@ -139,7 +139,7 @@ describe('batch transport', () => {
     expect(await Promise.all(all)).toEqual(['0', '1', '2', '3', '4', '5', '6', '7', '8'])
   })
 
-  it('sends calls of their own when too many wait', async () => {
+  it('falls back to unary calls when the queue is full', async () => {
     const { send, streams, direct } = start({ maxInFlight: 1, maxWaiting: 2 })
     const all = ['a', 'b', 'c', 'd', 'e'].map((key) => send(key))
     await settled()
@@ -150,7 +150,7 @@ describe('batch transport', () => {
     expect(await Promise.all(all)).toEqual(['a', 'b', 'c', 'd', 'e'])
   })
 
-  it('holds back while the transport is full', async () => {
+  it('stops sending while the stream buffer is full', async () => {
     const { send, streams } = start()
     const a = send('a')
     await settled()
@@ -166,14 +166,14 @@ describe('batch transport', () => {
     expect(await Promise.all([a, b, c])).toEqual(['a', 'b', 'c'])
   })
 
-  it('calls commands that cannot be batched by themselves', async () => {
+  it('sends unbatchable commands as unary calls', async () => {
     const { transport, streams, direct } = start()
     await transport.send('store:1', unbatched, RawGetRequest.create({ key: Buffer.from('k') }), undefined)
     expect(direct).toEqual(['k'])
     expect(streams).toEqual([])
   })
 
-  it('gives up a command that waits, and one that was sent', async () => {
+  it('aborts a queued command and an in-flight command', async () => {
     const { send, streams, clock } = start({ maxInFlight: 1 })
     const [first, second] = [new AbortController(), new AbortController()]
     const sent = failure(send('a', first.signal))
@@ -185,14 +185,14 @@ describe('batch transport', () => {
     first.abort()
     expect(await sent).toMatchObject({ status: rpcStatus.cancelled })
     await settled()
-    // The answer to the cancelled command is ignored, and its place is free.
+    // The response to the cancelled command is ignored, and its slot is freed.
     streams[0]!.answer([1, 2])
     expect(await other).toBe('c')
     expect(streams[0]!.written.length).toBe(2)
     clock.assertIdle()
   })
 
-  it('ends what is not answered in time, sent or not', async () => {
+  it('times out queued and in-flight commands', async () => {
     const { send, streams, clock } = start({ maxInFlight: 1 })
     const sent = failure(send('a'))
     await clock.advance(400)
@@ -211,7 +211,7 @@ describe('batch transport', () => {
     clock.assertIdle()
   })
 
-  it('ends what waits in the queue for too long as not sent', async () => {
+  it('fails a command that times out in the queue as not sent', async () => {
     const { send, clock } = start({ maxInFlight: 1 })
     const sent = failure(send('a'))
     const waiting = failure(send('b'))
@@ -220,7 +220,7 @@ describe('batch transport', () => {
     expect(await waiting).toMatchObject({ cause: { status: rpcStatus.deadlineExceeded } })
   })
 
-  it('fails what was on a stream that broke, and tries another after a while', async () => {
+  it('fails the commands on a broken stream, and reopens it after a backoff', async () => {
     const { send, streams, direct, clock } = start()
     const broken = failure(send('a'))
     await settled()
@@ -236,7 +236,7 @@ describe('batch transport', () => {
     const again = failure(send('d'))
     await settled()
     expect(streams.length).toBe(2)
-    // The stream failed without an answer, so the next wait is twice as long.
+    // The stream failed without a response, so the next backoff is twice as long.
     streams[1]!.fail(undefined)
     expect(await again).toMatchObject({ status: rpcStatus.unavailable })
     await clock.advance(199)
@@ -255,7 +255,7 @@ describe('batch transport', () => {
     clock.assertIdle()
   })
 
-  it('opens another stream when one broke while it was full', async () => {
+  it('reopens a stream that broke while its buffer was full', async () => {
     const { send, streams, clock } = start()
     const first = send('a')
     await settled()
@@ -273,7 +273,7 @@ describe('batch transport', () => {
     expect(await next).toBe('c')
   })
 
-  it('calls one by one a server that knows no batches, also what was sent as a batch', async () => {
+  it('falls back to unary calls, including for sent commands, if the server lacks BatchCommands', async () => {
     const { send, streams, direct } = start()
     const all = [send('a'), send('b')]
     await settled()
@@ -282,7 +282,7 @@ describe('batch transport', () => {
     expect(direct).toEqual(['a', 'b'])
   })
 
-  it('says of a command that the server does not batch that it is unimplemented', async () => {
+  it('fails a command that the server does not support in a batch with UNIMPLEMENTED', async () => {
     const { transport, streams } = start()
     const command = { ...get, batchName: 'rawPut' } as const
     const call = failure(Promise.resolve(transport.send('store:1', command, RawGetRequest.create(), undefined)))
@@ -291,7 +291,7 @@ describe('batch transport', () => {
     expect(await call).toMatchObject({ status: rpcStatus.unimplemented })
   })
 
-  it('ends everything when it is closed', async () => {
+  it('fails all commands on close', async () => {
     const { send, streams, transport, clock } = start({ maxInFlight: 1 })
     const sent = failure(send('a'))
     const waiting = failure(send('b'))

@@ -17,7 +17,7 @@ function start(budgetMs: number) {
   return { clock, observed, scopes, scope: scopes.open({ budgetMs }) }
 }
 
-it('takes one signal for any number of calls: Node warns of no leak', async () => {
+it('allows any number of calls to share a signal without a listener leak warning', async () => {
   const { signal } = new AbortController()
   const scopes = new CallScopes({ clock: simulatedClock(), random: seededRandom(1), telemetry: noTelemetry() })
   const warnings: Error[] = []
@@ -45,7 +45,7 @@ describe('backoff curves', () => {
     expect(waits).toEqual([2, 4, 8, 16, 32, 64, 128, 256, 500, 500])
   })
 
-  it('with jitter stay between half and all of it, and differ', () => {
+  it('with jitter vary between half and all of the base value', () => {
     for (const [kind, curve] of Object.entries(backoffCurves)) {
       if (curve.jitter === 'none') continue
       const random = seededRandom(7)
@@ -61,11 +61,11 @@ describe('backoff curves', () => {
 })
 
 describe('call scope', () => {
-  it('counts each kind for itself and all of them in one budget', async () => {
+  it('counts backoffs per kind, against one shared budget', async () => {
     const { clock, observed, scope } = start(25)
     const kinds: BackoffKind[] = ['region-miss', 'stale-command', 'region-miss', 'region-miss', 'region-miss']
     for (const kind of kinds) await clock.settle(scope.backoff(kind, new Error(kind)), 100)
-    // The last wait is cut to what is left.
+    // The last backoff is capped at the remaining budget.
     expect(observed).toEqual([
       [0.002, 'region-miss'],
       [0.002, 'stale-command'],
@@ -83,10 +83,10 @@ describe('call scope', () => {
     ])
     expect(error.history.map(({ kind, waitMs }) => [kind, waitMs])[1]).toEqual(['stale-command', 2])
     expect(error.cause).toBe(last)
-    expect(error.message).toBe('gave up after 25 ms of waiting (region-miss 4x, stale-command 1x); met last: last')
+    expect(error.message).toBe('retries exhausted after 25 ms of backoff (region-miss 4x, stale-command 1x); last error: last')
   })
 
-  it('waits as long as a store asks, and a little longer, so that not all clients come back at once', async () => {
+  it('backs off for as long as a store requests, plus jitter', async () => {
     const { clock, observed, scope } = start(20_000)
     for (let count = 0; count < 20; count++) {
       await clock.settle(scope.backoff('server-busy', new Error('busy'), 300), 1000)
@@ -97,7 +97,7 @@ describe('call scope', () => {
     expect(new Set(waits).size).toBeGreaterThan(5)
   })
 
-  it('gives up at once when a store asks for a longer wait than the call has left', async () => {
+  it('fails immediately if a store requests a backoff that exceeds the remaining budget', async () => {
     const { clock, scope } = start(1000)
     await clock.settle(scope.backoff('server-busy', new Error('busy'), 700), 1000)
     const busy = new Error('still busy')
@@ -105,13 +105,13 @@ describe('call scope', () => {
     expect(error).toBeInstanceOf(BackoffExhaustedError)
     expect(error.cause).toBe(busy)
     expect(error.message).toBe(
-      'gave up (server-busy 1x): the store asks for a wait of 700 ms, and all waits together may take 1000 ms; met last: still busy',
+      'retries exhausted (server-busy 1x): the store requested a backoff of 700 ms, which does not fit the budget of 1000 ms; last error: still busy',
     )
     expect(clock.now()).toBeLessThan(1000)
     clock.assertIdle()
   })
 
-  it('forks into parts that wait for themselves but tell of undetermined tries', async () => {
+  it('forks child scopes that back off independently but report undetermined attempts', async () => {
     const { clock, scope } = start(10)
     await clock.settle(scope.backoff('region-miss', new Error('a')), 100)
     const [left, right] = [scope.fork(), scope.fork()]
@@ -125,16 +125,16 @@ describe('call scope', () => {
     left.noteUndetermined()
     expect([left, right, scope].map((one) => one.undeterminedCount)).toEqual([1, 0, 1])
   })
-  it('takes waits for the placement driver from the same budget', async () => {
+  it('counts time spent waiting for PD against the budget', async () => {
     const { clock, scope } = start(20_000)
-    // The placement driver's client retries for 10 s by itself before it gives up.
+    // The PD client retries internally for 10 s before it fails.
     const ask = () => new Promise<never>((_, reject) => clock.after(10_000, () => reject(new Error('nobody there'))))
     const asked = failure(askUntilAnswered(scope, ask, (cause) => new Error('no timestamp', { cause })))
     expect(await clock.settle(asked, 20_000)).toBeInstanceOf(BackoffExhaustedError)
     expect(clock.now()).toBe(20_000)
   })
 
-  it('leaves a wait for the placement driver when the caller gives up', async () => {
+  it('stops waiting for PD when the signal is aborted', async () => {
     const { scopes } = start(0)
     const caller = new AbortController()
     const scope = scopes.open({ budgetMs: 20_000, signal: caller.signal })

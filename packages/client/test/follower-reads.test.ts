@@ -28,7 +28,7 @@ async function start(storeCount: number): Promise<void> {
 /** The store and the flag of each call since the start. */
 const calls = () => cluster.calls.map(({ address, context }) => [address, context.replicaRead])
 
-describe('a read from followers', () => {
+describe('a follower read', () => {
   beforeEach(() => start(3))
 
   it('goes to any of them, and never to the leader', async () => {
@@ -45,7 +45,7 @@ describe('a read from followers', () => {
     'cannot be reached': new RpcStatusError(rpcStatus.unavailable, 'gone'),
   }
   for (const [name, failure] of Object.entries(failures)) {
-    it(`is served by the leader at once when the follower ${name}`, async () => {
+    it(`is served by the leader immediately when the follower ${name}`, async () => {
       cluster.script.push(failure)
       expect(await raw.get('k', { readFrom })).toEqual(value)
       expect(calls()).toEqual([

@@ -29,8 +29,8 @@ async function keysOf(pairs: AsyncIterable<{ key: Uint8Array }>): Promise<string
 
 for (const [name, id, cuts] of [
   ['one region', 5, []],
-  ['regions that cut the cases apart', 5, ['', 'a', 'k', 'k0', 'k00005', 'k1', 'k10', 'k12', 'k4', 'k49', 'l']],
-  ['the last keyspace of all', maxKeyspaceId, ['k10']],
+  ['regions split within the test ranges', 5, ['', 'a', 'k', 'k0', 'k00005', 'k1', 'k10', 'k12', 'k4', 'k49', 'l']],
+  ['the highest keyspace ID', maxKeyspaceId, ['k10']],
 ] as const) {
   describe(`raw client of a keyspace, with ${name}`, () => {
     rawClientCases(
@@ -48,7 +48,7 @@ for (const [name, id, cuts] of [
 }
 
 describe('clients of a keyspace', () => {
-  it('see their own keys only, up to both borders', async () => {
+  it('see only their own keys, up to both boundaries', async () => {
     const keyspaces = [4, 5, 6].map((id) => ({ id, name: `number ${id}` }))
     const { cluster, clients } = start(keyspaces)
     for (const [index, { raw }] of clients.entries()) {
@@ -67,7 +67,7 @@ describe('clients of a keyspace', () => {
     expect(cluster.contents().some(({ key }) => key[3] === 5)).toBe(false)
   })
 
-  it('find their keys when regions split and merge under them', async () => {
+  it('find their keys across region splits and merges', async () => {
     const { cluster, clock, clients } = start()
     const { raw } = clients[0]!
     const boundary = (key: string) => encodeBytes(keyspaceKey('raw', shop.id, utf8.encode(key)))
@@ -82,7 +82,7 @@ describe('clients of a keyspace', () => {
       }
       return seen
     }
-    // The client waits a little before it asks a region again that has changed.
+    // The client backs off before it retries a region that has changed.
     expect(await clock.settle(scan(), 60_000)).toEqual(keys)
     const values = await clock.settle(raw.batchGet(keys), 60_000)
     expect(values.map((value) => value && text.decode(value))).toEqual(keys)
@@ -90,7 +90,7 @@ describe('clients of a keyspace', () => {
     expect(await clock.settle(backwards, 60_000)).toEqual(keys.slice(50, 70).reverse())
   })
 
-  it('name API V2 and the keyspace in every request', async () => {
+  it('specify API V2 and the keyspace in every request', async () => {
     const { cluster, clients } = start()
     await clients[0]!.raw.put('k', 'v')
     const { context, request } = cluster.calls.at(-1)!
@@ -114,7 +114,7 @@ describe('the keys of a keyspace', () => {
   const keys = new KeyspaceKeys('txn', 5)
   const border = (id: number) => encodeBytes(keyspacePrefix('txn', id))
 
-  it('have no limit where a region reaches beyond the keyspace', () => {
+  it('are unbounded where a region extends beyond the keyspace', () => {
     const region = { id: 1, epoch: { confVer: 1, version: 1 }, peers: [] }
     const empty = new Uint8Array(0)
     const inner = encodeBytes(utf8.encode('key of user'))
@@ -131,13 +131,13 @@ describe('the keys of a keyspace', () => {
     }
   })
 
-  it('are never taken from an answer with keys of somebody else', () => {
+  it('are rejected in a response if they belong to another keyspace', () => {
     const pair = KvPair.create({ key: keyspaceKey('txn', 6, utf8.encode('k')) })
     expect(() => stripPair(pair, keys)).toThrow(ProtocolViolationError)
   })
 })
 
-describe('looking a keyspace up', () => {
+describe('findKeyspace', () => {
   const known: KeyspaceInfo[] = [
     { id: 0, name: 'DEFAULT', state: 'enabled' },
     { id: 1, name: 'old', state: 'disabled' },
@@ -146,7 +146,7 @@ describe('looking a keyspace up', () => {
     keyspace: async (name) => known.find((keyspace) => keyspace.name === name),
   }
 
-  it('refuses one that does not exist or is disabled', async () => {
+  it('rejects a missing or disabled keyspace', async () => {
     expect(await findKeyspace(placementDriver, 'DEFAULT')).toEqual(known[0])
     await expect(findKeyspace(placementDriver, 'shop')).rejects.toMatchObject({ code: 'CLIENT_KEYSPACE_NOT_FOUND' })
     await expect(findKeyspace(placementDriver, 'old')).rejects.toMatchObject({

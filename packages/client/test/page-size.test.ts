@@ -3,15 +3,15 @@ import { ServerError, UndeterminedError } from '../src/errors.ts'
 import { PageSize, smallerRequests } from '../src/page-size.ts'
 
 const pairOf = (valueBytes: number) => ({ key: Uint8Array.of(1), value: new Uint8Array(valueBytes) })
-const refusal = new ServerError('raw_scan', 'the answer is too large')
+const refusal = new ServerError('raw_scan', 'the response is too large')
 
-it('a page has as many pairs as the caller wants, while they are small', () => {
+it('a page has the requested number of pairs while they are small', () => {
   const size = new PageSize(512)
   size.came([pairOf(10), pairOf(20)])
   expect(size.count).toBe(512)
 })
 
-it('a page has fewer pairs when those before were large, and more again when they are small', () => {
+it('a page shrinks after large pairs, and grows again after small ones', () => {
   const size = new PageSize(512)
   size.came([pairOf(4 * 1024 * 1024)])
   expect(size.count).toBe(3)
@@ -21,7 +21,7 @@ it('a page has fewer pairs when those before were large, and more again when the
   expect(size.count).toBe(512)
 })
 
-it('a refused page is asked for again with an eighth of the pairs, until there is one', () => {
+it('a rejected page is retried with an eighth of the pairs, down to one', () => {
   const size = new PageSize(512)
   const asked: number[] = []
   do asked.push(size.count)
@@ -29,7 +29,7 @@ it('a refused page is asked for again with an eighth of the pairs, until there i
   expect(asked).toEqual([512, 64, 8, 1])
 })
 
-it('only a refusal in words is tried with less', () => {
+it('only textual server errors trigger a retry with a smaller page', () => {
   const error = new UndeterminedError('raw_scan', new Error())
   expect(new PageSize(512).shrinksFor(error, 512)).toBe(false)
   expect(smallerRequests(error, [1, 2])).toBeUndefined()

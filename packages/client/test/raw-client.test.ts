@@ -27,7 +27,7 @@ function keyOf(random: SeededRandom): string {
 
 for (const [name, boundaries] of [
   ['one region', []],
-  ['regions that cut the cases apart', ['a', 'k', 'k0', 'k00005', 'k1', 'k10', 'k12', 'k4', 'k49', 'l']],
+  ['regions split within the test ranges', ['a', 'k', 'k0', 'k00005', 'k1', 'k10', 'k12', 'k4', 'k49', 'l']],
 ] as const) {
   describe(`raw client on a scripted cluster with ${name}`, () => {
     rawClientCases(
@@ -159,15 +159,15 @@ describe('raw client on regions that split, merge and move', () => {
   })
 })
 
-describe('a raw write whose answer is lost', () => {
-  it('is done once more, and told as done', async () => {
+describe('a raw write whose response is lost', () => {
+  it('is retried and succeeds', async () => {
     const { cluster, clock, client } = start(1)
     cluster.script.push('executed-but-no-answer')
     await clock.settle(client.raw.put('k', 'v'), 10_000)
     expect(cluster.contents().length).toBe(1)
   })
 
-  it('is undetermined when no try is answered', async () => {
+  it('is undetermined if no attempt gets a response', async () => {
     const { cluster, clock, client } = start(1)
     for (let count = 0; count < 1000; count++) cluster.script.push('executed-but-no-answer')
     const calls = [client.raw.put('k', 'v'), client.raw.batchPut([{ key: 'l', value: 'v' }])]
@@ -181,7 +181,7 @@ describe('a raw write whose answer is lost', () => {
     }
   })
 
-  it('is undetermined for a compare-and-swap that then finds something else', async () => {
+  it('is undetermined for a compare-and-swap whose retry finds a different value', async () => {
     const { cluster, clock, client } = start(1)
     cluster.script.push('executed-but-no-answer')
     const call = client.raw.compareAndSwap('k', { previous: undefined, value: 'v' })
@@ -192,7 +192,7 @@ describe('a raw write whose answer is lost', () => {
     expect(error).toBeInstanceOf(UndeterminedError)
   })
 
-  it('is done for a compare-and-swap whose first try never arrived', async () => {
+  it('succeeds for a compare-and-swap whose first attempt never arrived', async () => {
     const { cluster, clock, client } = start(1)
     cluster.script.push(new RpcStatusError(rpcStatus.unavailable, 'broken'))
     const call = client.raw.compareAndSwap('k', { previous: undefined, value: 'v' })
@@ -200,7 +200,7 @@ describe('a raw write whose answer is lost', () => {
   })
 })
 
-it('asks a busy store once for each region, and not again before the time that the store has named', async () => {
+it('sends one request per region to a busy store, and honors its requested backoff', async () => {
   const { cluster, clock, client } = start(1)
   const names = ['a', 'b', 'c', 'd']
   for (const name of names.slice(1)) cluster.split(utf8.encode(name))
@@ -217,8 +217,8 @@ it('asks a busy store once for each region, and not again before the time that t
   expect(clock.now() - began).toBeGreaterThanOrEqual(500)
 })
 
-describe('raw calls as telemetry sees them', () => {
-  it('are spans with a duration, and the failure they ended with', async () => {
+describe('telemetry of raw calls', () => {
+  it('records a span with the duration and any error', async () => {
     const cluster = new ScriptedCluster(1)
     const { rpc, placementDriver } = cluster
     const clock = simulatedClock()

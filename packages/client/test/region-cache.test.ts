@@ -34,7 +34,7 @@ function start(cluster: ScriptedCluster, options: Partial<RegionCacheOptions> = 
   return { cache, clock, makeRoute, open }
 }
 
-/** The rules of the cache over a plain list, without order or index. */
+/** A reference implementation of the cache over an unsorted list. */
 class NaiveCache {
   regions: Region[] = []
 
@@ -87,7 +87,7 @@ function shape(region: Region | undefined): unknown {
 }
 
 describe('region cache', () => {
-  it('keeps what a list with the same rules keeps', async () => {
+  it('matches the reference implementation', async () => {
     await forSeeds(200, (_seed, random) => {
       const { cache, makeRoute } = start(new ScriptedCluster(1))
       const twin = new NaiveCache()
@@ -108,7 +108,8 @@ describe('region cache', () => {
           expect(shape(cache.peek(key))).toEqual(shape(twin.find(key)))
         }
       }
-      // After the cache is told the current state, it returns that state, whatever it heard before and in whatever order.
+      // Once the current state is inserted, the cache returns it, regardless of what was inserted before and in which
+      // order.
       const last = known[known.length - 1]!
       const now = known.slice(known.findLastIndex((region) => region.startKey.length === 0))
       expect(last.endKey.length).toBe(0)
@@ -118,7 +119,7 @@ describe('region cache', () => {
     })
   })
 
-  it('drops nothing that is as new as what it is told, and its leader least of all', () => {
+  it('keeps a cached region and its leader when the same epoch is inserted', () => {
     const cluster = new ScriptedCluster(3)
     const { cache, makeRoute } = start(cluster)
     const { region, leader } = cluster.regions[0]!
@@ -129,7 +130,7 @@ describe('region cache', () => {
     expect(route.target.storeId).toBe(3)
   })
 
-  it('asks once for callers that come together', async () => {
+  it('sends one PD request for concurrent callers', async () => {
     const cluster = new ScriptedCluster(1)
     const { cache, open } = start(cluster)
     const keys = Array.from({ length: 100 }, (_, index) => utf8(`k${index}`))
@@ -138,7 +139,7 @@ describe('region cache', () => {
     expect(cluster.placementDriverCalls).toEqual(['regionByKey'])
   })
 
-  it('asks once for each region, whatever comes together', async () => {
+  it('sends one PD request per region for concurrent lookups', async () => {
     await forSeeds(20, async (_seed, random) => {
       const cluster = new ScriptedCluster(1)
       for (let count = 0; count < 10; count++) cluster.split(randomKey(random))
@@ -150,7 +151,7 @@ describe('region cache', () => {
     })
   })
 
-  it('shares a failure, and then an answer', async () => {
+  it('shares a failure and then a response among callers', async () => {
     const cluster = new ScriptedCluster(1)
     const { cache, clock, open } = start(cluster)
     cluster.placementDriverScript.push(new Error('election'))
@@ -160,7 +161,7 @@ describe('region cache', () => {
     expect(cluster.placementDriverCalls).toEqual(['regionByKey', 'regionByKey'])
   })
 
-  it('serves a caller with an answer that is older than what it knows of a neighbour', async () => {
+  it('returns a region to its caller even if it is older than a cached neighbor', async () => {
     const cluster = new ScriptedCluster(1)
     const before = cluster.regions
     cluster.split(utf8('m'))
@@ -173,7 +174,7 @@ describe('region cache', () => {
     expect(cache.peek(utf8('z'))).toBe(undefined)
   })
 
-  it('lets its caller go while the placement driver says nothing', async () => {
+  it('lets the caller abort while PD does not respond', async () => {
     const cluster = new ScriptedCluster(1)
     const silent = { ...cluster.placementDriver, regionByKey: () => new Promise<undefined>(() => {}) }
     const { cache, open } = start(cluster, {}, silent)
@@ -184,7 +185,7 @@ describe('region cache', () => {
     await expect(load).rejects.toBeInstanceOf(CallAbortedError)
   })
 
-  it('forgets a region that nobody asked for, but none that is asked for', async () => {
+  it('expires idle regions, but not those in use', async () => {
     const cluster = new ScriptedCluster(1)
     cluster.split(utf8('m'))
     const { cache, clock, makeRoute } = start(cluster, { maxIdleMs: 1000, idleJitterMs: 100 })
@@ -197,7 +198,7 @@ describe('region cache', () => {
     expect(cache.count).toBe(1)
   })
 
-  it('keeps no more regions than it may', () => {
+  it('evicts regions beyond maxRegions', () => {
     const cluster = new ScriptedCluster(1)
     for (const at of ['b', 'c', 'd', 'e']) cluster.split(utf8(at))
     const { cache, makeRoute } = start(cluster, { maxRegionCount: 3 })

@@ -52,7 +52,7 @@ function failure(promise: Promise<unknown>): Promise<unknown> {
 }
 
 describe('a request to a region', () => {
-  it('answers at once when the region is known and the store does', async () => {
+  it('returns synchronously if the region is cached and the store responds synchronously', async () => {
     const { cluster, requests, open } = start()
     await requests.callKey(open(), put, key, RawPutRequest.create({ key, value: Buffer.from('v') }))
     const answer = requests.callKey(open(), get, key, RawGetRequest.create({ key }))
@@ -70,9 +70,9 @@ describe('a request to a region', () => {
 
   interface Case {
     readonly error: Scripted
-    /** Simulated time until the answer. Absent: it is random. */
+    /** Simulated time until the response. Omitted if it is random. */
     readonly waitMs?: number
-    /** Requests to the placement driver after the error. */
+    /** PD requests after the error. */
     readonly asked?: readonly string[]
   }
 
@@ -87,7 +87,7 @@ describe('a request to a region', () => {
       waitMs: 2,
       asked: ['regionByKey'],
     },
-    'not_leader with a stranger': {
+    'not_leader with an unknown peer': {
       error: { notLeader: { regionId: 1, leader: { ...peer(9), id: 99 } } },
       waitMs: 2,
       asked: ['regionByKey'],
@@ -146,24 +146,24 @@ describe('a request to a region', () => {
       asked: ['regionByKey'],
     },
     undetermined_result: { error: { undeterminedResult: { message: '' } } },
-    'the text of a deadline': { error: { message: 'Deadline is exceeded' } },
-    'the text of a store that closes': { error: { message: 'TiKV is Closing' }, asked: ['regionByKey'] },
-    'the text of a peer mismatch': {
+    'a deadline error message': { error: { message: 'Deadline is exceeded' } },
+    'a store-closing error message': { error: { message: 'TiKV is Closing' }, asked: ['regionByKey'] },
+    'a peer mismatch error message': {
       error: { message: 'mismatch peer id 11 != 12' },
       waitMs: 2,
       asked: ['regionByKey'],
     },
-    'a kind of the future': { error: { message: 'new in TiKV 12' }, waitMs: 2, asked: ['regionByKey'] },
+    'an unknown error type': { error: { message: 'new in TiKV 12' }, waitMs: 2, asked: ['regionByKey'] },
     'a broken connection': {
       error: new RpcStatusError(rpcStatus.unavailable, 'gone'),
       asked: ['regionByKey', 'store'],
     },
-    'an unanswered call': { error: new RpcStatusError(rpcStatus.deadlineExceeded, 'late'), asked: ['regionByKey'] },
+    'a call without a response': { error: new RpcStatusError(rpcStatus.deadlineExceeded, 'late'), asked: ['regionByKey'] },
     'a server that failed': { error: new RpcStatusError(rpcStatus.internal, 'oops'), asked: ['regionByKey'] },
   }
 
   for (const [name, { error, waitMs, asked = [] }] of Object.entries(recovers)) {
-    it(`gets over ${name}`, async () => {
+    it(`recovers from ${name}`, async () => {
       const { cluster, clock, requests, open } = start()
       await requests.callKey(open(), get, key, RawGetRequest.create({ key }))
       cluster.calls.length = 0
@@ -179,7 +179,7 @@ describe('a request to a region', () => {
       clock.assertIdle()
     })
 
-    it(`gives up on ${name} when its waits are used up`, async () => {
+    it(`fails on ${name} once the backoff budget is exhausted`, async () => {
       const { cluster, clock, requests, open } = start()
       await requests.callKey(open(), get, key, RawGetRequest.create({ key }))
       for (let index = 0; index < 1000; index++) cluster.script.push(error)
@@ -200,7 +200,7 @@ describe('a request to a region', () => {
     'an invalid timestamp': [{ message: 'invalid max_ts update: 5' }, InvalidTimestampError],
   }
   for (const [name, [error, kind]] of Object.entries(refused)) {
-    it(`is refused with ${name}`, async () => {
+    it(`is rejected with ${name}`, async () => {
       const { cluster, requests, open } = start()
       cluster.script.push(error)
       const failed = await failure(Promise.resolve(requests.callKey(open(), get, key, RawGetRequest.create({ key }))))
@@ -210,7 +210,7 @@ describe('a request to a region', () => {
     })
   }
 
-  it('is refused with a status that no retry cures', async () => {
+  it('is rejected with a non-retryable status', async () => {
     const { cluster, requests, open } = start()
     cluster.script.push(new RpcStatusError(rpcStatus.unimplemented, 'what?'))
     const failed = await failure(Promise.resolve(requests.callKey(open(), get, key, RawGetRequest.create({ key }))))
@@ -222,7 +222,7 @@ describe('a request to a region', () => {
     serverIsBusy: errorpb.ServerIsBusy.create({ reason: 'scheduler is busy', backoffMs }),
   })
 
-  it('stays away from a busy store for as long as the store asks', async () => {
+  it('backs off from a busy store for as long as it requests', async () => {
     const { cluster, requests, clock, open } = start()
     cluster.script.push(busyFor(400), busyFor(80))
     const answer = Promise.resolve(requests.callKey(open(), put, key, RawPutRequest.create({ key })))
@@ -233,7 +233,7 @@ describe('a request to a region', () => {
     expect(clock.now()).toBeGreaterThanOrEqual(480)
   })
 
-  it('fails at once when a busy store asks for a longer wait than the call may take', async () => {
+  it('fails immediately if a busy store requests a backoff beyond the budget', async () => {
     const { cluster, requests, clock, open } = start()
     cluster.script.push(busyFor(20_001))
     const error = await failure(Promise.resolve(requests.callKey(open(), put, key, RawPutRequest.create({ key }))))
@@ -242,7 +242,7 @@ describe('a request to a region', () => {
     expect([clock.now(), cluster.calls.length]).toEqual([0, 1])
   })
 
-  it('follows a leader that moved without asking the placement driver', async () => {
+  it('follows a leader change without querying PD', async () => {
     const { cluster, requests, clock, open } = start(3)
     await requests.callKey(open(), get, key, RawGetRequest.create({ key }))
     cluster.transferLeader(key, 3)
@@ -253,7 +253,7 @@ describe('a request to a region', () => {
     expect(clock.now()).toBe(0)
   })
 
-  it('waits when two peers point at each other', async () => {
+  it('backs off when two peers point at each other', async () => {
     const { cluster, requests, clock, open } = start(2)
     for (let index = 0; index < 1000; index++) {
       cluster.script.push({ notLeader: { regionId: 1, leader: peer((index % 2) + 1) } })
@@ -273,7 +273,7 @@ describe('a request to a region', () => {
     expect(await clock.settle(answer, 200)).toMatchObject({ notFound: true })
   })
 
-  it('leaves a dead leader once, however many calls find it dead', async () => {
+  it('switches away from a dead leader once, however many calls fail on it', async () => {
     const { cluster, requests, clock, open } = start(5)
     await requests.callKey(open(), get, key, RawGetRequest.create({ key }))
     cluster.placementDriverView = cluster.regions
@@ -289,7 +289,7 @@ describe('a request to a region', () => {
     ])
   })
 
-  it('finds a store under its new address', async () => {
+  it('finds a store at its new address', async () => {
     const { cluster, requests, clock, open } = start(1)
     await requests.callKey(open(), get, key, RawGetRequest.create({ key }))
     cluster.moveStore(1, 'elsewhere:20160')
@@ -297,7 +297,7 @@ describe('a request to a region', () => {
     expect(await clock.settle(answer, 200)).toMatchObject({ notFound: true })
   })
 
-  it('takes the regions of a split from the store, not from the placement driver', async () => {
+  it('learns the regions of a split from the store, not from PD', async () => {
     const { cluster, requests, clock, open } = start(1)
     await requests.callKey(open(), get, key, RawGetRequest.create({ key }))
     cluster.placementDriverView = cluster.regions
@@ -308,7 +308,7 @@ describe('a request to a region', () => {
     expect(cluster.placementDriverCalls).toEqual([])
   })
 
-  it('waits for a placement driver that cannot be reached', async () => {
+  it('waits for an unreachable PD', async () => {
     const { cluster, requests, clock, open } = start(1)
     cluster.placementDriverScript.push(new Error('no'), new Error('no'))
     const answer = Promise.resolve(requests.callKey(open(), get, key, RawGetRequest.create({ key })))
@@ -316,7 +316,7 @@ describe('a request to a region', () => {
     expect(cluster.placementDriverCalls).toEqual(['regionByKey', 'regionByKey', 'regionByKey', 'store'])
   })
 
-  it('says of a lost write that it may have happened', async () => {
+  it('marks a write without a response as undetermined', async () => {
     const { cluster, requests, clock, open } = start(1)
     const value = Buffer.from('v')
     cluster.script.push('executed-but-no-answer')
@@ -330,7 +330,7 @@ describe('a request to a region', () => {
     expect(scope.undeterminedCount).toBe(1)
   })
 
-  it('says of a write that never left that it did not happen', async () => {
+  it('does not mark an unsent write as undetermined', async () => {
     const { cluster, requests, clock, open } = start(1)
     for (let index = 0; index < 100; index++)
       cluster.script.push({ serverIsBusy: { reason: '' } as errorpb.ServerIsBusy })
@@ -338,7 +338,7 @@ describe('a request to a region', () => {
     expect(((await clock.settle(failed, 30_000)) as ClientError).isUndetermined).toBe(false)
   })
 
-  it('ends when its caller gives up: before, while it waits, and while it is served', async () => {
+  it('aborts before sending, during a backoff, and in flight', async () => {
     const { cluster, requests, clock, open } = start(1)
     await requests.callKey(open(), get, key, RawGetRequest.create({ key }))
     cluster.calls.length = 0
@@ -368,7 +368,7 @@ describe('a request to a region', () => {
     expect(await served).toMatchObject({ code: 'CLIENT_CALL_ABORTED', cause: reason, isUndetermined: true })
   })
 
-  it('tells the caller of a region request that the region has moved', async () => {
+  it('reports to the caller of callRegion that the region has moved', async () => {
     const { cluster, requests, clock, open } = start(1)
     const region = await requests.locate(open(), key)
     cluster.split(Buffer.from('c'))
@@ -391,7 +391,7 @@ describe('a request to a region', () => {
     expect(Array.isArray(requests.groupByRegion(open(), keys))).toBe(true)
   })
 
-  it('loads many regions at once for a caller that goes on to the next ones', async () => {
+  it('prefetches regions for a caller that iterates over a range', async () => {
     const { cluster, requests, open } = start(1)
     for (const at of ['c', 'f', 'k', 'p']) cluster.split(Buffer.from(at))
     const walk = async (from: string, end: string) => {

@@ -3,15 +3,15 @@ import { compareBytes } from '../src/byte-order.ts'
 import type { ColumnFamily } from '../src/column-family.ts'
 import type { TestApi } from './test-api.ts'
 
-/** What the implementation is meant to accept. The suite checks that it accepts this and refuses everything else. */
+/** What the implementation should accept. The suite checks that it accepts exactly this and rejects everything else. */
 export interface ApiVersionSupports {
   readonly name: ApiVersionName
   readonly hasTtl: boolean
-  /** True when each write of a raw key makes a new version. */
+  /** True if each write of a raw key creates a new version. */
   readonly hasVersions: boolean
   /** The values of kvrpcpb.APIVersion that are accepted for each kind of command. The suite tries 0 to 5. */
   readonly takes: { readonly [kind in CommandKind]: readonly number[] }
-  /** The names that a raw request may give as its column family, and the family that each means. */
+  /** Column family names that a raw request may specify, mapped to the column families they resolve to. */
   readonly rawColumnFamilies: Readonly<Record<string, ColumnFamily>>
 }
 
@@ -19,8 +19,8 @@ export interface ApiVersionComplianceOptions {
   create(): ApiVersion
   readonly supports: ApiVersionSupports
   /**
-   * Makes a key that a client may send with such a command, marked with this request version: `suffix`, behind a prefix if such keys have
-   * one.
+   * Builds a valid key for this command kind and request version: `suffix`, preceded by a prefix if the version
+   * requires one.
    */
   key(kind: CommandKind, suffix: Uint8Array, requestVersion: number): Uint8Array
 }
@@ -42,8 +42,8 @@ const values = [Uint8Array.of(), Uint8Array.of(0), Uint8Array.of(2), new Uint8Ar
 const nowUnixSeconds = 1_700_000_000
 
 /**
- * Tests what every {@link ApiVersion} must do: refuse wrong versions and column families, keep the order of keys, decode what it encoded,
- * and let values expire at the exact second.
+ * Compliance suite for {@link ApiVersion}: version and column family validation, key ordering, encoding round trips and
+ * exact TTL expiry.
  */
 export function apiVersionCompliance(t: TestApi, options: ApiVersionComplianceOptions): void {
   const { describe, it, expect } = t
@@ -63,14 +63,14 @@ export function apiVersionCompliance(t: TestApi, options: ApiVersionComplianceOp
   }
 
   describe('API version compliance', () => {
-    it('says what it is', () => {
+    it('reports its name and capabilities', () => {
       const version = options.create()
       expect(version.name).toBe(supports.name)
       expect(version.hasTtl).toBe(supports.hasTtl)
       expect(version.rawVersions !== undefined).toBe(supports.hasVersions)
     })
 
-    it('takes the request versions it names and refuses all others, for keys and for ranges', () => {
+    it('accepts the declared request versions and rejects all others, for keys and ranges', () => {
       const version = options.create()
       for (const kind of kinds) {
         for (let requestVersion = 0; requestVersion <= 5; requestVersion++) {
@@ -91,7 +91,7 @@ export function apiVersionCompliance(t: TestApi, options: ApiVersionComplianceOp
       }
     })
 
-    it('refuses another version with evidence', () => {
+    it('reports the command and storage version when it rejects a request version', () => {
       const version = options.create()
       for (let requestVersion = 0; requestVersion <= 5; requestVersion++) {
         if (supports.takes.raw.includes(requestVersion)) continue
@@ -106,13 +106,13 @@ export function apiVersionCompliance(t: TestApi, options: ApiVersionComplianceOp
       }
     })
 
-    it('takes a check of no keys', () => {
+    it('accepts an empty key list', () => {
       const version = options.create()
       for (const requestVersion of supports.takes.raw) version.checkKeys(requestVersion, 'raw', 'raw_batch_get', [])
       expect(supports.takes.raw.length > 0 || supports.takes.txn.length > 0).toBe(true)
     })
 
-    it('knows the column families it names and no other', () => {
+    it('accepts only the declared column families', () => {
       const version = options.create()
       for (const [name, family] of Object.entries(supports.rawColumnFamilies)) {
         expect([name, version.rawColumnFamily(name)]).toEqual([name, family])
@@ -124,7 +124,7 @@ export function apiVersionCompliance(t: TestApi, options: ApiVersionComplianceOp
       }
     })
 
-    it('gives back the key that was stored', () => {
+    it('round-trips keys', () => {
       const version = options.create()
       for (const suffix of suffixes) {
         const key = rawKey(suffix)
@@ -132,7 +132,7 @@ export function apiVersionCompliance(t: TestApi, options: ApiVersionComplianceOp
       }
     })
 
-    it('keeps the order of keys', () => {
+    it('preserves key order', () => {
       const version = options.create()
       for (const left of suffixes) {
         for (const right of suffixes) {
@@ -143,7 +143,7 @@ export function apiVersionCompliance(t: TestApi, options: ApiVersionComplianceOp
       }
     })
 
-    it('gives back the value that was stored without a time of death', () => {
+    it('round-trips values without an expiry time', () => {
       const version = options.create()
       for (const value of values) {
         const read = version.decodeRawValue(version.encodeRawValue(value, 0), nowUnixSeconds)
@@ -151,7 +151,7 @@ export function apiVersionCompliance(t: TestApi, options: ApiVersionComplianceOp
       }
     })
 
-    it(supports.hasTtl ? 'lets a value die in the second it names' : 'refuses a time of death', () => {
+    it(supports.hasTtl ? 'expires a value at the exact second' : 'rejects an expiry time', () => {
       const version = options.create()
       for (const value of values) {
         const expiresAtUnixSeconds = nowUnixSeconds
@@ -167,7 +167,7 @@ export function apiVersionCompliance(t: TestApi, options: ApiVersionComplianceOp
     })
 
     if (supports.hasVersions) {
-      it('sorts the versions of a key from new to old, before those of the next key', () => {
+      it('sorts the versions of a key newest first, before those of the next key', () => {
         const version = options.create()
         const timestamps = [2n ** 64n - 2n, 1n << 40n, 256n, 255n, 2n, 1n]
         const keys = [...suffixes].sort(compareBytes).map((suffix) => version.encodeRawKey(rawKey(suffix)))
@@ -177,13 +177,13 @@ export function apiVersionCompliance(t: TestApi, options: ApiVersionComplianceOp
         expect(stored.map((bytes) => version.rawVersions!.splitVersionKey(bytes))).toEqual(versions)
       })
 
-      it('reads a tombstone as no value', () => {
+      it('decodes a tombstone as a missing value', () => {
         const version = options.create()
         expect(version.decodeRawValue(version.rawVersions!.tombstone, nowUnixSeconds)).toBe(undefined)
       })
     }
 
-    it('leaves its arguments as they were', () => {
+    it('does not modify its arguments', () => {
       const version = options.create()
       for (const value of values) {
         const key = rawKey(value)

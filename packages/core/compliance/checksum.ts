@@ -1,21 +1,21 @@
 import type { Checksum } from '../src/checksum.ts'
 import type { TestApi } from './test-api.ts'
 
-/** Tells the suite how to create what it tests. */
+/** Options for {@link checksumCompliance}. */
 export interface ChecksumComplianceOptions {
   /** Called once for each test; the suite does not dispose of the result. */
   create(): Checksum | Promise<Checksum>
 }
 
 /**
- * Tests every {@link Checksum} against published values and a bit-by-bit computation, with lengths and alignments that an implementation
- * may treat differently, and with data that comes in pieces.
+ * Compliance suite for {@link Checksum}. Compares results with published check values and a bitwise reference
+ * implementation, across lengths, alignments and chunked input.
  */
 export function checksumCompliance(t: TestApi, options: ChecksumComplianceOptions): void {
   const { describe, it, expect } = t
 
   describe('checksum compliance', () => {
-    it('gives the check values of the CRC catalogue', async () => {
+    it('matches the check values of the CRC catalogue', async () => {
       const checksum = await options.create()
       const digits = Uint8Array.of(0x31, 0x32, 0x33, 0x34, 0x35, 0x36, 0x37, 0x38, 0x39)
       expect(checksum.crc32(digits)).toBe(0xcbf43926)
@@ -23,7 +23,7 @@ export function checksumCompliance(t: TestApi, options: ChecksumComplianceOption
       expect(checksum.crc64(digits)).toBe(0x995dc9bbdf1939fan)
     })
 
-    it('gives zero for no bytes, and the seed back when continuing with none', async () => {
+    it('returns zero for empty input, or the seed if one is given', async () => {
       const checksum = await options.create()
       const none = new Uint8Array(0)
       expect(checksum.crc32(none)).toBe(0)
@@ -34,7 +34,7 @@ export function checksumCompliance(t: TestApi, options: ChecksumComplianceOption
       expect(checksum.crc64(none, 0xfedcba9876543210n)).toBe(0xfedcba9876543210n)
     })
 
-    it('gives unsigned results', async () => {
+    it('returns unsigned results', async () => {
       const checksum = await options.create()
       for (let length = 1; length <= 64; length++) {
         const data = pattern(length)
@@ -59,7 +59,7 @@ export function checksumCompliance(t: TestApi, options: ChecksumComplianceOption
       }
     })
 
-    it('reads a view wherever it starts in its buffer, and nothing around it', async () => {
+    it('reads exactly the given view, at any offset in its buffer', async () => {
       const checksum = await options.create()
       const data = pattern(300)
       const expected = [checksum.crc32(data), checksum.crc32c(data), checksum.crc64(data)]
@@ -71,7 +71,7 @@ export function checksumCompliance(t: TestApi, options: ChecksumComplianceOption
       }
     })
 
-    it('continues from an earlier result at any cut', async () => {
+    it('continues from an earlier result at any split point', async () => {
       const checksum = await options.create()
       const data = pattern(700)
       const whole = [checksum.crc32(data), checksum.crc32c(data), checksum.crc64(data)]
@@ -86,7 +86,7 @@ export function checksumCompliance(t: TestApi, options: ChecksumComplianceOption
       }
     })
 
-    it('gives the same for a large input whole and in pieces', async () => {
+    it('returns the same result for a large input in one piece and in chunks', async () => {
       const checksum = await options.create()
       const data = pattern(300_001)
       let crc32 = 0
@@ -101,7 +101,7 @@ export function checksumCompliance(t: TestApi, options: ChecksumComplianceOption
       expect([checksum.crc32(data), checksum.crc32c(data), checksum.crc64(data)]).toEqual([crc32, crc32c, crc64])
     })
 
-    it('leaves its input as it was', async () => {
+    it('does not modify its input', async () => {
       const checksum = await options.create()
       const data = pattern(5_000)
       checksum.crc32(data)
@@ -110,7 +110,7 @@ export function checksumCompliance(t: TestApi, options: ChecksumComplianceOption
       expect(data).toEqual(pattern(5_000))
     })
 
-    it('notices every single flipped bit of a short record', async () => {
+    it('detects every single-bit flip in a short record', async () => {
       const checksum = await options.create()
       const data = pattern(48)
       const sound = [checksum.crc32(data), checksum.crc32c(data), checksum.crc64(data)]
@@ -125,7 +125,7 @@ export function checksumCompliance(t: TestApi, options: ChecksumComplianceOption
   })
 }
 
-/** Bytes that do not repeat, so that a mistake in one table or lane of an implementation shows. */
+/** Generates non-repeating bytes, so that a bug in a single table or lane of an implementation is detected. */
 function pattern(length: number): Uint8Array {
   const data = new Uint8Array(length)
   let state = 0x9e3779b9
@@ -140,7 +140,7 @@ function inRange(value: number, end: number): boolean {
   return Number.isInteger(value) && value >= 0 && value < end
 }
 
-/** Computes a reflected CRC bit by bit, as its definition has it: slow, but easy to check. */
+/** Computes a reflected CRC bit by bit, straight from its definition: slow, but easy to verify. */
 function bitwise(data: Uint8Array, polynomial: bigint, width: number): bigint {
   const ones = (1n << BigInt(width)) - 1n
   let register = ones

@@ -1,10 +1,12 @@
 import { type Clock, sleep } from '../src/clock.ts'
 import type { TestApi } from './test-api.ts'
 
-/** What a test works on. */
+/** The clock under test, and a way to advance it. */
 export interface ClockFixture {
   readonly clock: Clock
-  /** Lets at least `ms` pass on `clock`, and resolves when the timers that are due by then have fired. A real clock has to wait. */
+  /**
+   * Advances `clock` by at least `ms`, and resolves once all timers due by then have fired. A real clock has to wait.
+   */
   pass(ms: number): Promise<void>
 }
 
@@ -13,12 +15,18 @@ export interface ClockComplianceOptions {
   create(): ClockFixture | Promise<ClockFixture>
 }
 
-/** Lets time pass until `isTrue`. On a busy machine a timer may fire much too late; if it never does, the test ends by its time limit. */
+/**
+ * Advances time until `isTrue` holds. On a busy machine a timer may fire very late; if it never fires, the test times
+ * out.
+ */
 async function passUntil({ pass }: ClockFixture, isTrue: () => boolean): Promise<void> {
   while (!isTrue()) await pass(1)
 }
 
-/** Tests what every {@link Clock} must do. Timers may fire late, but not early, not never, and not after one that is due much later. */
+/**
+ * Compliance suite for {@link Clock}. A timer may fire late, but it must fire, never early, and never after one that is
+ * due much later.
+ */
 export function clockCompliance(t: TestApi, options: ClockComplianceOptions): void {
   const { describe, it, expect } = t
 
@@ -34,14 +42,14 @@ export function clockCompliance(t: TestApi, options: ClockComplianceOptions): vo
       }
     })
 
-    it('shows the time that passes', async () => {
+    it('reflects elapsed time', async () => {
       const { clock, pass } = await options.create()
       const start = clock.now()
       await pass(5)
       expect(clock.now() - start >= 5).toBe(true)
     })
 
-    it('tells wall time in whole milliseconds', async () => {
+    it('returns wall-clock time in integer milliseconds', async () => {
       const { clock, pass } = await options.create()
       for (let step = 0; step < 3; step++) {
         expect(Number.isSafeInteger(clock.unixMs())).toBe(true)
@@ -49,7 +57,7 @@ export function clockCompliance(t: TestApi, options: ClockComplianceOptions): vo
       }
     })
 
-    it('fires once, never within the call, and not before its time', async () => {
+    it('fires a timer once, never synchronously and never early', async () => {
       const fixture = await options.create()
       const { clock, pass } = fixture
       for (const delayMs of [0, 0.5, 1, 3, 7]) {
@@ -64,7 +72,7 @@ export function clockCompliance(t: TestApi, options: ClockComplianceOptions): vo
       }
     })
 
-    it('fires all that are due, the sooner before the later', async () => {
+    it('fires all due timers in deadline order', async () => {
       const fixture = await options.create()
       const { clock } = fixture
       const fired: string[] = []
@@ -75,7 +83,7 @@ export function clockCompliance(t: TestApi, options: ClockComplianceOptions): vo
       expect(fired.slice(3)).toEqual(['late'])
     })
 
-    it('does not fire what was cancelled', async () => {
+    it('does not fire a cancelled timer', async () => {
       const fixture = await options.create()
       const { clock, pass } = fixture
       const fired: string[] = []
@@ -88,7 +96,7 @@ export function clockCompliance(t: TestApi, options: ClockComplianceOptions): vo
       expect(fired).toEqual(['kept'])
     })
 
-    it('does nothing when a timer is cancelled that has fired', async () => {
+    it('ignores cancellation of a timer that has already fired', async () => {
       const fixture = await options.create()
       const { clock } = fixture
       const fired: string[] = []
@@ -100,7 +108,7 @@ export function clockCompliance(t: TestApi, options: ClockComplianceOptions): vo
       expect(fired).toEqual(['first', 'second'])
     })
 
-    it('lets a timer arm and cancel others while it fires', async () => {
+    it('allows a timer callback to start and cancel other timers', async () => {
       const fixture = await options.create()
       const { clock, pass } = fixture
       const fired: string[] = []
@@ -116,7 +124,7 @@ export function clockCompliance(t: TestApi, options: ClockComplianceOptions): vo
       expect(fired).toEqual(['outer', 'inner'])
     })
 
-    it('keeps a delay beyond what a 32-bit timer holds', async () => {
+    it('supports delays that overflow a 32-bit timer', async () => {
       const { clock, pass } = await options.create()
       let firedCount = 0
       const timers = [2 ** 31, 2 ** 32 + 1, 1e15].map((delayMs) => clock.after(delayMs, () => firedCount++))
@@ -125,7 +133,7 @@ export function clockCompliance(t: TestApi, options: ClockComplianceOptions): vo
       for (const timer of timers) timer.cancel()
     })
 
-    it('wakes a sleeper', async () => {
+    it('resolves sleep after the delay', async () => {
       const { clock, pass } = await options.create()
       const start = clock.now()
       const [woken] = await Promise.all([sleep(clock, 3).then(() => clock.now()), pass(4)])

@@ -1,18 +1,18 @@
 import type { ClusterRecords } from '../src/cluster-records.ts'
 import type { TestApi } from './test-api.ts'
 
-/** What a test works on. */
+/** The implementation under test. */
 export interface ClusterRecordsFixture {
   readonly records: ClusterRecords
   dispose?(): void | Promise<void>
 }
 
 export interface ClusterRecordsComplianceOptions {
-  /** Called once for each test. There are no records at first. */
+  /** Called once for each test. The fixture starts without records. */
   create(): ClusterRecordsFixture | Promise<ClusterRecordsFixture>
 }
 
-/** Tests what every {@link ClusterRecords} must do. */
+/** Compliance suite for {@link ClusterRecords}. */
 export function clusterRecordsCompliance(t: TestApi, options: ClusterRecordsComplianceOptions): void {
   const { describe, it, expect } = t
   const test = (name: string, body: (records: ClusterRecords) => Promise<void>) =>
@@ -28,7 +28,7 @@ export function clusterRecordsCompliance(t: TestApi, options: ClusterRecordsComp
     (await records.read(prefix)).map(({ name, text }) => `${name}=${text}`)
 
   describe('cluster records compliance', () => {
-    test('are found by prefix, in order', async (records) => {
+    test('are listed by prefix, in order', async (records) => {
       for (const name of ['/b/2', '/a', '/b/10', '/b', '/b0', '/c']) {
         expect(await records.replace(name, 0, `text of ${name}`)).toBe(true)
       }
@@ -37,7 +37,7 @@ export function clusterRecordsCompliance(t: TestApi, options: ClusterRecordsComp
       expect(await records.read('/d')).toEqual([])
     })
 
-    test('change only for a caller who knows the present record', async (records) => {
+    test('are replaced only if the revision matches', async (records) => {
       expect(await records.replace('/a', 0, 'first')).toBe(true)
       expect(await records.replace('/a', 0, 'late')).toBe(false)
       const [first] = await records.read('/a')
@@ -49,7 +49,7 @@ export function clusterRecordsCompliance(t: TestApi, options: ClusterRecordsComp
       expect(second!.revision > first!.revision).toBe(true)
     })
 
-    test('can be removed, and made again with a greater revision', async (records) => {
+    test('can be deleted, and recreated with a higher revision', async (records) => {
       await records.replace('/a', 0, 'text')
       const [before] = await records.read('/a')
       expect(await records.replace('/a', before!.revision + 1, undefined)).toBe(false)
@@ -61,7 +61,7 @@ export function clusterRecordsCompliance(t: TestApi, options: ClusterRecordsComp
       expect(after!.revision > before!.revision).toBe(true)
     })
 
-    test('let one of many callers win', async (records) => {
+    test('accept exactly one of several concurrent writes', async (records) => {
       const outcomes = await Promise.all(['a', 'b', 'c', 'd'].map((text) => records.replace('/one', 0, text)))
       expect(outcomes.filter((isWritten) => isWritten).length).toBe(1)
       const [record] = await records.read('/one')

@@ -3,21 +3,21 @@ import { toHex } from '../src/hex.ts'
 import { seededRandom } from '../src/seeded-random.ts'
 import type { TestApi } from './test-api.ts'
 
-/** Tells the suite how to create what it tests. */
+/** Options for {@link compressorCompliance}. */
 export interface CompressorComplianceOptions {
   /** Called once for each test; the suite does not dispose of the result. */
   create(): Compressor | Promise<Compressor>
 }
 
 /**
- * Tests what every {@link Compressor} must do: decompress what it compressed, end its blocks as the format demands, so that every decoder
- * can read them, read blocks of other compressors, and refuse blocks that are damaged or have another length than expected.
+ * Compliance suite for {@link Compressor}: round trips, LZ4 end-of-block rules, blocks from other compressors, and
+ * rejection of blocks that are corrupt or have an unexpected length.
  */
 export function compressorCompliance(t: TestApi, options: CompressorComplianceOptions): void {
   const { describe, it, expect } = t
 
   describe('compressor compliance', () => {
-    it('gives back what it was given, at every length up to 300 bytes', async () => {
+    it('round-trips every length up to 300 bytes', async () => {
       const compressor = await options.create()
       for (const [name, make] of Object.entries(inputs)) {
         for (let length = 0; length <= 300; length++) {
@@ -28,7 +28,7 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
       }
     })
 
-    it('gives back what it was given around what lengths and distances have room for', async () => {
+    it('round-trips lengths around the limits of the length and distance fields', async () => {
       const compressor = await options.create()
       for (const [name, make] of Object.entries(inputs)) {
         for (const length of [1_000, 4_095, 65_534, 65_535, 65_536, 65_600, 140_000, 300_001]) {
@@ -39,7 +39,7 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
       }
     })
 
-    it('makes blocks within their bound that end as the format wants it', async () => {
+    it('produces blocks within compressBound that follow the end-of-block rules', async () => {
       const compressor = await options.create()
       for (const [name, make] of Object.entries(inputs)) {
         for (const length of [0, 1, 4, 5, 11, 12, 13, 14, 17, 31, 64, 270, 271, 5_000, 70_000]) {
@@ -50,14 +50,14 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
       }
     })
 
-    it('shrinks what repeats, and costs little where nothing does', async () => {
+    it('shrinks repetitive data and barely grows incompressible data', async () => {
       const compressor = await options.create()
       expect(compressor.compress(inputs.text!(8_000)).length < 4_000).toBe(true)
       expect(compressor.compress(inputs.zeros!(8_000)).length < 100).toBe(true)
       expect(compressor.compress(inputs.noise!(8_000)).length < 8_100).toBe(true)
     })
 
-    it('takes every acceleration, and without one the slowest', async () => {
+    it('accepts any acceleration and defaults to 1', async () => {
       const compressor = await options.create()
       const data = inputs.text!(20_000)
       for (const acceleration of [1, 2, 7, 64, 1_000, 65_537]) {
@@ -68,7 +68,7 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
       expect(isEqual(compressor.compress(data), compressor.compress(data, 1))).toBe(true)
     })
 
-    it('writes into a part of an array and nowhere else', async () => {
+    it('writes only to the given part of the target array', async () => {
       const compressor = await options.create()
       for (const make of Object.values(inputs)) {
         for (const length of [0, 3, 40, 500, 9_000]) {
@@ -83,7 +83,7 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
       }
     })
 
-    it('reads a view wherever it starts in its buffer, and leaves it as it was', async () => {
+    it('reads a view at any offset in its buffer without modifying it', async () => {
       const compressor = await options.create()
       const data = inputs.text!(400)
       const block = compressor.compress(data)
@@ -102,7 +102,7 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
       }
     })
 
-    it('gives results that later calls leave alone', async () => {
+    it('returns results that later calls do not overwrite', async () => {
       const compressor = await options.create()
       const first = inputs.text!(500)
       const block = compressor.compress(first)
@@ -114,7 +114,7 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
       expect(isEqual(raw, first)).toBe(true)
     })
 
-    it('makes the same block of the same bytes, whatever it did before', async () => {
+    it('is deterministic regardless of earlier calls', async () => {
       const compressor = await options.create()
       const data = inputs.text!(3_000)
       const block = compressor.compress(data)
@@ -125,14 +125,14 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
       }
     })
 
-    it('reads blocks that others have made', async () => {
+    it('decompresses blocks from other compressors', async () => {
       const compressor = await options.create()
       for (const [block, raw] of foreign) {
         expect([block, toHex(compressor.decompress(fromHex(block), raw.length / 2))]).toEqual([block, raw])
       }
     })
 
-    it('refuses what is malformed', async () => {
+    it('rejects malformed blocks', async () => {
       const compressor = await options.create()
       for (const [block, rawLength] of malformed) {
         const error = thrownBy(() => compressor.decompress(fromHex(block), rawLength))
@@ -141,7 +141,7 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
       }
     })
 
-    it('refuses every beginning of a block, and a wrong length of what is inside', async () => {
+    it('rejects every truncated block and a wrong uncompressed length', async () => {
       const compressor = await options.create()
       for (const make of Object.values(inputs)) {
         const block = compressor.compress(make(700))
@@ -156,17 +156,17 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
       }
     })
 
-    it('allocates nothing for a length that a block so short cannot hold', async () => {
+    it('does not allocate for an uncompressed length that is impossible for the block size', async () => {
       const compressor = await options.create()
       const block = compressor.compress(inputs.zeros!(1_000))
-      // If memory were allocated for these lengths, the first call would take longer than the test may.
+      // Allocating memory for these lengths would exceed the test timeout.
       for (const rawLength of [2 ** 31 - 1, 2 ** 32 - 1, 2 ** 53 - 1]) {
         expect(thrownBy(() => compressor.decompress(block, rawLength))).toBeInstanceOf(CompressedBlockError)
       }
       expect(isEqual(compressor.decompress(block, 1_000), inputs.zeros!(1_000))).toBe(true)
     })
 
-    it('gives as many bytes as were asked for, or refuses, whatever the block says', async () => {
+    it('returns exactly the requested length or throws, for any corrupted block', async () => {
       const compressor = await options.create()
       const random = seededRandom(4)
       const blocks = Object.values(inputs).map((make) => compressor.compress(make(400)))
@@ -189,14 +189,14 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
   })
 }
 
-/** Kinds of test data. Each function makes any length of it. */
+/** Test data generators. Each produces data of any length. */
 const inputs: Readonly<Record<string, (length: number) => Uint8Array>> = {
   zeros: (length) => new Uint8Array(length),
   noise(length) {
     const random = seededRandom(1)
     return Uint8Array.from({ length }, () => random.uint32() & 0xff)
   },
-  /** Text that repeats itself at changing distances. */
+  /** Text with repetitions at varying distances. */
   text(length) {
     const random = seededRandom(2)
     let text = ''
@@ -209,7 +209,7 @@ const inputs: Readonly<Record<string, (length: number) => Uint8Array>> = {
       const period = 1 + (Math.floor(at / 97) % 41)
       return period * 5 + (at % period)
     }),
-  /** Noise with a repetition at 65,535 bytes, the longest distance that a match can have, and another one beyond it. */
+  /** Random bytes with one repetition at 65,535 bytes, the maximum match distance, and another beyond it. */
   distant(length) {
     const random = seededRandom(3)
     const data = Uint8Array.from({ length }, () => random.uint32() & 0xff)
@@ -219,7 +219,7 @@ const inputs: Readonly<Record<string, (length: number) => Uint8Array>> = {
   },
 }
 
-/** Blocks written by hand, with the bytes inside them, in hex. */
+/** Hand-written blocks and their uncompressed contents, in hex. */
 const foreign: readonly (readonly [block: string, raw: string])[] = [
   ['00', ''],
   ['1061', '61'],
@@ -227,7 +227,7 @@ const foreign: readonly (readonly [block: string, raw: string])[] = [
   [`F0FF00${'42'.repeat(270)}`, '42'.repeat(270)],
   // One letter forty times: a match at distance one.
   ['1F6101000F506161616161', '61'.repeat(40)],
-  // Matches at distances of two, three, seven and nine, which are longer than their distance and so copy bytes that they wrote themselves.
+  // Overlapping matches at distances 2, 3, 7 and 9: each is longer than its distance, so it copies its own output.
   ['266162020050' + '6162616261', `${'6162'.repeat(6)}${'6162616261'}`],
   ['34616263030050' + '6162636162', `${'616263'.repeat(3)}6162${'6162636162'}`],
   ['78' + '61626364656667' + '070050' + '6162636465', `${'61626364656667'.repeat(2)}6162636465${'6162636465'}`],
@@ -245,7 +245,7 @@ function foreignPeriod(): string {
   return `${period}${period.repeat(3).slice(0, 38)}0102030405`
 }
 
-/** Malformed blocks in hex, with the number of bytes that each is said to hold. */
+/** Malformed blocks in hex, each with its claimed uncompressed length. */
 const malformed: readonly (readonly [block: string, rawLength: number])[] = [
   ['', 0],
   ['', 1],
@@ -260,7 +260,7 @@ const malformed: readonly (readonly [block: string, rawLength: number])[] = [
   ['1F610100', 40],
   ['1F610100FF', 274],
   ['14610100', 9],
-  // A distance is zero, or reaches back beyond the first byte, or comes before there is any byte.
+  // The distance is zero, points before the first byte, or appears before any output exists.
   ['1461' + '0000' + '50' + '6161616161', 14],
   ['1461' + '0200' + '50' + '6161616161', 14],
   ['04' + '0100' + '50' + '6161616161', 13],
@@ -279,7 +279,10 @@ const malformed: readonly (readonly [block: string, rawLength: number])[] = [
   ['0000', 0],
 ]
 
-/** The rule of the LZ4 format that a block of `rawLength` bytes breaks, if any. It does not use the code under test. */
+/**
+ * Returns the LZ4 format rule that a block of `rawLength` uncompressed bytes violates, if any. Independent of the code
+ * under test.
+ */
 function brokenRule(block: Uint8Array, rawLength: number): string | undefined {
   let at = 0
   let produced = 0

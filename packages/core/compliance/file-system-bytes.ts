@@ -11,7 +11,7 @@ import {
 } from './file-system-fixture.ts'
 import type { TestApi } from './test-api.ts'
 
-/** Tests of reading and writing open files. */
+/** Tests for reading and writing open files. */
 export function fileBytes({ expect }: TestApi, onDisk: OnDisk): void {
   onDisk('reads back what was written, through the same handle and a new one', async ({ fs, at }) => {
     const content = pattern(10_000)
@@ -23,13 +23,13 @@ export function fileBytes({ expect }: TestApi, onDisk: OnDisk): void {
     expect(await readFile(fs, at('a'))).toEqual(content)
   })
 
-  onDisk('keeps the path it was opened by', async ({ fs, at }) => {
+  onDisk('exposes the path it was opened with', async ({ fs, at }) => {
     await withFile(fs, at('a'), async (file) => {
       expect(file.path).toBe(at('a'))
     })
   })
 
-  onDisk('reads less than asked for only at the end, and leaves the rest of the target alone', async ({ fs, at }) => {
+  onDisk('returns a short read only at end of file, leaving the rest of the target unchanged', async ({ fs, at }) => {
     await withFile(fs, at('a'), async (file) => {
       await file.writeAt([pattern(100)], 0)
       const target = new Uint8Array(50).fill(0xee)
@@ -43,7 +43,7 @@ export function fileBytes({ expect }: TestApi, onDisk: OnDisk): void {
     })
   })
 
-  onDisk('fills only the view it is given, wherever that starts in its buffer', async ({ fs, at }) => {
+  onDisk('fills only the given view, at any offset in its buffer', async ({ fs, at }) => {
     await writeFile(fs, at('a'), pattern(64))
     const file = await fs.open(at('a'), 'read')
     const surroundings = new Uint8Array(100).fill(0xee)
@@ -75,10 +75,11 @@ export function fileBytes({ expect }: TestApi, onDisk: OnDisk): void {
     })
   })
 
-  onDisk('writes beyond four gigabytes, where offsets pass 32 bits', async ({ fs, at }) => {
+  onDisk('writes beyond 4 GiB, where offsets exceed 32 bits', async ({ fs, at }) => {
     await withFile(fs, at('a'), async (file) => {
       const far = 2 ** 32 + 4_097
-      // On most disks this file takes little room, because its gap is not stored. A small disk that stores the gap may refuse it.
+      // On most file systems this file is sparse and uses little space. A small disk without sparse files may run out
+      // of space.
       try {
         await file.writeAt([bytesOf(7, 8)], far)
       } catch (error) {
@@ -93,7 +94,7 @@ export function fileBytes({ expect }: TestApi, onDisk: OnDisk): void {
     })
   })
 
-  onDisk('writes chunks one after another, empty ones included', async ({ fs, at }) => {
+  onDisk('writes chunks consecutively, including empty ones', async ({ fs, at }) => {
     await withFile(fs, at('a'), async (file) => {
       const none = new Uint8Array(0)
       await file.writeAt([none, bytesOf(1), none, none, bytesOf(2, 3), none], 2)
@@ -105,7 +106,7 @@ export function fileBytes({ expect }: TestApi, onDisk: OnDisk): void {
     })
   })
 
-  onDisk('writes more chunks at once than a vectored system call takes', async ({ fs, at }) => {
+  onDisk('writes more chunks than one vectored system call accepts', async ({ fs, at }) => {
     const content = pattern(9_001)
     for (const chunkCount of [1_023, 1_024, 1_025, 3_000]) {
       const chunks: Uint8Array[] = []
@@ -116,7 +117,7 @@ export function fileBytes({ expect }: TestApi, onDisk: OnDisk): void {
     }
   })
 
-  onDisk('writes only the view it is given, and leaves it as it was', async ({ fs, at }) => {
+  onDisk('writes only the given view and does not modify it', async ({ fs, at }) => {
     const surroundings = pattern(100)
     await withFile(fs, at('a'), (file) =>
       file.writeAt([surroundings.subarray(10, 20), surroundings.subarray(50, 55)], 0),
@@ -140,7 +141,7 @@ export function fileBytes({ expect }: TestApi, onDisk: OnDisk): void {
     })
   })
 
-  onDisk('appends at the end and says where', async ({ fs, at }) => {
+  onDisk('appends at the end and returns the offset', async ({ fs, at }) => {
     await withFile(fs, at('a'), async (file) => {
       expect(await file.append([bytesOf(1, 2), bytesOf(3)])).toBe(0)
       expect(await file.append([bytesOf(4)])).toBe(3)
@@ -161,7 +162,7 @@ export function fileBytes({ expect }: TestApi, onDisk: OnDisk): void {
     expect(await readFile(fs, at('a'))).toEqual(bytesOf(1, 2, 3, 4, 0, 5, 6, 7, 8))
   })
 
-  onDisk('lets calls on different bytes overlap', async ({ fs, at }) => {
+  onDisk('allows concurrent calls on disjoint byte ranges', async ({ fs, at }) => {
     await withFile(fs, at('a'), async (file) => {
       const writes: Promise<void>[] = []
       for (let index = 0; index < 32; index++) {
@@ -189,12 +190,12 @@ export function fileBytes({ expect }: TestApi, onDisk: OnDisk): void {
     })
   })
 
-  onDisk('cuts and extends with zeros', async ({ fs, at }) => {
+  onDisk('truncates, and extends with zeros', async ({ fs, at }) => {
     await withFile(fs, at('a'), async (file) => {
       await file.writeAt([pattern(9_000)], 0)
       await file.truncate(4_500)
       expect(await readAll(file)).toEqual(pattern(9_000).subarray(0, 4_500))
-      // What was cut off must not come back.
+      // Truncated bytes must not reappear.
       await file.truncate(9_000)
       expect(await readAll(file)).toEqual(concatBytes(pattern(9_000).subarray(0, 4_500), new Uint8Array(4_500)))
       await file.truncate(0)
@@ -204,7 +205,7 @@ export function fileBytes({ expect }: TestApi, onDisk: OnDisk): void {
     })
   })
 
-  onDisk('syncs in both ways, from any handle', async ({ fs, at }) => {
+  onDisk('supports both sync modes, from any handle', async ({ fs, at }) => {
     await withFile(fs, at('a'), async (file) => {
       await file.sync('data')
       await file.writeAt([pattern(100)], 0)
@@ -216,7 +217,7 @@ export function fileBytes({ expect }: TestApi, onDisk: OnDisk): void {
     })
   })
 
-  onDisk('writes and syncs in one call, in both ways, also when there is nothing to write', async ({ fs, at }) => {
+  onDisk('writes and syncs in one call, in both sync modes, even with nothing to write', async ({ fs, at }) => {
     await withFile(fs, at('a'), async (file) => {
       await file.writeAt([pattern(700), pattern(300, 1)], 24, 'data')
       await file.writeAt([pattern(5_000, 2)], 1_024, 'all')
@@ -227,7 +228,7 @@ export function fileBytes({ expect }: TestApi, onDisk: OnDisk): void {
     })
   })
 
-  onDisk('lets synced writes overlap with each other and with plain ones', async ({ fs, at }) => {
+  onDisk('allows synced writes to run concurrently with each other and with unsynced ones', async ({ fs, at }) => {
     await withFile(fs, at('a'), async (file) => {
       await Promise.all(
         Array.from({ length: 24 }, (_, index) =>
@@ -244,7 +245,7 @@ export function fileBytes({ expect }: TestApi, onDisk: OnDisk): void {
     })
   })
 
-  onDisk('refuses to change a file that was opened for reading', async ({ fs, at }) => {
+  onDisk('rejects changes to a file opened for reading', async ({ fs, at }) => {
     await writeFile(fs, at('a'), pattern(20))
     const file = await fs.open(at('a'), 'read')
     const changes: [string, () => Promise<unknown>][] = [
@@ -264,7 +265,7 @@ export function fileBytes({ expect }: TestApi, onDisk: OnDisk): void {
     expect(await readFile(fs, at('a'))).toEqual(pattern(20))
   })
 
-  onDisk('refuses every call after close, but another close', async ({ fs, at }) => {
+  onDisk('rejects every call after close, except close', async ({ fs, at }) => {
     const file = await fs.open(at('a'), 'create')
     await file.close()
     const calls: [string, () => Promise<unknown>][] = [
@@ -285,7 +286,7 @@ export function fileBytes({ expect }: TestApi, onDisk: OnDisk): void {
     expect(await readFile(fs, at('a'))).toEqual(new Uint8Array(0))
   })
 
-  onDisk('finishes calls that run when close is called', async ({ fs, at }) => {
+  onDisk('completes in-flight calls on close', async ({ fs, at }) => {
     const file = await fs.open(at('a'), 'create')
     const writes = [
       file.writeAt([pattern(3_000)], 0),
@@ -294,7 +295,7 @@ export function fileBytes({ expect }: TestApi, onDisk: OnDisk): void {
       file.sync('data'),
     ]
     const closes = [file.close(), file.close()]
-    // The file refuses new calls from here on, although the earlier ones are still running.
+    // New calls are rejected from here on, although the earlier ones are still in flight.
     expect((await refusal(file.sync('data'))).code).toBe('CORE_CLOSED')
     await Promise.all(closes)
     await Promise.all(writes)

@@ -8,7 +8,7 @@ export type OnDisk = (name: string, body: (disk: TestDisk) => Promise<void>) => 
 export interface TestDisk {
   readonly fs: FileSystem
   readonly root: string
-  /** Puts the root in front of `path`. */
+  /** Resolves `path` against the root. */
   at(path: string): string
   readonly powerCut: (() => Promise<FileSystem>) | undefined
 }
@@ -46,7 +46,7 @@ export async function readAll(file: File): Promise<Uint8Array> {
   return readCount === content.length ? content : concatBytes(content.subarray(0, readCount))
 }
 
-/** The error with which the call rejected. Throws if the call resolved. */
+/** Returns the error that the promise rejects with. Throws if it resolves. */
 export async function refusal(promise: Promise<unknown>): Promise<Partial<StrataError> & Record<string, unknown>> {
   let value: unknown
   try {
@@ -54,10 +54,13 @@ export async function refusal(promise: Promise<unknown>): Promise<Partial<Strata
   } catch (error) {
     return error as Partial<StrataError> & Record<string, unknown>
   }
-  throw new Error(`expected a refusal, got ${String(value)}`)
+  throw new Error(`expected a rejection, got ${String(value)}`)
 }
 
-/** Bytes that depend on their position. They repeat after 251, a prime, so that bytes in a wrong block are noticed at any block size. */
+/**
+ * Generates position-dependent bytes. The period is 251, a prime, so that a misplaced block is detected at any block
+ * size.
+ */
 export function pattern(lengthBytes: number, seed = 0): Uint8Array {
   const data = new Uint8Array(lengthBytes)
   for (let index = 0; index < lengthBytes; index++) data[index] = (index * 7 + seed * 31 + 1) % 251

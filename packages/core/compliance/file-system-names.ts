@@ -11,9 +11,9 @@ import {
 } from './file-system-fixture.ts'
 import type { TestApi } from './test-api.ts'
 
-/** Tests of opening, listing, renaming, linking and removing. */
+/** Tests for opening, listing, renaming, linking and removing. */
 export function fileNames({ expect }: TestApi, onDisk: OnDisk): void {
-  onDisk('opens by mode', async ({ fs, at }) => {
+  onDisk('honors each open mode', async ({ fs, at }) => {
     for (const mode of ['read', 'write'] as const) {
       const { code, path } = await refusal(fs.open(at('missing'), mode))
       expect({ mode, code, path }).toEqual({ mode, code: 'FS_NOT_FOUND', path: at('missing') })
@@ -36,13 +36,13 @@ export function fileNames({ expect }: TestApi, onDisk: OnDisk): void {
     expect(await readFile(fs, at('create'))).toEqual(bytesOf(1, 2))
   })
 
-  onDisk('lets only one of two create a new file', async ({ fs, at }) => {
+  onDisk('lets only one of two concurrent calls create a new file', async ({ fs, at }) => {
     const outcomes = await Promise.allSettled([fs.open(at('a'), 'create-new'), fs.open(at('a'), 'create-new')])
     expect(outcomes.map((outcome) => outcome.status).sort()).toEqual(['fulfilled', 'rejected'])
     for (const outcome of outcomes) if (outcome.status === 'fulfilled') await outcome.value.close()
   })
 
-  onDisk('needs the folder a name is to stand in', async ({ fs, at }) => {
+  onDisk('requires the parent directory to exist', async ({ fs, at }) => {
     await writeFile(fs, at('a'), bytesOf(1))
     for (const mode of ['read', 'write', 'create', 'create-new'] as const) {
       expect((await refusal(fs.open(at('no/such'), mode))).code).toBe('FS_NOT_FOUND')
@@ -55,15 +55,15 @@ export function fileNames({ expect }: TestApi, onDisk: OnDisk): void {
     expect(await readFile(fs, at('a'))).toEqual(bytesOf(1))
   })
 
-  onDisk('does not open a folder', async ({ fs, at }) => {
-    await fs.createDirectory(at('folder'))
+  onDisk('does not open a directory', async ({ fs, at }) => {
+    await fs.createDirectory(at('dir'))
     for (const mode of ['read', 'write', 'create'] as const) {
-      const { code, errno } = await refusal(fs.open(at('folder'), mode))
+      const { code, errno } = await refusal(fs.open(at('dir'), mode))
       expect({ mode, code, errno }).toEqual({ mode, code: 'FS_IO', errno: 'EISDIR' })
     }
   })
 
-  onDisk('makes folders with their parents, and again', async ({ fs, at }) => {
+  onDisk('creates directories recursively and idempotently', async ({ fs, at }) => {
     await fs.createDirectory(at('one/two/three'))
     await fs.createDirectory(at('one/two/three'))
     await fs.createDirectory(at('one'))
@@ -73,7 +73,7 @@ export function fileNames({ expect }: TestApi, onDisk: OnDisk): void {
     expect((await refusal(fs.createDirectory(at('one/file/below')))).errno).toBe('ENOTDIR')
   })
 
-  onDisk('tells kind and size, or that nothing has the name', async ({ fs, root, at }) => {
+  onDisk('stats kind and size, and returns undefined for a missing path', async ({ fs, root, at }) => {
     await writeFile(fs, at('a'), pattern(4_321))
     expect(await fs.stat(at('a'))).toEqual({ kind: 'file', sizeBytes: 4_321 })
     expect(await fs.stat(root)).toEqual({ kind: 'directory', sizeBytes: 0 })
@@ -84,7 +84,7 @@ export function fileNames({ expect }: TestApi, onDisk: OnDisk): void {
 
   onDisk('lists in byte order of the names', async ({ fs, root, at }) => {
     expect(await fs.list(root)).toEqual([])
-    // U+FF5E comes before U+1F600 in UTF-8; JavaScript compares them the other way round.
+    // U+FF5E comes before U+1F600 in UTF-8; JavaScript compares them in the opposite order.
     const names = ['10', '9', 'B', 'a', 'aa', 'b', 'é', '～', '\u{1f600}']
     for (const name of [...names].reverse()) await writeFile(fs, at(name), bytesOf(1))
     await fs.createDirectory(at('az'))
@@ -113,7 +113,7 @@ export function fileNames({ expect }: TestApi, onDisk: OnDisk): void {
     await moved.close()
   })
 
-  onDisk('renames into another folder, and a folder with all below it', async ({ fs, root, at }) => {
+  onDisk('renames into another directory, and renames a directory with its contents', async ({ fs, root, at }) => {
     await fs.createDirectory(at('from/deep'))
     await fs.createDirectory(at('to'))
     await writeFile(fs, at('from/deep/a'), pattern(10))
@@ -126,22 +126,22 @@ export function fileNames({ expect }: TestApi, onDisk: OnDisk): void {
     expect(await readFile(fs, at('to/moved/deep/c'))).toEqual(bytesOf(3))
   })
 
-  onDisk('refuses renames that cannot be', async ({ fs, root, at }) => {
+  onDisk('rejects invalid renames', async ({ fs, root, at }) => {
     const missing = await refusal(fs.rename(at('missing'), at('b')))
     expect({ code: missing.code, path: missing.path }).toEqual({ code: 'FS_NOT_FOUND', path: at('missing') })
     await writeFile(fs, at('a'), bytesOf(1))
-    await fs.createDirectory(at('folder'))
-    await writeFile(fs, at('folder/kept'), bytesOf(2))
-    expect((await refusal(fs.rename(at('a'), at('folder')))).code).toBe('FS_IO')
-    expect((await refusal(fs.rename(at('folder'), at('folder/inside')))).code).toBe('FS_IO')
-    expect((await refusal(fs.rename(at('folder'), at('a')))).code).toBe('FS_IO')
+    await fs.createDirectory(at('dir'))
+    await writeFile(fs, at('dir/kept'), bytesOf(2))
+    expect((await refusal(fs.rename(at('a'), at('dir')))).code).toBe('FS_IO')
+    expect((await refusal(fs.rename(at('dir'), at('dir/inside')))).code).toBe('FS_IO')
+    expect((await refusal(fs.rename(at('dir'), at('a')))).code).toBe('FS_IO')
     await fs.rename(at('a'), at('a'))
-    expect(await listed(fs, root)).toEqual(['a', 'folder/'])
+    expect(await listed(fs, root)).toEqual(['a', 'dir/'])
     expect(await readFile(fs, at('a'))).toEqual(bytesOf(1))
-    expect(await readFile(fs, at('folder/kept'))).toEqual(bytesOf(2))
+    expect(await readFile(fs, at('dir/kept'))).toEqual(bytesOf(2))
   })
 
-  onDisk('gives a file a second name, where supported', async ({ fs, root, at }) => {
+  onDisk('creates hard links, where supported', async ({ fs, root, at }) => {
     await writeFile(fs, at('a'), pattern(50))
     if (!fs.supports.link) {
       const { code, errno } = await refusal(fs.link(at('a'), at('b')))
@@ -153,7 +153,7 @@ export function fileNames({ expect }: TestApi, onDisk: OnDisk): void {
     expect(await listed(fs, root)).toEqual(['a', 'b'])
     await withFile(fs, at('b'), (file) => file.append([bytesOf(5)]))
     expect((await fs.stat(at('a')))?.sizeBytes).toBe(51)
-    // Both names lead to one file, so this changes nothing (rename(2) of POSIX).
+    // Both names refer to the same file, so the rename is a no-op (POSIX rename(2)).
     await fs.rename(at('a'), at('b'))
     expect(await listed(fs, root)).toEqual(['a', 'b'])
     await fs.remove(at('a'))
@@ -167,7 +167,7 @@ export function fileNames({ expect }: TestApi, onDisk: OnDisk): void {
     expect(await readFile(fs, at('c'))).toEqual(bytesOf(1))
   })
 
-  onDisk('removes a name while handles go on', async ({ fs, root, at }) => {
+  onDisk('removes a file while its handles stay usable', async ({ fs, root, at }) => {
     await writeFile(fs, at('a'), pattern(5_000))
     const file = await fs.open(at('a'), 'write')
     await fs.remove(at('a'))
@@ -176,39 +176,39 @@ export function fileNames({ expect }: TestApi, onDisk: OnDisk): void {
     expect(await readAll(file)).toEqual(pattern(5_000))
     expect(await file.append([bytesOf(1)])).toBe(5_000)
     await file.sync('data')
-    // The name is free now. A new file of that name is another file.
+    // A new file with the same name is a different file.
     await writeFile(fs, at('a'), bytesOf(9))
     expect(await file.sizeBytes()).toBe(5_001)
     await file.close()
     expect(await readFile(fs, at('a'))).toEqual(bytesOf(9))
   })
 
-  onDisk('refuses removals that cannot be', async ({ fs, at }) => {
+  onDisk('rejects invalid removals', async ({ fs, at }) => {
     const { code, path } = await refusal(fs.remove(at('missing')))
     expect({ code, path }).toEqual({ code: 'FS_NOT_FOUND', path: at('missing') })
-    await fs.createDirectory(at('folder'))
-    expect((await refusal(fs.remove(at('folder')))).code).toBe('FS_IO')
-    expect((await fs.stat(at('folder')))?.kind).toBe('directory')
+    await fs.createDirectory(at('dir'))
+    expect((await refusal(fs.remove(at('dir')))).code).toBe('FS_IO')
+    expect((await fs.stat(at('dir')))?.kind).toBe('directory')
     await writeFile(fs, at('a'), bytesOf(1))
     expect((await refusal(fs.removeDirectory(at('a')))).errno).toBe('ENOTDIR')
     expect(await readFile(fs, at('a'))).toEqual(bytesOf(1))
   })
 
-  onDisk('removes a folder with all below it, and a missing one', async ({ fs, root, at }) => {
-    await fs.createDirectory(at('folder/deep'))
-    await writeFile(fs, at('folder/a'), bytesOf(1))
-    await writeFile(fs, at('folder/deep/b'), pattern(500))
-    const file = await fs.open(at('folder/deep/b'), 'read')
-    await fs.removeDirectory(at('folder'))
+  onDisk('removes a directory recursively, and ignores a missing one', async ({ fs, root, at }) => {
+    await fs.createDirectory(at('dir/deep'))
+    await writeFile(fs, at('dir/a'), bytesOf(1))
+    await writeFile(fs, at('dir/deep/b'), pattern(500))
+    const file = await fs.open(at('dir/deep/b'), 'read')
+    await fs.removeDirectory(at('dir'))
     expect(await listed(fs, root)).toEqual([])
     expect(await readAll(file)).toEqual(pattern(500))
     await file.close()
-    await fs.removeDirectory(at('folder'))
-    await fs.createDirectory(at('folder'))
-    expect(await listed(fs, at('folder'))).toEqual([])
+    await fs.removeDirectory(at('dir'))
+    await fs.createDirectory(at('dir'))
+    expect(await listed(fs, at('dir'))).toEqual([])
   })
 
-  onDisk('syncs the names of a folder', async ({ fs, root, at }) => {
+  onDisk('syncs a directory', async ({ fs, root, at }) => {
     await writeFile(fs, at('a'), bytesOf(1))
     await fs.syncDirectory(root)
     await fs.remove(at('a'))
@@ -217,7 +217,7 @@ export function fileNames({ expect }: TestApi, onDisk: OnDisk): void {
   })
 }
 
-/** The names in a directory. Those of directories end with a `/`. */
+/** Lists the names in a directory. Subdirectory names end with `/`. */
 async function listed(fs: FileSystem, path: string): Promise<string[]> {
   const entries = await fs.list(path)
   return entries.map((entry) => (entry.kind === 'directory' ? `${entry.name}/` : entry.name))

@@ -3,17 +3,17 @@ import type { FileSystem } from '../src/file-system.ts'
 import { type OnDisk, pattern, readFile, refusal, type TestDisk, withFile } from './file-system-fixture.ts'
 import type { TestApi } from './test-api.ts'
 
-/** How many outcomes of a power cut are tried each time. In a single one, data that was not synced would often survive by luck. */
+/** Number of power cut outcomes sampled per check. With only one, unsynced data would often survive by luck. */
 const cutCount = 24
 
-/** Tests of what must survive a power cut. What may survive or get lost is not tested. */
+/** Tests for what must survive a power cut. Data that may or may not survive is not tested. */
 export function filePowerCuts({ expect }: TestApi, onDisk: OnDisk): void {
-  /** Calls the slow matcher of the test runner only when there is a difference to show. */
+  /** Calls the test runner's slow matcher only if there is a difference to show. */
   function sameBytes(found: Uint8Array, expected: Uint8Array): void {
     if (compareBytes(found, expected) !== 0) expect(found).toEqual(expected)
   }
 
-  onDisk('keeps, through a power cut, what a synced write has written', async (disk) => {
+  onDisk('keeps a synced write across a power cut', async (disk) => {
     const { fs, root, at } = disk
     for (const sync of ['data', 'all'] as const) {
       await withFile(fs, at(sync), async (file) => {
@@ -33,7 +33,7 @@ export function filePowerCuts({ expect }: TestApi, onDisk: OnDisk): void {
     }
   })
 
-  onDisk('keeps with a synced write every write that had resolved before it', async (disk) => {
+  onDisk('makes all earlier resolved writes durable with a synced write', async (disk) => {
     const { fs, root, at } = disk
     await withFile(fs, at('a'), async (file) => {
       await fs.syncDirectory(root)
@@ -55,7 +55,7 @@ export function filePowerCuts({ expect }: TestApi, onDisk: OnDisk): void {
     })
   })
 
-  onDisk('keeps, through a power cut, what was written and then synced, and a cut size with `all`', async (disk) => {
+  onDisk('keeps synced data across a power cut, and a truncation after sync `all`', async (disk) => {
     const { fs, root, at } = disk
     await withFile(fs, at('a'), async (file) => {
       await fs.syncDirectory(root)
@@ -72,7 +72,7 @@ export function filePowerCuts({ expect }: TestApi, onDisk: OnDisk): void {
     })
   })
 
-  onDisk('keeps names once their folder is synced, and never half a rename', async (disk) => {
+  onDisk('keeps names once their directory is synced, and renames atomically', async (disk) => {
     const { fs, root, at } = disk
     await withFile(fs, at('old'), (file) => file.writeAt([pattern(100)], 0, 'all'))
     await withFile(fs, at('new'), (file) => file.writeAt([pattern(200, 1)], 0, 'all'))
@@ -91,6 +91,6 @@ export function filePowerCuts({ expect }: TestApi, onDisk: OnDisk): void {
 }
 
 async function everyCut({ powerCut }: TestDisk, check: (after: FileSystem) => Promise<void>): Promise<void> {
-  if (powerCut === undefined) throw new Error('powerCuts is set, and create gave no powerCut')
+  if (powerCut === undefined) throw new Error('powerCuts is set, but create() returned no powerCut')
   for (let cut = 0; cut < cutCount; cut++) await check(await powerCut())
 }

@@ -1,9 +1,9 @@
 import { type OnDisk, pattern, readAll, refusal, withFile, writeFile } from './file-system-fixture.ts'
 import type { TestApi } from './test-api.ts'
 
-/** Tests of disk space and of locks. */
+/** Tests for disk space and locks. */
 export function fileSpaceAndLocks({ expect }: TestApi, onDisk: OnDisk, ownDisk: boolean): void {
-  onDisk('allocates without changing what is there', async ({ fs, at }) => {
+  onDisk('allocates without changing existing data', async ({ fs, at }) => {
     await withFile(fs, at('a'), async (file) => {
       await file.writeAt([pattern(3_000)], 0)
       await file.allocate(1_000, 1_000)
@@ -21,7 +21,7 @@ export function fileSpaceAndLocks({ expect }: TestApi, onDisk: OnDisk, ownDisk: 
     })
   })
 
-  onDisk('never cuts off a write that overlaps an allocate', async ({ fs, at }) => {
+  onDisk('never truncates a write that is concurrent with an allocate', async ({ fs, at }) => {
     for (let round = 0; round < 20; round++) {
       await withFile(fs, at(`a-${round}`), async (file) => {
         await Promise.all([
@@ -36,7 +36,7 @@ export function fileSpaceAndLocks({ expect }: TestApi, onDisk: OnDisk, ownDisk: 
     }
   })
 
-  onDisk('tells how much room there is', async ({ fs, root, at }) => {
+  onDisk('reports disk capacity and available space', async ({ fs, root, at }) => {
     const space = await fs.diskSpace(root)
     expect(Number.isSafeInteger(space.capacityBytes) && space.capacityBytes > 0).toBe(true)
     expect(Number.isSafeInteger(space.availableBytes) && space.availableBytes >= 0).toBe(true)
@@ -45,7 +45,7 @@ export function fileSpaceAndLocks({ expect }: TestApi, onDisk: OnDisk, ownDisk: 
   })
 
   if (ownDisk) {
-    onDisk('counts what files take, and gives it back when they go', async ({ fs, root, at }) => {
+    onDisk('accounts for the space that files use, and frees it when they are removed', async ({ fs, root, at }) => {
       const available = async () => (await fs.diskSpace(root)).availableBytes
       const before = await available()
       const size = 256 * 1024
@@ -71,7 +71,7 @@ export function fileSpaceAndLocks({ expect }: TestApi, onDisk: OnDisk, ownDisk: 
     })
   }
 
-  onDisk('gives a lock to one holder at a time', async ({ fs, at }) => {
+  onDisk('grants a lock to one holder at a time', async ({ fs, at }) => {
     const lock = await fs.lock(at('LOCK'))
     const { code, path } = await refusal(fs.lock(at('LOCK')))
     expect({ code, path }).toEqual({ code: 'FS_LOCKED', path: at('LOCK') })
@@ -85,7 +85,7 @@ export function fileSpaceAndLocks({ expect }: TestApi, onDisk: OnDisk, ownDisk: 
     await next.release()
   })
 
-  onDisk('lets one of many win when they ask at once', async ({ fs, at }) => {
+  onDisk('grants a lock to exactly one of many concurrent callers', async ({ fs, at }) => {
     const outcomes = await Promise.allSettled(Array.from({ length: 8 }, () => fs.lock(at('LOCK'))))
     expect(outcomes.filter((outcome) => outcome.status === 'fulfilled').length).toBe(1)
     for (const outcome of outcomes) {

@@ -6,15 +6,15 @@ import { filePowerCuts } from './file-system-power-cuts.ts'
 import { fileSpaceAndLocks } from './file-system-space.ts'
 import type { TestApi } from './test-api.ts'
 
-/** What a test works on. */
+/** The file system under test. */
 export interface FileSystemUnderTest {
   readonly fs: FileSystem
   /** Path of an empty directory that only this test uses, without a `/` at the end. If there is a `powerCut`, the directory's name is durable. */
   readonly root: string
   dispose(): Promise<void>
   /**
-   * Returns a copy of the disk as it might be after a power cut at this moment. Each call may have another outcome, and `fs` goes on
-   * unharmed. Absent: durability is not tested.
+   * Returns a copy of the disk as it might be after a power cut right now. Each call may produce a different outcome,
+   * and `fs` is unaffected. If omitted, durability is not tested.
    */
   powerCut?(): Promise<FileSystem>
 }
@@ -22,15 +22,18 @@ export interface FileSystemUnderTest {
 export interface FileSystemComplianceOptions {
   /** Called once for each test. */
   create(): Promise<FileSystemUnderTest>
-  /** True when nobody else uses the disk, so that the suite can compare `diskSpace` before and after a call. Default false. */
+  /**
+   * True if the test has the disk to itself, so that the suite can compare `diskSpace` before and after a call.
+   * Default: false.
+   */
   readonly ownDisk?: boolean
-  /** True when `create` returns a `powerCut`. Default false. */
+  /** True if `create` returns a `powerCut`. Default: false. */
   readonly powerCuts?: boolean
 }
 
 /**
- * Tests what every {@link FileSystem} must do, also a wrapper: reading and writing, names, sizes, locks and errors. If the fixture can cut
- * the power, it also tests what must be there afterwards.
+ * Compliance suite for {@link FileSystem} implementations and wrappers: I/O, directory operations, sizes, locks and
+ * errors. If the fixture can simulate a power cut, it also tests durability.
  */
 export function fileSystemCompliance(t: TestApi, options: FileSystemComplianceOptions): void {
   t.describe('file system compliance', () => {

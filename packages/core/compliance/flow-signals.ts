@@ -2,22 +2,25 @@ import { columnFamilies } from '../src/column-family.ts'
 import type { BrakeLine, FlowSignals, TreeDebt } from '../src/flow-signals.ts'
 import type { TestApi } from './test-api.ts'
 
-/** Makes an engine fall behind, and lets it catch up. */
+/** Builds up a compaction backlog in an engine, and lets it drain. */
 export interface EngineLoad {
-  /** Writes about a memtable of new data at once. Called until the engine is behind, at most 1,000 times. */
+  /** Writes about one memtable of new data. Called until the engine has a backlog, at most 1,000 times. */
   write(): void | Promise<void>
-  /** Gives the engine a little time without writes. Called until the engine has caught up, at most 10,000 times. */
+  /** Leaves the engine idle for a short time. Called until the backlog has drained, at most 10,000 times. */
   rest(): void | Promise<void>
 }
 
-/** {@link FlowSignals} to test, and the engine that they are about. It has no debt at first. */
+/** The {@link FlowSignals} under test and their engine, which starts without a backlog. */
 export interface FlowSignalsFixture {
   readonly signals: FlowSignals
   /** Calls `deleteRange` of the engine. */
   deleteRange(): Promise<void>
-  /** Calls `deleteRange` so that it fails after it has begun. The engine may be unusable afterwards. Absent: the fixture cannot do that. */
+  /**
+   * Calls `deleteRange` so that it fails after it has started. The engine may be unusable afterwards. Omit if
+   * unsupported.
+   */
   failToDeleteRange?(): Promise<void>
-  /** Absent: the fixture cannot make the engine fall behind. */
+  /** Omit if the fixture cannot build up a backlog. */
   readonly load?: EngineLoad
   close(): void | Promise<void>
   /** Closes the engine if the test has not, and removes its data. */
@@ -29,7 +32,7 @@ export interface FlowSignalsComplianceOptions {
   create(): FlowSignalsFixture | Promise<FlowSignalsFixture>
 }
 
-/** Tests what all {@link FlowSignals} must do. */
+/** Compliance suite for {@link FlowSignals}. */
 export function flowSignalsCompliance(t: TestApi, options: FlowSignalsComplianceOptions): void {
   const { describe, it, expect } = t
 
@@ -43,7 +46,7 @@ export function flowSignalsCompliance(t: TestApi, options: FlowSignalsCompliance
       }
     })
 
-  /** Reads the debts, and checks what holds for them at any time. `first` is what an earlier call has returned. */
+  /** Reads the backlogs and checks their invariants. `first` is the result of an earlier call. */
   const debtsOf = (signals: FlowSignals, first?: readonly TreeDebt[]): readonly TreeDebt[] => {
     const debts = signals.debts()
     const trees = debts.map((debt) => debt.columnFamilies)
@@ -57,21 +60,21 @@ export function flowSignalsCompliance(t: TestApi, options: FlowSignalsCompliance
   }
 
   describe('flow signals compliance', () => {
-    test('have each column family in one tree, and the trees in the same order', async ({ signals, deleteRange }) => {
+    test('list each column family in exactly one tree, and the trees in a stable order', async ({ signals, deleteRange }) => {
       const first = debtsOf(signals)
       debtsOf(signals, first)
       await deleteRange()
       debtsOf(signals, first)
     })
 
-    test('slow writers down before they stop them', async ({ signals }) => {
+    test('have slowdown thresholds no higher than the stop thresholds', async ({ signals }) => {
       const { waitingMemtables, level0Files, pendingCompactionBytes } = signals.brakes
       for (const line of [waitingMemtables, level0Files, pendingCompactionBytes]) {
         if (line !== undefined) expect(isBrakeLine(line)).toBe(true)
       }
     })
 
-    test('show a debt that grows under load, and is paid back afterwards', async ({ signals, load }) => {
+    test('report a backlog that grows under load and drains afterwards', async ({ signals, load }) => {
       if (load === undefined) return
       const first = debtsOf(signals)
       expect(pendingBytesOf(first)).toBe(0)
@@ -83,7 +86,7 @@ export function flowSignalsCompliance(t: TestApi, options: FlowSignalsCompliance
       expect(mostBytes).toBeGreaterThan(0)
       const hasCaughtUp = () => {
         const debts = debtsOf(signals, first)
-        // The last flush can add to the debt when the writes have ended.
+        // The last flush can add to the backlog after the writes have stopped.
         mostBytes = Math.max(mostBytes, pendingBytesOf(debts))
         const slow = signals.brakes.level0Files?.slow ?? Number.POSITIVE_INFINITY
         return (
@@ -99,7 +102,7 @@ export function flowSignalsCompliance(t: TestApi, options: FlowSignalsCompliance
       expect(caughtUp).toBe(true)
     })
 
-    test('count the calls of deleteRange that have not ended', async ({ signals, deleteRange }) => {
+    test('count in-flight deleteRange calls', async ({ signals, deleteRange }) => {
       expect(signals.rangeDeletionCount).toBe(0)
       const deletion = deleteRange()
       expect(signals.rangeDeletionCount).toBe(1)

@@ -1,5 +1,6 @@
 /**
- * A test suite for each seam. It checks what every implementation of the seam must do, and is one function that a test file calls.
+ * Compliance suites for the interfaces of `@stratakv/core`. Each suite checks the contract that every implementation
+ * must meet, and is a single function that a test file calls.
  *
  * @packageDocumentation
  */

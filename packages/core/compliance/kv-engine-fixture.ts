@@ -7,13 +7,13 @@ import type { TestApi } from './test-api.ts'
 /** An empty engine to test. */
 export interface KvEngineFixture {
   readonly engine: KvEngine
-  /** Opens the engine's data again. The test has closed the engine before. */
+  /** Reopens the engine's data after the test has closed the engine. */
   reopen?(): Promise<KvEngine>
   /** Closes what is open and removes the data. */
   dispose(): Promise<void>
 }
 
-/** Tells the suite how to create what it tests. */
+/** Options for `kvEngineCompliance`. */
 export interface KvEngineComplianceOptions {
   /** Called once for each test. */
   create(): Promise<KvEngineFixture>
@@ -31,14 +31,14 @@ export const put = (key: string | Uint8Array, value = 'v', cf: ColumnFamily = 'd
 export const remove = (key: string, cf: ColumnFamily = 'default'): KeyChange => ({ type: 'delete', cf, key: text(key) })
 export const unsynced = { sync: false }
 
-/** Functions that the tests of this suite share. */
+/** Helpers shared by the tests of this suite. */
 export interface EngineTests {
-  /** Defines a test with an engine of its own, which is disposed of afterwards. */
+  /** Defines a test with its own engine, which is disposed of afterwards. */
   test(name: string, body: (engine: KvEngine, fixture: KvEngineFixture) => Promise<void>): void
   get(reader: EngineReader, key: string, cf?: ColumnFamily): Promise<string | undefined>
-  /** All keys in the bounds, read with `next`. Checks that `prev` gives the same keys backwards. */
+  /** Returns all keys within the bounds, read with `next`. Checks that `prev` yields the same keys in reverse. */
   keysIn(reader: EngineReader, bounds?: IterateOptions, cf?: ColumnFamily): Promise<(string | undefined)[]>
-  /** Key of the entry on which the iterator stands, or `invalid`. */
+  /** Returns the iterator's current key, or `invalid`. */
   at(iterator: EngineIterator): string | undefined
   /** Checks that the call throws a ClosedError, or rejects with one. */
   refusesAsClosed(call: () => unknown): Promise<void>

@@ -5,8 +5,8 @@ import type { EngineReader, EngineSnapshot, KvEngine } from '../src/kv-engine.ts
 import { type Entry, NaiveEngine, SeededDice } from './kv-engine-model.ts'
 
 /**
- * Runs the same random operations on `engine`, which must be empty, and on a {@link NaiveEngine}. Throws at the first answer that differs;
- * the message has the seed and the operation.
+ * Runs the same random operations on `engine`, which must be empty, and on a {@link ReferenceEngine}. Throws at the
+ * first result that differs, with the seed and the operation in the message.
  */
 export async function runHistory(engine: KvEngine, seed: number, operationCount: number): Promise<void> {
   const history = new History(engine, new SeededDice(seed))
@@ -25,11 +25,11 @@ interface Version {
   readonly twin: NaiveEngine
 }
 
-/** Most snapshots that are open at a time. When there are so many, the next operation releases one. */
+/** Maximum number of open snapshots. At the limit, the next snapshot operation releases one. */
 const maxSnapshotCount = 4
 
 class History {
-  /** The operation that is running, for the message of an error. */
+  /** Describes the running operation, for error messages. */
   doing = ''
   readonly #engine: KvEngine
   readonly #twin = new NaiveEngine()
@@ -56,7 +56,7 @@ class History {
 
   async #write(): Promise<void> {
     this.doing = 'write'
-    // Several writes start at once, because their order must hold even if the caller does not await each of them.
+    // Start several writes concurrently: their order must hold even if the caller does not await each one.
     const writes: Promise<void>[] = []
     for (let count = 1 + this.#dice.below(3); count > 0; count--) {
       const batch = this.#dice.changes()
@@ -107,7 +107,7 @@ class History {
     const keys = Array.from({ length: 1 + this.#dice.below(5) }, () => this.#dice.key())
     this.doing = `get ${cf} ${keys.map(toHex).join(' ')}`
     const many = await reader.getMany(cf, keys)
-    check(many.length === keys.length, `getMany gave ${many.length} values for ${keys.length} keys`)
+    check(many.length === keys.length, `getMany returned ${many.length} values for ${keys.length} keys`)
     for (const [index, key] of keys.entries()) {
       const expected = twin.get(cf, key)
       checkValue(await reader.get(cf, key), expected, `get ${toHex(key)}`)
@@ -115,7 +115,7 @@ class History {
     }
   }
 
-  /** Moves an iterator at random, while writes go on that it must not see. */
+  /** Moves an iterator at random, interleaved with writes that it must not see. */
   async #walk(): Promise<void> {
     const { reader, twin } = this.#version()
     const cf = this.#dice.pick(columnFamilies)
@@ -162,8 +162,8 @@ class History {
           at = entries.length - 1
         }
         const expected = entries[at]
-        check(found === (expected !== undefined), `answered ${found}, the twin is at ${at} of ${entries.length}`)
-        check(iterator.valid === found, `valid is ${iterator.valid} after the answer ${found}`)
+        check(found === (expected !== undefined), `returned ${found}, the reference is at ${at} of ${entries.length}`)
+        check(iterator.valid === found, `valid is ${iterator.valid} after the move returned ${found}`)
         if (expected === undefined) continue
         check(equalBytes(iterator.key, expected[0]), `at ${toHex(iterator.key)}, expected ${toHex(expected[0])}`)
         const value = options.keysOnly === true ? emptyBytes : expected[1]

@@ -13,7 +13,7 @@ import {
 } from './kv-engine-fixture.ts'
 import type { TestApi } from './test-api.ts'
 
-/** Tests what every `EngineIterator` must do. */
+/** Compliance tests for `EngineIterator`. */
 export function engineIteratorCompliance(t: TestApi, options: KvEngineComplianceOptions): void {
   const { describe, expect } = t
   const { test, keysIn, at, refusesAsClosed } = engineTests(t, options)
@@ -58,7 +58,7 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
       iterator.close()
     })
 
-    withLetters('become invalid past either end, and come back by a seek', async (engine) => {
+    withLetters('become invalid past either end, and valid again after a seek', async (engine) => {
       const iterator = engine.iterate('default')
       await iterator.seek(text('h'))
       expect(await iterator.next()).toBe(false)
@@ -73,7 +73,7 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
     })
 
     for (const expectedCount of [undefined, 1, 2, 100]) {
-      withLetters(`change direction anywhere (expecting ${expectedCount ?? 'no particular'} count)`, async (engine) => {
+      withLetters(`change direction anywhere (expectedCount: ${expectedCount ?? 'unset'})`, async (engine) => {
         const iterator = engine.iterate('default', expectedCount === undefined ? {} : { expectedCount })
         await iterator.seek(text('c'))
         const visited = [at(iterator)]
@@ -93,7 +93,7 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
       })
     }
 
-    withLetters('keep to their bounds, the lower inclusive and the upper exclusive', async (engine) => {
+    withLetters('respect their bounds: lower inclusive, upper exclusive', async (engine) => {
       expect(await keysIn(engine, { lowerBound: text('d'), upperBound: text('h') })).toEqual(['d', 'f'])
       expect(await keysIn(engine, { lowerBound: text('c') })).toEqual(['d', 'f', 'h'])
       expect(await keysIn(engine, { upperBound: text('e') })).toEqual(['b', 'd'])
@@ -130,7 +130,7 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
       }
     })
 
-    withLetters('own their bounds: the caller may reuse the buffers', async (engine) => {
+    withLetters('copy their bounds, so the caller may reuse the buffers', async (engine) => {
       const bounds = { lowerBound: text('d'), upperBound: text('h') }
       const iterator = engine.iterate('default', bounds)
       bounds.lowerBound.fill(0x7a)
@@ -142,7 +142,7 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
       iterator.close()
     })
 
-    withLetters('give empty values when only keys are wanted', async (engine) => {
+    withLetters('return empty values with keysOnly', async (engine) => {
       const iterator = engine.iterate('default', { keysOnly: true })
       expect(await iterator.seek(text('d'))).toBe(true)
       expect(readable(iterator.key)).toBe('d')
@@ -152,7 +152,7 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
       iterator.close()
     })
 
-    test('have the newest version of each key, and perhaps others, when only these are wanted', async (engine) => {
+    test('return at least the newest version of each key with newestVersionBytes', async (engine) => {
       const versions = ['b-0000001', 'b-0000002', 'b-0000003', 'd-0000002', 'f-0000001', 'f-0000004']
       await engine.write(
         versions.map((version) => put(version)),
@@ -160,7 +160,7 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
       )
       const snapshot = engine.snapshot()
       const newest = ['b-0000001', 'd-0000002', 'f-0000001']
-      // An engine may learn in the first round what it leaves out in the second.
+      // An engine may use the first round to decide what it skips in the second.
       for (let round = 0; round < 2; round++) {
         const iterator = snapshot.iterate('default', {
           lowerBound: text('b'),
@@ -186,7 +186,7 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
       snapshot.release()
     })
 
-    withLetters('hand out views that stay intact after moving on', async (engine) => {
+    withLetters('return views that stay intact after the iterator moves', async (engine) => {
       const iterator = engine.iterate('default')
       const seen: [Uint8Array, Uint8Array][] = []
       for (let found = await iterator.seekToFirst(); found; found = await iterator.next())
@@ -202,7 +202,7 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
       ])
     })
 
-    withLetters('see the engine as it was when they were made', async (engine) => {
+    withLetters('see the engine as of their creation', async (engine) => {
       const iterator = engine.iterate('default')
       await engine.write([put('c'), remove('f'), put('d', 'new')], unsynced)
       expect(await iterator.seek(text('c'))).toBe(true)
@@ -212,7 +212,7 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
       iterator.close()
     })
 
-    withLetters('close idempotently, and refuse to move after', async (engine) => {
+    withLetters('close idempotently, and reject moves afterwards', async (engine) => {
       const iterator = engine.iterate('default')
       await iterator.seekToFirst()
       iterator.close()
@@ -274,7 +274,7 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
       }
     })
 
-    test('walk a few thousand entries both ways, whatever count was expected', async (engine) => {
+    test('traverse a few thousand entries in both directions, for any expectedCount', async (engine) => {
       const count = 3000
       const key = (index: number) => `key ${String(index).padStart(6, '0')}`
       const batch = Array.from({ length: count }, (_, index) => put(key(index), 'x'.repeat(index % 200)))
@@ -296,7 +296,7 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
       }
     })
 
-    test('walk either way over entries larger than any read-ahead', async (engine) => {
+    test('traverse entries larger than any read-ahead in both directions', async (engine) => {
       const large = 'x'.repeat(300_000)
       await engine.write(
         ['a', 'b', 'c', 'd'].map((key) => put(key, large)),

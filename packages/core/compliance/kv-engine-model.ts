@@ -5,7 +5,10 @@ import type { IterateOptions, KeyChange } from '../src/kv-engine.ts'
 /** One key and its value. */
 export type Entry = readonly [key: Uint8Array, value: Uint8Array]
 
-/** A model of a `KvEngine`, too simple to be wrong: one sorted array for each column family, which is copied for a snapshot. */
+/**
+ * A trivially correct reference implementation of `KvEngine`: one sorted array per column family, copied for each
+ * snapshot.
+ */
 export class NaiveEngine {
   readonly #entries: Map<ColumnFamily, Entry[]>
 
@@ -52,18 +55,18 @@ export class NaiveEngine {
   }
 }
 
-/** Random test data from a seed. The numbers come from xorshift32 (Marsaglia, 2003). */
+/** Generates random test data from a seed, using xorshift32 (Marsaglia, 2003). */
 export class SeededDice {
   #state: number
 
-  /** `seed` is a whole number in [1, 2^32). */
+  /** `seed` is an integer in [1, 2^32). */
   constructor(seed: number) {
     this.#state = seed >>> 0
     // Small seeds give similar numbers at first, so those are skipped.
     for (let round = 0; round < 16; round++) this.#next()
   }
 
-  /** A whole number in [0, bound); the slight bias does not matter here. */
+  /** Returns an integer in [0, bound). The slight bias does not matter here. */
   below(bound: number): number {
     return this.#next() % bound
   }
@@ -72,7 +75,7 @@ export class SeededDice {
     return choices[this.below(choices.length)]!
   }
 
-  /** A short key made of few different bytes, so that equal keys, prefixes and neighbours are common. */
+  /** Returns a short key over a small alphabet, so that equal keys, prefixes and adjacent keys are common. */
   key(): Uint8Array {
     const key = new Uint8Array(1 + this.below(4))
     for (let at = 0; at < key.length; at++) key[at] = this.pick([0x00, 0x01, 0x7f, 0x80, 0xff])

@@ -21,13 +21,13 @@ export type { KvEngineComplianceOptions, KvEngineFixture } from './kv-engine-fix
 const historySeeds = [1, 2, 3, 5, 8, 13, 21, 34]
 const historyOperationCount = 250
 
-/** Tests everything that the comments of `KvEngine` promise. */
+/** Compliance suite for `KvEngine`. Tests every guarantee in its documentation. */
 export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOptions): void {
   const { describe, expect } = t
   const { test, get, keysIn, refusesAsClosed } = engineTests(t, options)
 
   describe('reads and writes', () => {
-    test('reads what was written, and undefined for what was not or is deleted', async (engine) => {
+    test('reads written keys, and returns undefined for missing or deleted ones', async (engine) => {
       await engine.write([put('a', '1'), put('b', '2')], unsynced)
       expect(await get(engine, 'a')).toBe('1')
       expect(await get(engine, 'c')).toBe(undefined)
@@ -36,7 +36,7 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       expect(await get(engine, 'b')).toBe('3')
     })
 
-    test('keeps the column families apart', async (engine) => {
+    test('isolates column families', async (engine) => {
       await engine.write(
         columnFamilies.map((cf) => put('same', cf, cf)),
         unsynced,
@@ -50,7 +50,7 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
         expect((await keysIn(engine, {}, cf)).length).toBe(cf === 'lock' || cf === 'write' ? 0 : 1)
     })
 
-    test('lets the later change of a key in one batch win', async (engine) => {
+    test('applies the last change when a batch changes a key more than once', async (engine) => {
       await engine.write([put('a', '1'), put('a', '2'), put('b'), remove('b'), remove('c'), put('c', '3')], unsynced)
       expect([await get(engine, 'a'), await get(engine, 'b'), await get(engine, 'c')]).toEqual(['2', undefined, '3'])
     })
@@ -68,7 +68,7 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       expect(await keysIn(engine)).toEqual(['counter', 'key 199'])
     })
 
-    test('gives the caller back its buffers once the write has resolved', async (engine) => {
+    test('allows the caller to reuse its buffers once the write has resolved', async (engine) => {
       const key = text('key')
       const value = text('value')
       await engine.write([{ type: 'put', cf: 'default', key, value }], unsynced)
@@ -78,7 +78,7 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       expect(await keysIn(engine)).toEqual(['key'])
     })
 
-    test('takes keys and values that are views into larger buffers', async (engine) => {
+    test('accepts keys and values that are views into larger buffers', async (engine) => {
       const page = text('..key..value..')
       await engine.write(
         [{ type: 'put', cf: 'default', key: page.subarray(2, 5), value: page.subarray(7, 12) }],
@@ -88,7 +88,7 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       expect(readable(await engine.get('default', page.subarray(2, 5)))).toBe('value')
     })
 
-    test('takes an empty batch, empty values and values of 1 MiB', async (engine) => {
+    test('accepts an empty batch, empty values and values of 1 MiB', async (engine) => {
       await engine.write([], unsynced)
       await engine.write([], { sync: true })
       const large = new Uint8Array(1024 * 1024)
@@ -106,7 +106,7 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       iterator.close()
     })
 
-    test('refuses a batch with an empty key, and does none of it', async (engine) => {
+    test('rejects a whole batch that contains an empty key', async (engine) => {
       const refused = await Promise.resolve()
         .then(() => engine.write([put('a'), put('')], unsynced))
         .then(
@@ -126,7 +126,7 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       expect(readable(value)).toBe('before')
     })
 
-    test('answers getMany in the order asked, with duplicates and gaps', async (engine) => {
+    test('returns getMany results in request order, with duplicates and missing keys', async (engine) => {
       await engine.write([put('a', '1'), put('b', '2'), put('c', '3')], unsynced)
       const keys = ['c', 'nothing', 'a', 'c', 'b', 'a'].map(text)
       const expected = ['3', undefined, '1', '3', '2', '1']
@@ -137,7 +137,7 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       snapshot.release()
     })
 
-    test('never shows half of a batch, to any kind of read', async (engine) => {
+    test('never exposes a partial batch to any kind of read', async (engine) => {
       const cells = ['a', 'b', 'c', 'd']
       const batch = (round: number) => cells.map((cell) => put(cell, String(round)))
       await engine.write(batch(0), unsynced)
@@ -170,7 +170,7 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
   })
 
   describe('snapshots', () => {
-    test('show the past, also to iterators made later', async (engine) => {
+    test('are unaffected by later writes, even for iterators created later', async (engine) => {
       await engine.write([put('a', '1'), put('b', '2'), put('m', 'x', 'lock')], unsynced)
       const snapshot = engine.snapshot()
       await engine.write([put('a', 'new'), remove('b'), put('c', '3'), remove('m', 'lock')], unsynced)
@@ -211,7 +211,7 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       for (const snapshot of snapshots) snapshot.release()
     })
 
-    test('are released idempotently, close their iterators and refuse further reads', async (engine) => {
+    test('are released idempotently, close their iterators and reject further reads', async (engine) => {
       await engine.write([put('a'), put('b')], unsynced)
       const snapshot = engine.snapshot()
       const iterator = snapshot.iterate('default')
@@ -253,7 +253,7 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       expect(await keysIn(engine)).toEqual([])
     })
 
-    test('are deleted in the order of the writes around them', async (engine) => {
+    test('are deleted in order with the surrounding writes', async (engine) => {
       const before = Array.from({ length: 5000 }, (_, index) => put(`k${index}`, 'before'))
       const done = [
         engine.write(before, unsynced),
@@ -265,7 +265,7 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       expect(await get(engine, 'k7')).toBe('after')
     })
 
-    test('have an estimated size that is never negative and zero where nothing ever was', async (engine) => {
+    test('have an approximate size that is never negative, and zero if never written', async (engine) => {
       await engine.write([put('k', 'x'.repeat(1000))], unsynced)
       expect(await engine.approximateSizeBytes('lock', emptyBytes, emptyBytes)).toBe(0)
       expect(await engine.approximateSizeBytes('default', text('x'), text('y'))).toBe(0)
@@ -275,7 +275,7 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
   })
 
   describe('closing', () => {
-    test('refuses every call with ClosedError, and is idempotent', async (engine) => {
+    test('rejects every call with ClosedError, and is idempotent', async (engine) => {
       await engine.write([put('a')], unsynced)
       const snapshot = engine.snapshot()
       const fromEngine = engine.iterate('default')
@@ -302,7 +302,7 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       snapshot.release()
     })
 
-    test('waits for the writes that run', async (engine, fixture) => {
+    test('waits for in-flight writes', async (engine, fixture) => {
       const settled: string[] = []
       const writes = Array.from({ length: 20 }, (_, index) =>
         engine.write([put(`k${index}`)], unsynced).then(() => settled.push('write')),
@@ -316,8 +316,7 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       await again.close()
     })
 
-    test('loses nothing that was synced, if the engine says so', async (engine, fixture) => {
-      // Only an engine that says it is durable must pass this test.
+    test('loses no synced write, if the engine is durable', async (engine, fixture) => {
       if (!engine.supports.durable) return
       expect(typeof fixture.reopen).toBe('function')
       await engine.write([put('a', '1'), put('b', '2', 'raft')], { sync: true })
@@ -335,12 +334,12 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
 
   describe('random histories', () => {
     for (const seed of historySeeds) {
-      test(`answers as the naive twin does (seed ${seed})`, async (engine) => {
+      test(`matches the reference implementation (seed ${seed})`, async (engine) => {
         await runHistory(engine, seed, historyOperationCount)
       })
     }
 
-    test('leaves, after many overlapping writes, what their order demands', async (engine) => {
+    test('applies many concurrent writes in call order', async (engine) => {
       const seed = 4711
       const dice = new SeededDice(seed)
       const batches = Array.from({ length: 500 }, () => dice.changes())

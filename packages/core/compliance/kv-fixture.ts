@@ -3,11 +3,13 @@ import type { Region } from '../src/region.ts'
 
 export interface KvFixture {
   readonly kv: Kv
-  /** An empty region that `kv` serves. All keys of the suite, which begin with lower-case letters, must lie in its range. */
+  /**
+   * An empty region served by `kv`. Its range must contain all keys of the suite, which start with lowercase letters.
+   */
   readonly region: Region
   /** Size of the largest write that `kv` accepts. */
   readonly entryMaxBytes: number
-  /** Makes steps of a write fail. Required when there are {@link KvComplianceOptions.failingSteps}. */
+  /** Injects write failures. Required if {@link KvComplianceOptions.failingSteps} is set. */
   readonly faults?: KvFaults
   /** Also closes what {@link KvFaults.reopen} has opened. */
   dispose(): Promise<void>
@@ -20,10 +22,10 @@ export interface KvComplianceOptions {
   readonly failingSteps?: readonly string[]
 }
 
-/** Makes steps of a {@link Kv}'s writes fail. */
+/** Injects failures into the write path of a {@link Kv}. */
 export interface KvFaults {
   /** Makes `step`, one of {@link KvComplianceOptions.failingSteps}, fail in every write from now on. */
   failAt(step: string): void
-  /** Closes the Kv and opens it again with the data on its disk. No step fails any more. */
+  /** Closes the Kv, reopens it from its on-disk data, and clears all injected failures. */
   reopen(): Promise<Kv>
 }

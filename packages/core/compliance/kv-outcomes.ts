@@ -4,7 +4,7 @@ import { WriteOutcomeUnknownError } from '../src/write-outcome.ts'
 import type { KvComplianceOptions } from './kv-fixture.ts'
 import type { TestApi } from './test-api.ts'
 
-/** What a writer was told. */
+/** The outcome reported to a writer. */
 type Told = 'written' | 'not written' | 'unknown' | { readonly otherError: unknown }
 
 async function write(kv: Kv, context: KvContext, key: Uint8Array): Promise<Told> {
@@ -17,16 +17,16 @@ async function write(kv: Kv, context: KvContext, key: Uint8Array): Promise<Told>
   }
 }
 
-/** Compares what writers are told while `step` fails with what is there when the Kv is opened again. */
+/** Compares the outcomes reported to writers while `step` fails with the data found after reopening the Kv. */
 export function kvOutcomes({ it, expect }: TestApi, step: string, options: KvComplianceOptions): void {
-  it(`tells each writer the truth about its write when this step fails: ${step}`, async () => {
+  it(`reports the true outcome of each write when this step fails: ${step}`, async () => {
     const { kv, region, faults, dispose } = await options.create()
     const context = { regionId: region.id }
     const keyOf = (index: number) => Uint8Array.of(0x61 + index)
     try {
       const told = [await write(kv, context, keyOf(0))]
-      // Some implementations answer a write before it is applied, unless there was a read shortly before. After this read they wait, so
-      // that a writer notices when its write cannot be applied.
+      // Some implementations acknowledge a write before it is applied, unless there was a recent read. This read makes
+      // them wait, so that the writer sees an apply failure.
       const before = await kv.snapshot(context)
       before.release()
       faults!.failAt(step)

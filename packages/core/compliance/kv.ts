@@ -23,7 +23,7 @@ const put = (key: string, value: string, cf: ColumnFamily = 'default'): Modify =
   value: text(value),
 })
 
-/** Tests what every {@link Kv} must do for the transactions that use it. */
+/** Compliance suite for {@link Kv}: the guarantees that the transaction layer relies on. */
 export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
   const { describe, it, expect } = t
 
@@ -76,7 +76,7 @@ export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
       for (const cf of columnFamilies) expect(await contents(kv, context, cf)).toEqual([`a=in ${cf}`])
     })
 
-    test('keeps a snapshot as it was', async ({ kv }, context) => {
+    test('isolates a snapshot from later writes', async ({ kv }, context) => {
       await kv.write(context, [put('a', '1'), put('b', '1')])
       const before = await kv.snapshot(context)
       await kv.write(context, [put('a', '2'), { type: 'delete', cf: 'default', key: text('b') }, put('c', '2')])
@@ -87,7 +87,7 @@ export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
       expect(await contents(kv, context)).toEqual(['a=2', 'c=2'])
     })
 
-    test('applies the changes of one write in their order, range deletes among them', async ({ kv }, context) => {
+    test('applies the changes of one write in order, including range deletes', async ({ kv }, context) => {
       await kv.write(context, [put('a', '0'), put('b', '0'), put('c', '0')])
       await kv.write(context, [
         put('b', '1'),
@@ -97,7 +97,7 @@ export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
       expect(await contents(kv, context)).toEqual(['a=2', 'c=0'])
     })
 
-    test('reads logical keys within bounds, both ways', async ({ kv }, context) => {
+    test('iterates logical keys within bounds, in both directions', async ({ kv }, context) => {
       await kv.write(context, [put('a', '1'), put('b', '2'), put('c', '3'), put('d', '4')])
       const snapshot = await kv.snapshot(context)
       const cursor = snapshot.iterate('default', { lowerBound: text('b'), upperBound: text('d') })
@@ -111,7 +111,7 @@ export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
       snapshot.release()
     })
 
-    test('tells region, term and memory locks with the snapshot', async ({ kv, region }, context) => {
+    test('exposes the region, term and in-memory locks on the snapshot', async ({ kv, region }, context) => {
       const snapshot = await kv.snapshot(context)
       expect(snapshot.region).toEqual(region)
       expect(snapshot.term).toBeGreaterThan(0)
@@ -135,7 +135,7 @@ export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
       expect(seen.indexOf('seen')).toBeGreaterThan(seen.indexOf('applied'))
     })
 
-    test('gives concurrent writes one order that snapshots agree on', async ({ kv }, context) => {
+    test('applies concurrent writes in a single order', async ({ kv }, context) => {
       const writers = Array.from({ length: 50 }, (_, writer) =>
         kv.write(context, [put('a', `${writer}`), put('b', `${writer}`)]),
       )
@@ -146,7 +146,7 @@ export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
       expect(readable(a)).toBe(readable(b))
     })
 
-    test('turns requests away that were made for another place or shape, and writes nothing', async ({
+    test('rejects requests for the wrong store, peer, region or epoch, and writes nothing', async ({
       kv,
       region,
     }, context) => {
@@ -167,7 +167,7 @@ export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
       expect(await contents(kv, context)).toEqual([])
     })
 
-    test('refuses a write that was decided two terms ago: another peer may have led since', async ({ kv }, context) => {
+    test('rejects a write that is two terms behind, because another peer may have been leader since', async ({ kv }, context) => {
       const snapshot = await kv.snapshot(context)
       const { term } = snapshot
       snapshot.release()
@@ -180,7 +180,7 @@ export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
       expect(await contents(kv, context)).toEqual(['a=2', 'b=2'])
     })
 
-    test('looks at the version alone of the epoch: membership changes do not move data', async ({
+    test('checks only the epoch version, because membership changes do not move data', async ({
       kv,
       region,
     }, context) => {
@@ -188,13 +188,13 @@ export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
       snapshot.release()
     })
 
-    test('refuses a write over the entry limit whole', async ({ kv, entryMaxBytes }, context) => {
+    test('rejects a whole write that exceeds the entry size limit', async ({ kv, entryMaxBytes }, context) => {
       const large: Modify = { type: 'put', cf: 'default', key: text('a'), value: new Uint8Array(entryMaxBytes + 1) }
       expect(await failure(() => kv.write(context, [put('b', '1'), large]))).toBeInstanceOf(RaftEntryTooLargeError)
       expect(await contents(kv, context)).toEqual([])
     })
 
-    test('keeps keys of any bytes apart', async ({ kv }, context) => {
+    test('distinguishes keys that contain arbitrary bytes', async ({ kv }, context) => {
       const keys = [text('k'), concatBytes(text('k'), Uint8Array.of(0)), concatBytes(text('k'), Uint8Array.of(255))]
       await kv.write(
         context,

@@ -2,11 +2,11 @@ import type { Instant } from '../src/clock.ts'
 import type { LockWait, LockWaitEnd, LockWaits } from '../src/lock-waits.ts'
 import type { TestApi } from './test-api.ts'
 
-/** An implementation for which nobody waits yet, and its clock. Its own limit for a wait is at least 1,000 ms. */
+/** An implementation without waiters, and its clock. Its own wait timeout must be at least 1,000 ms. */
 export interface LockWaitsFixture {
   readonly waits: LockWaits
   now(): Instant
-  /** Lets `ms` pass, and resolves when everything that is due by then has happened. */
+  /** Advances time by `ms`, and resolves once everything due by then has run. */
   pass(ms: number): Promise<void>
 }
 
@@ -15,13 +15,16 @@ export interface LockWaitsComplianceOptions {
   create(): LockWaitsFixture | Promise<LockWaitsFixture>
 }
 
-/** Tests what every {@link LockWaits} must do, whether transactions can wait or not. */
+/** Compliance suite for {@link LockWaits}, with or without support for waiting. */
 export function lockWaitsCompliance(t: TestApi, options: LockWaitsComplianceOptions): void {
   const { describe, it, expect } = t
   const key = (at: number) => Uint8Array.of(0x6b, at)
 
   interface Scene extends LockWaitsFixture {
-    /** Begins a wait for the lock of transaction `lockTs`. Its end appears in `ends` under the waiting transaction's timestamp. */
+    /**
+     * Starts waiting for the lock of transaction `lockTs`. The result is stored in `results` under the waiter's start
+     * timestamp.
+     */
     begin(startTs: bigint, at: number, lockTs: bigint, wait?: Partial<LockWait>): Promise<void>
     readonly ends: Map<bigint, LockWaitEnd>
   }
@@ -47,12 +50,12 @@ export function lockWaitsCompliance(t: TestApi, options: LockWaitsComplianceOpti
     })
 
   describe('lock waits compliance', () => {
-    test('a release ends the waits for its keys, and no others', async ({ waits, begin, ends, pass }) => {
+    test('a release wakes only the waiters for its keys', async ({ waits, begin, ends, pass }) => {
       const all = [begin(20n, 1, 10n), begin(21n, 1, 10n), begin(22n, 2, 10n)]
       await pass(10)
       expect([...ends]).toEqual([])
       waits.release({ startTs: 10n, commitTs: 15n, keys: [key(1), key(3)] })
-      // The implementation decides when the second transaction goes on.
+      // The implementation decides when the second waiter wakes up.
       await pass(500)
       expect([ends.get(20n), ends.get(21n), ends.get(22n)]).toEqual([
         { type: 'released', lockTs: 10n, commitTs: 15n },
@@ -64,7 +67,7 @@ export function lockWaitsCompliance(t: TestApi, options: LockWaitsComplianceOpti
       expect(ends.get(22n)).toEqual({ type: 'timeout' })
     })
 
-    test('the oldest transaction goes first', async ({ waits, begin, ends, pass }) => {
+    test('the oldest transaction wakes first', async ({ waits, begin, ends, pass }) => {
       const all = [begin(22n, 1, 10n), begin(20n, 1, 10n), begin(21n, 1, 10n)]
       await pass(1)
       waits.release({ startTs: 10n, commitTs: 0n, keys: [key(1)] })
@@ -73,7 +76,7 @@ export function lockWaitsCompliance(t: TestApi, options: LockWaitsComplianceOpti
       expect([...ends.keys()][0]).toBe(20n)
     })
 
-    test('a wait ends at its deadline, and not before', async ({ begin, ends, now, pass }) => {
+    test('a wait times out at its deadline, and not before', async ({ begin, ends, now, pass }) => {
       const wait = begin(20n, 1, 10n, { deadline: now() + 50 })
       await pass(49)
       expect([...ends]).toEqual([])
@@ -86,7 +89,7 @@ export function lockWaitsCompliance(t: TestApi, options: LockWaitsComplianceOpti
       expect(ends.get(21n)).toEqual({ type: 'timeout' })
     })
 
-    test('a wait ends when its client goes', async ({ begin, ends, pass }) => {
+    test('a wait ends when its client cancels', async ({ begin, ends, pass }) => {
       const client = new AbortController()
       const wait = begin(20n, 1, 10n, { signal: client.signal })
       const gone = begin(21n, 1, 10n, { signal: AbortSignal.abort() })
@@ -97,14 +100,14 @@ export function lockWaitsCompliance(t: TestApi, options: LockWaitsComplianceOpti
       expect([ends.get(20n), ends.get(21n)]).toEqual([{ type: 'timeout' }, { type: 'timeout' }])
     })
 
-    test('of two transactions that wait for each other, one is told so', async ({ begin, ends, pass }) => {
+    test('one of two transactions that wait for each other gets a deadlock', async ({ begin, ends, pass }) => {
       const all = [begin(20n, 1, 10n)]
       await pass(10)
       all.push(begin(10n, 2, 20n))
       await pass(100)
       expect(ends.has(20n)).toBe(false)
       const end = ends.get(10n)
-      if (end?.type !== 'deadlock') throw new Error(`the wait has ended with ${end?.type}`)
+      if (end?.type !== 'deadlock') throw new Error(`expected a deadlock, got ${end?.type}`)
       expect(end.chain.map(({ startTs, waitsForTs, key: waited }) => [startTs, waitsForTs, [...waited]])).toEqual([
         [20n, 10n, [...key(1)]],
         [10n, 20n, [...key(2)]],

@@ -2,10 +2,10 @@ import { toHex } from '../src/hex.ts'
 import type { LockRemoval, MemoryLock, MemoryLocks } from '../src/memory-locks.ts'
 import type { TestApi } from './test-api.ts'
 
-/** The locks of a region, none at first. */
+/** The in-memory locks of a region, initially empty. */
 export interface MemoryLocksFixture {
   readonly locks: MemoryLocks
-  /** A number of small locks that certainly exceeds the limit. Absent: the limit is not tested. */
+  /** A number of small locks that is sure to exceed the limit. If omitted, the limit is not tested. */
   readonly tooManyCount?: number
 }
 
@@ -14,7 +14,7 @@ export interface MemoryLocksComplianceOptions {
   create(): MemoryLocksFixture | Promise<MemoryLocksFixture>
 }
 
-/** Tests what every {@link MemoryLocks} must do, whether it can hold locks or not. */
+/** Compliance suite for {@link MemoryLocks}, with or without support for holding locks. */
 export function memoryLocksCompliance(t: TestApi, options: MemoryLocksComplianceOptions): void {
   const { describe, it, expect } = t
   const all = new Uint8Array(0)
@@ -26,7 +26,7 @@ export function memoryLocksCompliance(t: TestApi, options: MemoryLocksCompliance
         body(fixture)
         return
       }
-      // An implementation that holds no locks must refuse this one, and then have none.
+      // An implementation that holds no locks must reject this one and stay empty.
       expect(fixture.locks.acquire([{ key: key(1), lock: lock(1n) }])).toBe('refused')
       expect(fixture.locks.get(key(1))).toBe(undefined)
       expect(shown(fixture.locks)).toEqual([])
@@ -34,7 +34,7 @@ export function memoryLocksCompliance(t: TestApi, options: MemoryLocksCompliance
   }
 
   const begun = (removal: LockRemoval | undefined): LockRemoval => {
-    if (removal === undefined) throw new Error('the removal of a lock that is there has no end')
+    if (removal === undefined) throw new Error('beginRemoval returned undefined for an existing lock')
     return removal
   }
 
@@ -51,7 +51,7 @@ export function memoryLocksCompliance(t: TestApi, options: MemoryLocksCompliance
       expect(locks.beginRemoval([])).toBe(undefined)
     })
 
-    holding('gives back what it was given', ({ locks }) => {
+    holding('returns an acquired lock', ({ locks }) => {
       expect(locks.acquire([{ key: key(1), lock: lock(10n) }])).toBe('acquired')
       expect(locks.get(key(1))).toEqual(lock(10n))
       expect(locks.get(Uint8Array.of(...key(1), 0))).toBe(undefined)
@@ -65,7 +65,7 @@ export function memoryLocksCompliance(t: TestApi, options: MemoryLocksCompliance
       expect(shown(locks)).toEqual(['6B01'])
     })
 
-    holding('does not depend on the buffers it was given', ({ locks }) => {
+    holding('copies the buffers it is given', ({ locks }) => {
       const mine = { key: key(1), lock: lock(10n) }
       locks.acquire([mine])
       mine.key.fill(0)
@@ -88,7 +88,7 @@ export function memoryLocksCompliance(t: TestApi, options: MemoryLocksCompliance
       expect(shown(locks)).toEqual(['6B01', '6B03', '6B05', '6B07', '6B09'])
     })
 
-    holding('takes all or none', ({ locks, tooManyCount }) => {
+    holding('acquires all locks or none', ({ locks, tooManyCount }) => {
       if (tooManyCount === undefined) return
       locks.acquire([{ key: key(1), lock: lock(10n) }])
       const many = Array.from({ length: tooManyCount }, (_, index) => ({
@@ -100,7 +100,7 @@ export function memoryLocksCompliance(t: TestApi, options: MemoryLocksCompliance
       expect(locks.acquire([{ key: key(2), lock: lock(11n) }])).toBe('acquired')
     })
 
-    holding('has room again when a removal has finished, and not before', ({ locks, tooManyCount }) => {
+    holding('frees capacity only once a removal has finished', ({ locks, tooManyCount }) => {
       if (tooManyCount === undefined) return
       let takenCount = 0
       while (takenCount < tooManyCount) {
@@ -115,7 +115,7 @@ export function memoryLocksCompliance(t: TestApi, options: MemoryLocksCompliance
       expect(locks.acquire([{ key: manyKey(takenCount + 1), lock: lock(1n) }])).toBe('refused')
     })
 
-    holding('shows a lock until its removal has finished', ({ locks }) => {
+    holding('keeps a lock visible until its removal has finished', ({ locks }) => {
       locks.acquire([1, 2, 3].map((at) => ({ key: key(at), lock: lock(BigInt(at)) })))
       const removal = begun(locks.beginRemoval([key(2), key(3), key(4)]))
       expect(locks.get(key(2))?.startTs).toBe(2n)

@@ -1,14 +1,17 @@
 import type { PlacementDriver, StoreMeta } from '../src/placement-driver.ts'
 import type { Peer, Region } from '../src/region.ts'
 
-/** The placement driver of a new cluster, which is not bootstrapped yet. */
+/** The PD of a new cluster that is not bootstrapped yet. */
 export interface PlacementDriverFixture {
   readonly pd: PlacementDriver
-  /** Resolves when all region heartbeats sent so far have arrived. Absent: each has arrived when its call resolves. */
+  /**
+   * Resolves once all region heartbeats sent so far have arrived. If omitted, each must have arrived when its call
+   * resolves.
+   */
   reportsArrived?(): Promise<void>
-  /** Restarts the placement driver with its durable data. The old object is not used any more. Absent: restarts are not tested. */
+  /** Restarts PD from its durable data. The old object is no longer used. If omitted, restarts are not tested. */
   reopen?(): Promise<PlacementDriver>
-  /** Waits long enough for orders on their way to arrive. Absent: they arrive within a few microtasks. */
+  /** Waits for in-flight operators to arrive. If omitted, they must arrive within a few microtasks. */
   ordersArrived?(): Promise<void>
   dispose(): Promise<void> | void
 }

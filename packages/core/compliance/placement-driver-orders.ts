@@ -10,10 +10,10 @@ import {
 } from './placement-driver-fixture.ts'
 import type { TestApi } from './test-api.ts'
 
-/** How often a region is reported before a test stops waiting for an order. */
+/** Maximum number of heartbeats that a test sends while waiting for an operator. */
 const maxLooks = 300
 
-/** Tests of the orders that a store receives for its regions, and of `askSplit`. */
+/** Tests for the operators that a store receives for its regions, and for `askSplit`. */
 export function placementDriverOrders(
   { describe, it, expect }: TestApi,
   using: (body: (subject: PlacementDriverFixture) => Promise<void>) => Promise<void>,
@@ -25,8 +25,8 @@ export function placementDriverOrders(
     else for (let turn = 0; turn < 50; turn++) await Promise.resolve()
   }
 
-  describe('heartbeats with orders', () => {
-    it('are reports like the others, until they are closed', () =>
+  describe('heartbeat streams', () => {
+    it('deliver heartbeats until they are closed', () =>
       using(async (subject) => {
         const { pd } = subject
         const { store, region } = await bootstrapped(pd)
@@ -40,7 +40,7 @@ export function placementDriverOrders(
         expect(await rejects(heartbeats.report(heartbeat(region, leader)))).toBe(true)
       }))
 
-    it('give a region that lacks a replica one on another store, again until that is done', () =>
+    it('add a replica on another store to an under-replicated region, and resend the step until it is done', () =>
       using(async (subject) => {
         const { pd } = subject
         const { store, region } = await bootstrapped(pd)
@@ -69,7 +69,7 @@ export function placementDriverOrders(
             })
             if (found !== undefined) return found
           }
-          throw new Error(`no order to ${wanted} came`)
+          throw new Error(`no ${wanted} operator arrived`)
         }
         const first = await hear(region, 'add-learner')
         expect([first.regionId, first.epoch, first.targetPeer]).toEqual([region.id, region.epoch, region.peers[0]])
@@ -95,7 +95,7 @@ export function placementDriverOrders(
   })
 
   describe('splits', () => {
-    it('get fresh ids, a peer each, for the region as it is', () =>
+    it('get new region and peer IDs, only for the current epoch', () =>
       using(async (subject) => {
         const { pd } = subject
         const { region } = await bootstrapped(pd)

@@ -16,15 +16,15 @@ import type { TestApi } from './test-api.ts'
 
 export type { PlacementDriverFixture } from './placement-driver-fixture.ts'
 
-/** Tells the suite how to create what it tests. */
+/** Options for {@link placementDriverCompliance}. */
 export interface PlacementDriverComplianceOptions {
   /** Called once for each test, and disposed of after it. */
   create(): Promise<PlacementDriverFixture>
 }
 
 /**
- * Tests what every {@link PlacementDriver} must do. All ids in the tests come from the placement driver, so it does not matter if it has
- * given out others before.
+ * Compliance suite for {@link PlacementDriver}. The tests allocate all their IDs from PD, so IDs allocated earlier do
+ * not matter.
  */
 export function placementDriverCompliance(t: TestApi, options: PlacementDriverComplianceOptions): void {
   const { describe, it, expect } = t
@@ -45,7 +45,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
     )
   }
 
-  /** Runs `prepare` and then `body`. If the placement driver can be restarted, runs `body` again after a restart. */
+  /** Runs `prepare` and then `body`. If PD can be restarted, runs `body` again after a restart. */
   async function durable<T>(
     subject: PlacementDriverFixture,
     prepare: (pd: PlacementDriver) => Promise<T>,
@@ -56,9 +56,9 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
     if (subject.reopen !== undefined) await body(await subject.reopen(), prepared)
   }
 
-  describe('placement driver compliance', () => {
+  describe('PD compliance', () => {
     describe('cluster', () => {
-      it('has a cluster id other than zero that never changes', () =>
+      it('has a non-zero cluster ID that never changes', () =>
         using((subject) =>
           durable(
             subject,
@@ -70,7 +70,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
           ),
         ))
 
-      it('is bootstrapped once, for ever', () =>
+      it('is bootstrapped once, permanently', () =>
         using((subject) =>
           durable(
             subject,
@@ -90,7 +90,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
           ),
         ))
 
-      it('lets one of many bootstraps win', () =>
+      it('accepts exactly one of several concurrent bootstraps', () =>
         using(async ({ pd }) => {
           const candidates = []
           for (let index = 0; index < 4; index++) candidates.push(await firstCluster(pd, `store${index}:20160`))
@@ -101,7 +101,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
           expect((await pd.regionById(winner.region.id))?.region).toEqual(winner.region)
         }))
 
-      it('refuses a first region that does not fit, and stays as it was', () =>
+      it('rejects an invalid first region and stays unbootstrapped', () =>
         using(async ({ pd }) => {
           const { store, region } = await firstCluster(pd)
           const peer = region.peers[0]!
@@ -122,7 +122,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
     })
 
     describe('ids', () => {
-      it('gives every id once, consecutive within a call', () =>
+      it('allocates each ID once, consecutively within a call', () =>
         using(async ({ pd }) => {
           const taken = new Set<number>()
           const counts = [1, 1, 7, 1500, 1, 999, 3000, 2]
@@ -137,7 +137,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
           expect(taken.size).toBe(counts.reduce((sum, count) => sum + count, 0))
         }))
 
-      it('never gives an id again after a restart', () =>
+      it('never reuses an ID after a restart', () =>
         using((subject) =>
           durable(
             subject,
@@ -148,14 +148,14 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
           ),
         ))
 
-      it('refuses a count that is no count', () =>
+      it('rejects an invalid count', () =>
         using(async ({ pd }) => {
           for (const count of [0, -1, 1.5, Number.NaN]) expect(await rejects(pd.allocateIds(count))).toBe(true)
         }))
     })
 
     describe('timestamps', () => {
-      it('grow, and leave room for each one asked for', () =>
+      it('increase, and reserve the requested count', () =>
         using(async ({ pd }) => {
           let previous: Timestamp = 0n
           for (const count of [1, 1, 100, 1, 10_000, 3]) {
@@ -166,7 +166,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
           }
         }))
 
-      it('do not overlap when many callers ask at once', () =>
+      it('do not overlap between concurrent callers', () =>
         using(async ({ pd }) => {
           const counts = Array.from({ length: 200 }, (_, index) => 1 + (index % 17))
           const lasts = await Promise.all(counts.map((count) => pd.timestamps(count)))
@@ -178,14 +178,14 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
           }
         }))
 
-      it('are given out in the order of the calls', () =>
+      it('are allocated in call order', () =>
         using(async ({ pd }) => {
           const order: Timestamp[] = []
           await Promise.all(Array.from({ length: 50 }, () => pd.timestamps(2).then((last) => order.push(last))))
           expect(order).toEqual([...order].sort((left, right) => (left < right ? -1 : 1)))
         }))
 
-      it('go on growing after a restart', () =>
+      it('keep increasing after a restart', () =>
         using((subject) =>
           durable(
             subject,
@@ -196,14 +196,14 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
           ),
         ))
 
-      it('refuse a count that is no count', () =>
+      it('reject an invalid count', () =>
         using(async ({ pd }) => {
           for (const count of [0, -1, 1.5, Number.NaN]) expect(await rejects(pd.timestamps(count))).toBe(true)
         }))
     })
 
     describe('stores', () => {
-      it('are kept as they announced themselves', () =>
+      it('are stored as registered', () =>
         using((subject) =>
           durable(
             subject,
@@ -222,13 +222,13 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
           ),
         ))
 
-      it('are unknown until then', () =>
+      it('are unknown until registered', () =>
         using(async ({ pd }) => {
           await bootstrapped(pd)
           expect(await pd.store(await pd.allocateIds(1))).toBe(undefined)
         }))
 
-      it('may change their address, and not take that of another', () =>
+      it('may change their address, but not to that of another store', () =>
         using(async ({ pd }) => {
           const { store } = await bootstrapped(pd)
           const second = storeMeta(await pd.allocateIds(1), 'second:20160')
@@ -239,14 +239,14 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
           expect((await pd.store(second.id))?.address).toBe('moved:20160')
         }))
 
-      it('report figures only when they are known', () =>
+      it('can send heartbeats only once registered', () =>
         using(async ({ pd }) => {
           const { store } = await bootstrapped(pd)
           await pd.storeHeartbeat(stats(store.id))
           expect(await rejects(pd.storeHeartbeat(stats(await pd.allocateIds(1))))).toBe(true)
         }))
 
-      it('report resolved timestamps only when they are known', () =>
+      it('can report resolved timestamps only once registered', () =>
         using(async ({ pd }) => {
           const { store } = await bootstrapped(pd)
           await pd.reportResolvedTs(store.id, await pd.timestamps(1))
@@ -255,7 +255,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
     })
 
     describe('regions', () => {
-      it('have no leader until it reports', () =>
+      it('have no leader until it sends a heartbeat', () =>
         using(async (subject) => {
           const { pd } = subject
           const { region } = await bootstrapped(pd)
@@ -293,7 +293,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
           expect(await ids('j', '', 0)).toEqual([middle.id, right.id])
         }))
 
-      it('push out those they overlap', () =>
+      it('replace the regions they overlap', () =>
         using(async (subject) => {
           const { pd } = subject
           const [left, middle, right] = await threeRegions(subject)
@@ -305,7 +305,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
           expect(all.map(({ region }) => region)).toEqual([merged, right])
         }))
 
-      it('are not replaced by older reports', () =>
+      it('are not replaced by stale heartbeats', () =>
         using(async (subject) => {
           const { pd } = subject
           const { region } = await bootstrapped(pd)
@@ -322,7 +322,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
               9,
             ),
           ]
-          // An implementation may refuse these reports or ignore them. In both cases, what it knows of the region must not change.
+          // An implementation may reject or ignore these heartbeats. Either way, its region metadata must not change.
           for (const report of older) await rejects(pd.regionHeartbeat(report))
           await subject.reportsArrived?.()
           expect(await pd.regionsInRange(key(''), key(''), 0)).toEqual([{ region: current, leader }])
@@ -332,7 +332,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
     placementDriverOrders(t, using, rejects)
 
     describe('GC safe point', () => {
-      it('never goes back', () =>
+      it('never decreases', () =>
         using((subject) =>
           durable(
             subject,
@@ -351,7 +351,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
           ),
         ))
 
-      it('of transactions goes ahead, never back, and lets the other follow', () =>
+      it('follows the transaction safe point, which never decreases either', () =>
         using((subject) =>
           durable(
             subject,
@@ -369,7 +369,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
           ),
         ))
 
-      it('is the greatest of those set at once', () =>
+      it('is the maximum of concurrent updates', () =>
         using(async ({ pd }) => {
           await bootstrapped(pd)
           await Promise.all([5n, 9n, 3n, 7n].map((safePoint) => pd.updateGcSafePoint(safePoint)))
@@ -380,7 +380,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
     describe('service safe points', () => {
       const never = Number.POSITIVE_INFINITY
 
-      it('begin with that of garbage collection, and the lowest of all is in force', () =>
+      it('start with that of gc_worker, and the minimum applies', () =>
         using((subject) =>
           durable(
             subject,
@@ -404,7 +404,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
           ),
         ))
 
-      it('do not go below the lowest in force, and can be taken back', () =>
+      it('cannot go below the current minimum, and can be removed', () =>
         using(async ({ pd }) => {
           await bootstrapped(pd)
           await pd.updateServiceSafePoint('backup', 100n, 1000)
@@ -415,7 +415,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
           expect([after.serviceId, after.safePoint, after.ttlSeconds]).toEqual(['gc_worker', 200n, never])
         }))
 
-      it('refuse a service without a name, and taking that of garbage collection away', () =>
+      it('reject an empty service ID and the removal of gc_worker', () =>
         using(async ({ pd }) => {
           await bootstrapped(pd)
           expect(await rejects(pd.updateServiceSafePoint('', 1n, 1000))).toBe(true)
@@ -424,7 +424,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
     })
 
     describe('keyspaces', () => {
-      it('have the default one from the start', () =>
+      it('include DEFAULT from the start', () =>
         using((subject) =>
           durable(
             subject,

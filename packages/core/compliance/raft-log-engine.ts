@@ -13,7 +13,7 @@ import type { TestApi } from './test-api.ts'
 /** An empty log engine to test. */
 export interface RaftLogEngineFixture {
   readonly engine: RaftLogEngine
-  /** Opens the engine's data again. The test has closed the engine before. */
+  /** Reopens the engine's data after the test has closed the engine. */
   reopen?(): Promise<RaftLogEngine>
   /** Closes what is open and removes the data. */
   dispose(): Promise<void>
@@ -49,14 +49,14 @@ const clean = (regionId: number): RaftLogChange => ({ type: 'clean', regionId })
 const synced = { sync: true }
 const unsynced = { sync: false }
 
-/** Behaves as Node's Buffer, of which `slice` is a view and no copy. */
+/** Behaves like Node's Buffer, whose `slice` returns a view rather than a copy. */
 class ReusedBuffer extends Uint8Array {
   override slice(start?: number, end?: number): Uint8Array<ArrayBuffer> {
     return this.subarray(start, end) as Uint8Array<ArrayBuffer>
   }
 }
 
-/** Tests everything that the comments of `RaftLogEngine` promise. */
+/** Compliance suite for `RaftLogEngine`. Tests every guarantee in its documentation. */
 export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineComplianceOptions): void {
   const { describe, it, expect } = t
 
@@ -92,7 +92,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
   ) => (await engine.values(regionId, ...range)).map(([key, value]) => `${readable(key)}=${readable(value)}`)
 
   describe('entries', () => {
-    test('are read back by index, one and many', async (engine) => {
+    test('are read back by index, singly and by range', async (engine) => {
       await engine.write([append(1, 5, 'five', 'six', 'seven')], unsynced)
       expect([engine.firstIndex(1), engine.lastIndex(1)]).toEqual([5, 7])
       expect(readable(await engine.entry(1, 6))).toBe('six')
@@ -105,7 +105,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       expect(await engine.entries(9, 7, 3)).toEqual([])
     })
 
-    test('stay as they were written when the caller uses its buffers again', async (engine) => {
+    test('are unaffected when the caller reuses its buffers', async (engine) => {
       const [key, value, entry] = [
         ReusedBuffer.from(bytes('k')),
         ReusedBuffer.from(bytes('v')),
@@ -123,7 +123,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       expect(readable(await engine.get(1, bytes('k')))).toBe('v')
     })
 
-    test('may be empty, of any bytes, and long', async (engine) => {
+    test('may be empty, large, or contain any bytes', async (engine) => {
       const long = Uint8Array.from({ length: 300_000 }, (_, at) => (at * 7 + (at >>> 9)) & 255)
       const all = Uint8Array.from({ length: 256 }, (_, at) => at)
       await engine.write(
@@ -135,14 +135,14 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       expect(equalBytes(back[1]!, all) && equalBytes(back[2]!, long)).toBe(true)
     })
 
-    test('of a region with a large id, next to one with a small id, keep apart', async (engine) => {
+    test('are isolated between regions with large and small IDs', async (engine) => {
       const large = 2 ** 53 - 1
       await engine.write([append(1, 1, 'a'), append(large, 1, 'b'), append(256, 9, 'c')], unsynced)
       expect(engine.regions()).toEqual([1, 256, large])
       expect([await log(engine, 1), await log(engine, large), await log(engine, 256)]).toEqual([['a'], ['b'], ['c']])
     })
 
-    test('stop before the one that would pass maxBytes, but for the first', async (engine) => {
+    test('are limited by maxBytes, except for the first', async (engine) => {
       await engine.write([append(1, 1, 'aaaa', 'bb', 'cc', 'd')], unsynced)
       const upTo = async (maxBytes: number) => (await engine.entries(1, 1, 5, { maxBytes })).map(readable)
       expect(await upTo(0)).toEqual(['aaaa'])
@@ -152,7 +152,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       expect(await upTo(9)).toEqual(['aaaa', 'bb', 'cc', 'd'])
     })
 
-    test('outside the log are an error that says where it is', async (engine) => {
+    test('outside the log cause an error that reports the log bounds', async (engine) => {
       expect(await failure(() => engine.entries(1, 1, 2))).toBeInstanceOf(RaftLogUnavailableError)
       await engine.write([append(1, 10, 'a', 'b', 'c'), compact(1, 11)], unsynced)
       const below = await failure(() => engine.entries(1, 10, 12))
@@ -163,7 +163,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       expect((behind as RaftLogUnavailableError).lastIndex).toBe(12)
     })
 
-    test('appended inside the log replace its tail, also what lies behind the new end', async (engine) => {
+    test('appended inside the log replace its entire tail', async (engine) => {
       await engine.write([append(1, 1, 'a1', 'a2', 'a3', 'a4')], unsynced)
       await engine.write([append(1, 2, 'b2')], unsynced)
       expect(await log(engine, 1)).toEqual(['a1', 'b2'])
@@ -173,7 +173,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       expect(await log(engine, 1)).toEqual(['c1', 'd2', 'e3'])
     })
 
-    test('that would leave a hole, or go below the first, are refused with all of their write', async (engine) => {
+    test('that would leave a gap or precede the first index fail the whole write', async (engine) => {
       await engine.write([append(1, 5, 'a', 'b'), put(1, 'k', 'v')], unsynced)
       const gap = await failure(() => engine.write([put(1, 'k', 'w'), append(2, 1, 'x'), append(1, 8, 'c')], unsynced))
       expect(gap).toBeInstanceOf(RaftLogGapError)
@@ -205,7 +205,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       expect(await log(engine, 1)).toEqual(['c'])
     })
 
-    test('behind the end empties the log, which may then go on anywhere', async (engine) => {
+    test('past the end empties the log, which may then resume at any index', async (engine) => {
       await engine.write([append(1, 5, 'a', 'b')], unsynced)
       await engine.write([compact(1, 9)], unsynced)
       expect([engine.firstIndex(1), engine.lastIndex(1)]).toEqual([undefined, undefined])
@@ -217,7 +217,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
   })
 
   describe('values', () => {
-    test('are put, replaced and deleted, each region for itself', async (engine) => {
+    test('are put, replaced and deleted per region', async (engine) => {
       await engine.write([put(1, 'k', '1'), put(2, 'k', '2'), put(1, 'l', '')], unsynced)
       expect(readable(await engine.get(1, bytes('k')))).toBe('1')
       expect(readable(await engine.get(2, bytes('k')))).toBe('2')
@@ -230,7 +230,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       expect([await values(engine, 1), await values(engine, 2)]).toEqual([['k=3', 'l='], []])
     })
 
-    test('come in byte order within bounds, and backwards', async (engine) => {
+    test('are listed in byte order within bounds, and in reverse', async (engine) => {
       await engine.write(
         [put(1, 'c', '3'), put(1, 'a', '1'), put(1, 'bb', '2'), put(1, 'b', '2'), put(2, 'b', 'x')],
         unsynced,
@@ -245,7 +245,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
   })
 
   describe('regions', () => {
-    test('are there from their first change until cleaned, in ascending order', async (engine) => {
+    test('exist from their first change until cleaned, and are listed in ascending order', async (engine) => {
       expect(engine.regions()).toEqual([])
       await engine.write([append(20, 1, 'a'), put(3, 'k', 'v')], unsynced)
       expect(engine.regions()).toEqual([3, 20])
@@ -257,7 +257,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       expect(await engine.get(3, bytes('k'))).toBe(undefined)
     })
 
-    test('can be made anew in the write that cleaned them', async (engine) => {
+    test('can be recreated in the write that cleans them', async (engine) => {
       await engine.write([append(1, 5, 'old'), put(1, 'k', 'old')], unsynced)
       await engine.write([clean(1), append(1, 90, 'new'), put(1, 'l', 'new')], unsynced)
       expect([await log(engine, 1), await values(engine, 1)]).toEqual([['new'], ['l=new']])
@@ -267,12 +267,12 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
   })
 
   describe('writes', () => {
-    test('of nothing take nothing', async (engine) => {
+    test('without changes use zero bytes', async (engine) => {
       expect(await engine.write([], synced)).toBe(0)
       expect((await engine.write([append(1, 1, 'a')], synced)) > 0).toBe(true)
     })
 
-    test('that overlap take effect in the order of the calls', async (engine) => {
+    test('take effect in call order when concurrent', async (engine) => {
       const writes = Array.from({ length: 200 }, (_, index) =>
         engine.write([append(1 + (index % 3), 1 + Math.floor(index / 3), `${index}`), put(9, 'last', `${index}`)], {
           sync: index % 7 === 0,
@@ -283,7 +283,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       expect(await log(engine, 2)).toEqual(Array.from({ length: 67 }, (_, index) => `${index * 3 + 1}`))
     })
 
-    test('that do not fit fail alone among those that overlap', async (engine) => {
+    test('that are invalid fail without affecting concurrent writes', async (engine) => {
       const outcomes = await Promise.allSettled([
         engine.write([append(1, 1, 'a')], unsynced),
         engine.write([append(1, 3, 'hole')], synced),
@@ -301,7 +301,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       expect(await log(engine, 1)).toEqual(['a', 'b', 'c'])
     })
 
-    test('are seen whole or not at all while they run', async (engine) => {
+    test('are never partially visible', async (engine) => {
       await engine.write([append(1, 1, '0'), append(2, 1, '0'), put(1, 'k', '0')], unsynced)
       const writes: Promise<number>[] = []
       for (let step = 1; step <= 30; step++) {
@@ -323,7 +323,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       await Promise.all(writes)
     })
 
-    test('leave what was read before as it was', async (engine) => {
+    test('do not modify the results of earlier reads', async (engine) => {
       await engine.write([append(1, 1, 'one', 'two'), put(1, 'k', 'v')], unsynced)
       const entries = await engine.entries(1, 1, 3)
       const value = await engine.get(1, bytes('k'))
@@ -334,7 +334,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
   })
 
   describe('purge', () => {
-    test('changes nothing that can be read, and answers regions that are there', async (engine) => {
+    test('does not change readable data, and returns only existing regions', async (engine) => {
       const twin = new NaiveRaftLog()
       const dice = new RaftLogDice(99)
       for (let round = 0; round < 30; round++) {
@@ -349,7 +349,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       expect(engine.usedBytes() > 0).toBe(true)
     })
 
-    test('may be called while it runs, and while writes do', async (engine) => {
+    test('may run concurrently with itself and with writes', async (engine) => {
       const writes = Array.from({ length: 50 }, (_, index) =>
         engine.write([append(1, index + 1, 'x')], { sync: index % 9 === 0 }),
       )
@@ -359,7 +359,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
   })
 
   describe('closing', () => {
-    test('refuses every call with ClosedError, and is idempotent', async (engine) => {
+    test('rejects every call with ClosedError, and is idempotent', async (engine) => {
       await engine.write([append(1, 1, 'a')], unsynced)
       await engine.close()
       await engine.close()
@@ -380,7 +380,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       for (const call of calls) expect(await failure(call)).toBeInstanceOf(ClosedError)
     })
 
-    test('waits for the writes that run', async (engine, fixture) => {
+    test('waits for in-flight writes', async (engine, fixture) => {
       const settled: string[] = []
       const writes = Array.from({ length: 20 }, (_, index) =>
         engine.write([append(1, index + 1, `${index}`)], unsynced).then(() => settled.push('write')),
@@ -413,14 +413,14 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
 
   describe('random histories', () => {
     for (const seed of historySeeds) {
-      test(`answer as the naive twin does (seed ${seed})`, async (first, fixture) => {
+      test(`match the reference implementation (seed ${seed})`, async (first, fixture) => {
         let engine = first
         const twin = new NaiveRaftLog()
         const dice = new RaftLogDice(seed)
         for (let step = 0; step < historyStepCount; step++) {
           const writes: Promise<boolean>[] = []
           const fits: boolean[] = []
-          // Several writes start at once, because their order must hold even if the caller does not await each of them.
+          // Start several writes concurrently: their order must hold even if the caller does not await each one.
           for (let count = 1 + dice.below(3); count > 0; count--) {
             const changes = dice.changes(twin)
             const write = engine.write(changes, { sync: dice.below(4) === 0 })

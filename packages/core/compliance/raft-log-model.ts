@@ -10,7 +10,7 @@ export interface NaiveRegion {
   values: Map<string, Uint8Array>
 }
 
-/** A model of a `RaftLogEngine`, too simple to be wrong. */
+/** A trivially correct reference implementation of `RaftLogEngine`. */
 export class NaiveRaftLog {
   readonly regions: Map<number, NaiveRegion>
 
@@ -23,7 +23,7 @@ export class NaiveRaftLog {
     return new NaiveRaftLog(this.regions)
   }
 
-  /** Makes the changes and returns true. If one of them does not fit the log, does nothing and returns false. */
+  /** Applies the changes and returns true. If any of them is invalid, applies none and returns false. */
   write(changes: readonly RaftLogChange[]): boolean {
     const copies = new Map<number, NaiveRegion | undefined>()
     const look = (id: number): NaiveRegion | undefined => {
@@ -64,7 +64,7 @@ export class NaiveRaftLog {
     return true
   }
 
-  /** The whole content as text, with one line for each region that has entries or values. */
+  /** Formats the contents with one line per region that has entries or values. */
   describe(): string[] {
     return [...this.regions]
       .filter(([, { entries, values }]) => entries.length + values.size > 0)
@@ -80,7 +80,7 @@ export class NaiveRaftLog {
   }
 }
 
-/** The whole content of an engine as text, in the form of {@link NaiveRaftLog.describe}. */
+/** Formats the contents of an engine like {@link ReferenceRaftLog.describe}. */
 export async function describeRaftLog(engine: RaftLogEngine): Promise<string[]> {
   const lines: string[] = []
   for (const id of engine.regions()) {
@@ -112,7 +112,7 @@ function describeRegion(
   return `${id}${log};${state}`
 }
 
-/** Up to eight bytes in hex; more as their number and their FNV-1a hash (Fowler, Noll, Vo). */
+/** Formats up to eight bytes as hex, and longer input as its length and FNV-1a hash. */
 function digest(bytes: Uint8Array): string {
   if (bytes.length <= 8) return `[${toHex(bytes)}]`
   let hash = 0x811c9dc5
@@ -120,7 +120,7 @@ function digest(bytes: Uint8Array): string {
   return `${bytes.length}:${hash.toString(16)}`
 }
 
-/** Makes random changes of a few regions. Most of them fit the log. */
+/** Generates random changes for a few regions. Most of them are valid. */
 export class RaftLogDice {
   readonly #dice: SeededDice
   readonly #regionCount: number
@@ -135,7 +135,7 @@ export class RaftLogDice {
   }
 
   regionId(): number {
-    // One id is large, to find code that expects small ones.
+    // One ID is large, to catch code that assumes small ones.
     const id = 1 + this.below(this.#regionCount)
     return id === 3 ? 2 ** 40 + 3 : id
   }
@@ -152,9 +152,12 @@ export class RaftLogDice {
     return payload
   }
 
-  /** Changes for one write to a log with the content of `twin`. Now and then one of them leaves a gap and does not fit. */
+  /**
+   * Generates one write for a log with the contents of `reference`. Occasionally a change is invalid because it leaves
+   * a gap.
+   */
   changes(twin: NaiveRaftLog): RaftLogChange[] {
-    // Keeps the first and the next index of each region, because what fits depends on the changes before it in this write.
+    // Track the first and next index of each region, because validity depends on the earlier changes in this write.
     const ends = new Map<number, { first: number; next: number } | undefined>()
     const end = (id: number) => {
       if (!ends.has(id)) {

@@ -4,20 +4,20 @@ import type { TestApi } from './test-api.ts'
 export interface RandomComplianceOptions {
   /** Called once for each test. */
   create(): Random | Promise<Random>
-  /** True when all objects from `create` give the same numbers. Default false: their numbers must differ. */
+  /** True if all instances from `create` produce the same sequence. Default: false, and their sequences must differ. */
   readonly repeatable?: boolean
 }
 
 /**
- * Tests what every {@link Random} must do. Counts may be off by seven standard deviations, so that a fair source fails only one run in
- * 10^11, and an unfair one still fails at once.
+ * Compliance suite for {@link Random}. Counts may be off by seven standard deviations, so a uniform source fails only
+ * one run in 10^11, while a biased one still fails immediately.
  */
 export function randomCompliance(t: TestApi, options: RandomComplianceOptions): void {
   const { describe, it, expect } = t
   const drawCount = 32_768
 
   describe('random compliance', () => {
-    it('gives whole numbers in [0, 2^32)', async () => {
+    it('returns integers in [0, 2^32)', async () => {
       const random = await options.create()
       for (let draw = 0; draw < 10_000; draw++) {
         const drawn = random.uint32()
@@ -38,7 +38,7 @@ export function randomCompliance(t: TestApi, options: RandomComplianceOptions): 
       }
     })
 
-    it('does not tell the next number by the last', async () => {
+    it('shows no correlation between consecutive numbers', async () => {
       const random = await options.create()
       // The top bits of two numbers in a row have four outcomes, which must be equally frequent.
       const pairCounts = [0, 0, 0, 0]
@@ -51,7 +51,7 @@ export function randomCompliance(t: TestApi, options: RandomComplianceOptions): 
       for (const count of pairCounts) expect(Math.abs(count - drawCount / 4) < 650).toBe(true)
     })
 
-    it('repeats itself from a seed, or does not', async () => {
+    it('repeats its sequence only if it is repeatable', async () => {
       const [one, other] = [await options.create(), await options.create()]
       const draws = (random: Random) => Array.from({ length: 64 }, () => random.uint32())
       const first = draws(one)
@@ -61,7 +61,7 @@ export function randomCompliance(t: TestApi, options: RandomComplianceOptions): 
       expect(draws(one).some((drawn, index) => drawn !== first[index])).toBe(true)
     })
 
-    it('serves fractions and bounds', async () => {
+    it('produces uniform fractions and bounded integers', async () => {
       const random = await options.create()
       const counts = new Array<number>(10).fill(0)
       let sum = 0

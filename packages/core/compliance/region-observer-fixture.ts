@@ -5,51 +5,57 @@ import type { Region, RegionId, Term } from '../src/region.ts'
 import type { AppliedWrite, RegionChange, RegionObserver } from '../src/region-observer.ts'
 
 /**
- * A store whose regions are observed, and at least one other store that can lead them. Each function that returns a promise may need time to
- * pass: the suite awaits it by `settle`.
+ * An observed store, and at least one other store that can lead its regions. Async functions may need time to advance,
+ * so the suite awaits them through `settle`.
  */
 export interface RegionObserverFixture {
-  /** The only region. The observed store leads it, and all keys of the suite, which are lower-case words, lie in its range. */
+  /**
+   * The only region, led by the observed store. Its range must contain all keys of the suite, which are lowercase
+   * words.
+   */
   readonly region: Region
   observe(observer: RegionObserver): () => void
   /** Serves the regions that the observed store leads. */
   readonly kv: Kv
   /** Serves the regions that another store leads. */
   readonly elsewhere: Kv
-  /** Lets a few milliseconds pass. */
+  /** Advances time by a few milliseconds. */
   pass(): Promise<void>
-  /** Lets time pass until the promise settles. */
+  /** Advances time until the promise settles. */
   settle<T>(promise: Promise<T>): Promise<T>
-  /** Offers a region's leadership to another store. Resolves when that leads, and rejects when an observer has prevented the offer. */
+  /**
+   * Transfers a region's leadership to another store. Resolves once that store is the leader, and rejects if an
+   * observer prevents the transfer.
+   */
   transferAway(regionId: RegionId): Promise<void>
-  /** Offers a region's leadership to a store that does not take it. Resolves when the offer has ended. */
+  /** Starts a leader transfer to a store that never takes over. Resolves once the transfer has been aborted. */
   offerInVain(regionId: RegionId): Promise<void>
   /** Makes the observed store lead a region that another store leads. */
   winLeadership(regionId: RegionId): Promise<void>
-  /** Cuts a region in two. Both are led by the observed store in the end. */
+  /** Splits a region in two. The observed store eventually leads both. */
   split(regionId: RegionId, splitKey: Uint8Array): Promise<void>
   /** Merges two regions that the observed store leads. */
   merge(sourceId: RegionId, targetId: RegionId): Promise<void>
   /**
-   * Another store leads the region. It writes `changes`, which the observed store gets by a Raft snapshot. Absent: these regions are never
-   * replaced by a snapshot.
+   * Writes `changes` on another store that leads the region, so that the observed store receives them in a Raft
+   * snapshot. Omit if the implementation has no Raft snapshots.
    */
   restore?(regionId: RegionId, changes: readonly Modify[]): Promise<void>
-  /** The value that the observed store's engine has for a key in the column family `default` at the moment of the call. */
+  /** Reads a key from the `default` column family of the observed store's engine, as of the call. */
   stored(key: Uint8Array): MaybePromise<Uint8Array | undefined>
   dispose(): Promise<void>
 }
 
-/** Writes down what it hears, and checks that the regions always cover the same range, without gaps and overlaps. */
+/** Records the events it receives, and checks that the regions always cover the same range without gaps or overlaps. */
 export class RegionListener implements RegionObserver {
-  /** What was heard, such as `begin 1`, `before 1`, `split 1`. Writes are left out. */
+  /** Received events, such as `begin 1`, `before 1` and `split 1`. Writes are not included. */
   readonly heard: string[] = []
   readonly writes: (AppliedWrite & { readonly regionId: RegionId })[] = []
   readonly changes: RegionChange[] = []
-  /** The terms of the regions that are led here. */
+  /** The terms of the regions that this store leads. */
   readonly led = new Map<RegionId, Term>()
   readonly regions: Map<RegionId, Region>
-  /** Descriptions of moments at which the regions did not fit together. */
+  /** The events after which the regions had a gap or an overlap. */
   readonly gaps: string[] = []
 
   constructor(first: Region) {

@@ -9,7 +9,7 @@ export interface RegionObserverComplianceOptions {
   create(): Promise<RegionObserverFixture>
 }
 
-/** So often the suite lets time pass before it gives up waiting. */
+/** Maximum number of times the suite advances time while waiting for a condition. */
 const maxPassCount = 5_000
 
 const text = (string: string): Uint8Array => Uint8Array.from(string, (character) => character.charCodeAt(0))
@@ -22,7 +22,7 @@ function described(change: Modify): string {
   return change.type === 'put' ? `${readable(change.key)}=${readable(change.value)}` : `-${readable(change.key)}`
 }
 
-/** Tests what every store must tell a `RegionObserver`, and when. */
+/** Compliance suite for stores that notify a `RegionObserver`: which events it receives, and when. */
 export function regionObserverCompliance(t: TestApi, options: RegionObserverComplianceOptions): void {
   const { describe, it, expect } = t
 
@@ -78,8 +78,8 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
     return [[...listener.regions.keys()].find((id) => id !== region.id)!, region.id]
   }
 
-  describe('an observer of regions', () => {
-    test('hears at once what is led, and nothing after it was removed', async (scene) => {
+  describe('a region observer', () => {
+    test('is notified of current leaders on registration, and of nothing after removal', async (scene) => {
       const { region, observe, kv, settle, listener, transferAway } = scene
       expect(listener.heard).toEqual([`begin ${region.id}`])
       const other = new RegionListener(region)
@@ -91,7 +91,7 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
       expect([other.heard, other.writes]).toEqual([[`begin ${region.id}`], []])
     })
 
-    test('hears that the store leads a region before that answers a request', async (scene) => {
+    test('is notified of leadership before the region serves a request', async (scene) => {
       const { region, kv, settle, listener, transferAway, winLeadership, firstSnapshot } = scene
       const before = listener.led.get(region.id)!
       await settle(transferAway(region.id))
@@ -105,8 +105,8 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
     })
   })
 
-  describe('before a region is handed over', () => {
-    test('an observer writes what the next leader has from its first snapshot on', async (scene) => {
+  describe('before a handover', () => {
+    test('writes of an observer are visible in the first snapshot of the next leader', async (scene) => {
       const { region, observe, elsewhere, settle, transferAway, read } = scene
       observe({ beforeHandOver: (_, write) => write([put('kept', '1')]) })
       observe({ beforeHandOver: (_, write) => write([put('also', '2')]) })
@@ -116,7 +116,7 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
       await settle(moved)
     })
 
-    test('what an observer writes stands behind the writes that were begun', async (scene) => {
+    test('writes of an observer are ordered after in-flight writes', async (scene) => {
       const { region, observe, kv, elsewhere, settle, transferAway, read } = scene
       const begun: Promise<void>[] = []
       observe({
@@ -130,7 +130,7 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
       await settle(Promise.all([moved, ...begun]))
     })
 
-    test('an observer may take its time, while the region is read and written', async (scene) => {
+    test('an observer may delay it while the region serves reads and writes', async (scene) => {
       const { region, observe, kv, pass, settle, listener, transferAway, read } = scene
       let go = () => {}
       let asked: WriteBeforeHandOver | undefined
@@ -155,7 +155,7 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
       expect(listener.heard.at(-1)).toBe(`end ${region.id}`)
     })
 
-    test('an observer can prevent it, and hears that the region stays', async (scene) => {
+    test('an observer can prevent it, and is notified that it was aborted', async (scene) => {
       const { region, observe, kv, settle, listener, transferAway, until, read } = scene
       const refusal = new Error('not now')
       const unobserve = observe({ beforeHandOver: () => Promise.reject(refusal) })
@@ -169,8 +169,8 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
     })
   })
 
-  describe('an offer of leadership that nobody takes', () => {
-    test('is told to have ended, and the next one is announced again', async (scene) => {
+  describe('a failed leader transfer', () => {
+    test('is reported as aborted, and the next one is announced again', async (scene) => {
       const { region, kv, settle, listener, offerInVain, transferAway, until } = scene
       await settle(offerInVain(region.id))
       await until(() => listener.heard.includes(`kept ${region.id}`))
@@ -181,7 +181,7 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
   })
 
   describe('the writes of a region', () => {
-    test('are told once each, in their order, when the engine has them', async (scene) => {
+    test('are reported once each, in order, after they are applied', async (scene) => {
       const { region, observe, kv, stored, settle, listener, until } = scene
       const context = { regionId: region.id, epoch: region.epoch }
       const seen: Promise<readonly [string, string | undefined]>[] = []
@@ -203,12 +203,12 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
       const old = { regionId: region.id, epoch: { ...region.epoch, version: region.epoch.version - 1 } }
       const refused = Promise.resolve()
         .then(() => kv.write(old, [put('b', '1')]))
-        .catch(() => 'refused')
+        .catch(() => 'rejected')
       for (const half of [writes.slice(0, 40), writes.slice(40)]) {
         await settle(Promise.all(half.map((changes) => kv.write(context, changes))))
         await until(() => listener.writes.length >= (half.length === 40 ? 40 : writes.length))
       }
-      expect(await settle(refused)).toBe('refused')
+      expect(await settle(refused)).toBe('rejected')
       expect(listener.writes.map(({ changes }) => changes.map(described))).toEqual(
         writes.map((changes) => changes.map(described)),
       )
@@ -219,7 +219,7 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
       expect(found.map(([, value]) => value)).toEqual(found.map(([value]) => value))
     })
 
-    test('are told on a store that does not lead it, too', async (scene) => {
+    test('are also reported on a follower', async (scene) => {
       const { region, elsewhere, settle, listener, transferAway, firstSnapshot, until } = scene
       await settle(transferAway(region.id))
       const snapshot = await firstSnapshot(elsewhere, region.id)
@@ -231,8 +231,8 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
     })
   })
 
-  describe('a change of regions', () => {
-    test('by a split is told with all parts at once, before these are led', async (scene) => {
+  describe('a region change', () => {
+    test('by a split is reported with all new regions, before they have a leader', async (scene) => {
       const { region, kv, settle, listener, until } = scene
       const [left, right] = await splitInTwo(scene)
       expect(listener.heard).toEqual([`begin ${right}`, `split ${right}`, `begin ${left}`])
@@ -248,7 +248,7 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
       snapshot.release()
     })
 
-    test('by a merge is told after the source has ended, whose observers could write before', async (scene) => {
+    test('by a merge is reported after the source steps down, and observers can write to the source first', async (scene) => {
       const { observe, kv, settle, listener, merge, until, read } = scene
       const [source, target] = await splitInTwo(scene)
       await settle(kv.write({ regionId: source }, [put('a', '1')]))
@@ -270,7 +270,7 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
       snapshot.release()
     })
 
-    test('by a Raft snapshot is told when the engine has the data', async (scene) => {
+    test('by a Raft snapshot is reported once the engine has the data', async (scene) => {
       const { region, observe, stored, settle, listener, transferAway, restore, elsewhere, until } = scene
       if (restore === undefined) return
       const seen: Promise<string | undefined>[] = []

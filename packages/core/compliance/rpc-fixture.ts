@@ -9,7 +9,7 @@ export interface RpcFixture {
   readonly address: string
   /** An address without a server. */
   readonly deadAddress: string
-  /** Stops the server at once, as if it had been killed: running calls and connections break. */
+  /** Stops the server abruptly, as if it had been killed: in-flight calls and connections break. */
   stopServer(): Promise<void>
   /** Starts the server again, with the same methods and address. */
   startServer(): Promise<void>
@@ -17,7 +17,7 @@ export interface RpcFixture {
 }
 
 export interface RpcComplianceOptions {
-  /** Called once for each test, and disposed of after it. Messages of 8 MiB must pass both ways. */
+  /** Called once for each test, and disposed of after it. Messages of 8 MiB must be allowed in both directions. */
   create(methods: readonly MethodBinding[]): Promise<RpcFixture> | RpcFixture
 }
 
@@ -51,7 +51,7 @@ export async function serving(
   }
 }
 
-/** The error of a call, thrown at once or later; `undefined` if there was none. */
+/** Returns the error that a call throws or rejects with, or `undefined` if it succeeds. */
 export async function failureOf(call: () => MaybePromise<unknown>): Promise<unknown> {
   try {
     await call()
@@ -84,7 +84,7 @@ export function aborted(signal: AbortSignal): Promise<void> {
 /** What a caller has received from a stream. */
 export interface Heard<T> {
   readonly messages: T[]
-  /** How often the callback for the end has run. */
+  /** How many times the `onEnd` callback has run. */
   readonly endCount: () => number
   /** Resolves at the end of the call to its error, or to `undefined` for status OK. */
   readonly end: Promise<RpcStatusError | undefined>
@@ -105,7 +105,7 @@ export function listen<T>(stream: RpcCallStream<never, T>, onMessage?: (message:
   return { messages, endCount: () => endCount, end: end.promise }
 }
 
-/** Either end of a stream: both the caller and the handler can write. */
+/** The writable side of a stream, for either the caller or the handler. */
 interface Writer<T> {
   write(message: T): boolean
   onDrain(notify: () => void): void

@@ -14,7 +14,7 @@ import {
 } from './rpc-fixture.ts'
 import type { TestApi } from './test-api.ts'
 
-/** The tests of `rpcCompliance` for calls with streams. */
+/** The streaming tests of `rpcCompliance`. */
 export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): void {
   const { describe, it, expect } = t
   const chat = textMethod('Chat', 'bidi')
@@ -25,7 +25,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
   const texts = (count: number, prefix = '') => Array.from({ length: count }, (_, index) => `${prefix}${index}`)
 
   describe('streams', () => {
-    it('carry messages both ways in order, and end after the last', () =>
+    it('carry messages in order in both directions, and end after the last', () =>
       serving(options, [echoes], async ({ rpc, address }) => {
         const stream = rpc.stream(address, chat)
         const heard = listen(stream)
@@ -38,7 +38,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
         expect(await heard.end).toBe(undefined)
         expect(heard.messages).toEqual(texts(3000))
         expect(heard.endCount()).toBe(1)
-        // After the end nothing happens any more.
+        // Calls after the end have no effect.
         expect(stream.write('late')).toBe(true)
         stream.halfClose()
         stream.cancel()
@@ -47,7 +47,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
         expect(heard.messages.length).toBe(3000)
       }))
 
-    it('do not mix, and run beside unary calls', () =>
+    it('are isolated from each other and from unary calls', () =>
       serving(options, [echoes, unary(echo, (request) => request)], async ({ rpc, address }) => {
         const streams = texts(20).map((name) => {
           const stream = rpc.stream(address, chat)
@@ -68,7 +68,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
         }
       }))
 
-    it('call nobody back from inside a call', () =>
+    it('never invoke callbacks synchronously', () =>
       serving(options, [echoes], async ({ rpc, address }) => {
         const stream = rpc.stream(address, chat)
         let isInside = true
@@ -94,7 +94,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
         expect(calledInside).toBe(false)
       }))
 
-    it('may be half-closed by the caller while the server goes on', () => {
+    it('may be half-closed by the caller while the server keeps writing', () => {
       const countdown = streaming(textMethod('Countdown', 'bidi'), (stream) => {
         let last = ''
         stream.onMessage((message) => {
@@ -133,7 +133,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
       })
     })
 
-    it('answer one request with many messages', () => {
+    it('return many responses to one request', () => {
       const count = textMethod('Count', 'server-stream')
       const counts = streaming(count, (stream) => {
         stream.onMessage((message) => {
@@ -153,7 +153,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
       })
     })
 
-    it('answer many requests with one message, and with INTERNAL when there is none', () => {
+    it('return one response to many requests, or INTERNAL if the handler sends none', () => {
       const join = textMethod('Join', 'client-stream')
       const joins = streaming(join, (stream) => {
         const parts: string[] = []
@@ -178,12 +178,12 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
       })
     })
 
-    it('fail with the status that the server gives, after the messages before it', () => {
+    it('fail with the status from the server, after delivering earlier messages', () => {
       const fails = streaming(chat, (stream) => {
         stream.onMessage((message) => {
           stream.write(message)
           if (message === 'fail') stream.fail(new RpcStatusError(rpcStatus.failedPrecondition, 'not bootstrapped'))
-          stream.write('unheard')
+          stream.write('dropped')
         })
       })
       return serving(options, [fails], async ({ rpc, address }) => {
@@ -198,7 +198,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
       })
     })
 
-    it('fail with INTERNAL when the handler throws, at its start or about a message', () => {
+    it('fail with INTERNAL when the handler throws, on start or on a message', () => {
       const broken = textMethod('Broken', 'bidi')
       const methods = [
         streaming(broken, () => {
@@ -246,7 +246,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
       })
     })
 
-    it('are given up by cancel, abort and deadline; the handler is told, and nothing comes after', () => {
+    it('are terminated by cancel, abort and deadline, notify the handler, and deliver nothing afterwards', () => {
       const toldOf: string[] = []
       let told = awaited<void>()
       const holds = streaming(chat, (stream) => {
@@ -291,7 +291,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
       })
     })
 
-    it('are not made when aborted before', () => {
+    it('are not started if the signal is already aborted', () => {
       let callCount = 0
       const counts = streaming(chat, (stream) => {
         callCount++
@@ -308,7 +308,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
       })
     })
 
-    it('hold back a caller whose server does not read', () => {
+    it('apply backpressure to a caller when the server does not read', () => {
       const messageCount = 4000
       const bulk = rawMethod('Bulk', 'bidi')
       const resume = textMethod('Resume', 'unary')
@@ -331,7 +331,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
         const stream = rpc.stream(address, bulk)
         const heard = listen(stream)
         const progress = pump(stream, messageCount, numbered, () => stream.halfClose())
-        // While these calls are answered, the stream has time to move all messages that it can.
+        // These round trips give the stream time to transfer all the messages it can.
         for (let trip = 0; trip < 50; trip++) await rpc.unary(address, echo, '-')
         expect(received.length).toBe(0)
         expect(progress.written() < messageCount).toBe(true)
@@ -341,7 +341,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
       })
     })
 
-    it('hold back a server whose caller does not read, and let it end only when all was read', () => {
+    it('apply backpressure to a server when the caller does not read, and end only after everything is read', () => {
       const messageCount = 4000
       const bulk = rawMethod('Bulk', 'server-stream')
       let written = () => 0
@@ -369,7 +369,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
       })
     })
 
-    it('break with UNAVAILABLE when the server goes away, and their handlers are told', () => {
+    it('fail with UNAVAILABLE when the server stops, and notify their handlers', () => {
       const told = awaited<void>()
       const holds = streaming(chat, (stream) => {
         aborted(stream.signal).then(told.resolve)
@@ -388,7 +388,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
       })
     })
 
-    it('end with CANCELLED on close, after which none is begun', () =>
+    it('end with CANCELLED on close, after which no stream can be started', () =>
       serving(options, [echoes], async ({ rpc, address }) => {
         const stream = rpc.stream(address, chat)
         const arrived = awaited<void>()

@@ -18,14 +18,14 @@ import type { TestApi } from './test-api.ts'
 const reconnectPollMs = 20
 const maxReconnectPolls = 1500
 
-/** Tests what every Rpc must do. The suite brings its own methods and handlers. */
+/** Compliance suite for `Rpc`. The suite provides its own methods and handlers. */
 export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
   const { describe, it, expect } = t
   const echoes = unary(echo, (request) => request)
 
   describe('rpc compliance', () => {
     describe('unary calls', () => {
-      it('are answered, at once or later, each with its own answer', () => {
+      it('each get their own response, from synchronous and asynchronous handlers', () => {
         const later = textMethod('Later', 'unary')
         return serving(
           options,
@@ -51,9 +51,9 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
         })
       })
 
-      it('fail with the status and text that the handler gives, thrown at once or later', () => {
-        const refuse = textMethod('Refuse', 'unary')
-        const refuseLater = textMethod('RefuseLater', 'unary')
+      it('fail with the status and message that the handler throws or rejects with', () => {
+        const refuse = textMethod('Reject', 'unary')
+        const refuseLater = textMethod('RejectLater', 'unary')
         const text = 'mismatch cluster id, need 1 but got 2 – größer'
         const methods = [
           unary(refuse, () => {
@@ -73,7 +73,7 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
         })
       })
 
-      it('fail with INTERNAL and the text when the handler throws anything else', () => {
+      it('fail with INTERNAL and the error message when the handler throws anything else', () => {
         const bug = textMethod('Bug', 'unary')
         const bugLater = textMethod('BugLater', 'unary')
         const methods = [
@@ -91,7 +91,7 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
         })
       })
 
-      it('fail with UNIMPLEMENTED for a method that is not served, and UNAVAILABLE where nobody is', () =>
+      it('fail with UNIMPLEMENTED for an unknown method, and UNAVAILABLE for an address without a server', () =>
         serving(options, [echoes], async ({ rpc, address, deadAddress }) => {
           const missing = textMethod('Missing', 'unary')
           const first = await failureOf(() => rpc.unary(address, missing, '-'))
@@ -102,7 +102,7 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
           expect(await rpc.unary(address, echo, 'still there')).toBe('still there')
         }))
 
-      it('end at their deadline, and the handler is told', () => {
+      it('time out at their deadline, and notify the handler', () => {
         const never = textMethod('Never', 'unary')
         const told = awaited<void>()
         const methods = [
@@ -124,7 +124,7 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
         })
       })
 
-      it('end with CANCELLED when the caller aborts, and the handler is told', () => {
+      it('end with CANCELLED when the caller aborts, and notify the handler', () => {
         const never = textMethod('Never', 'unary')
         const arrived = awaited<void>()
         const told = awaited<void>()
@@ -145,7 +145,7 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
         })
       })
 
-      it('are not made when aborted before, and do not mind being aborted after', () => {
+      it('are not sent if already aborted, and ignore an abort after completion', () => {
         let callCount = 0
         const counts = unary(echo, (request) => {
           callCount++
@@ -162,7 +162,7 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
         })
       })
 
-      it('carry messages of no bytes, and of 8 MiB, both ways unchanged', () => {
+      it('carry empty and 8 MiB messages unchanged in both directions', () => {
         const mirror = rawMethod('Mirror', 'unary')
         return serving(options, [unary(mirror, (bytes) => bytes.slice())], async ({ rpc, address }) => {
           expect((await rpc.unary(address, mirror, new Uint8Array(0))).length).toBe(0)
@@ -174,8 +174,8 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
       })
     })
 
-    describe('a server that goes away', () => {
-      it('ends running calls with UNAVAILABLE, and is found again when it is back', () => {
+    describe('a server that stops', () => {
+      it('fails in-flight calls with UNAVAILABLE, and is reachable again after a restart', () => {
         const never = textMethod('Never', 'unary')
         const arrived = awaited<void>()
         const methods = [
@@ -198,7 +198,7 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
             expect(refused).toMatchObject({ status: rpcStatus.unavailable })
           }
           await fixture.startServer()
-          // The implementation may wait a while before it connects again.
+          // The implementation may back off before it reconnects.
           const clock = systemClock()
           let last: unknown
           for (let poll = 0; poll < maxReconnectPolls; poll++) {
@@ -214,7 +214,7 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
     })
 
     describe('close', () => {
-      it('ends running calls with CANCELLED, tells their handlers, refuses later ones, and may be repeated', () => {
+      it('cancels in-flight calls, notifies their handlers, rejects later calls, and is idempotent', () => {
         const never = textMethod('Never', 'unary')
         const arrived = awaited<void>()
         const told = awaited<void>()

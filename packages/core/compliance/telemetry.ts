@@ -1,12 +1,12 @@
 import type { Telemetry } from '../src/telemetry.ts'
 import type { TestApi } from './test-api.ts'
 
-/** What a test works on. */
+/** The implementation under test. */
 export interface TelemetryFixture {
   readonly telemetry: Telemetry
   /**
-   * Reads a metric back: the value of a counter or gauge, the number of observations of a histogram, `undefined` if the metric was never
-   * used. Absent: the implementation keeps no metrics.
+   * Reads a metric back: the value of a counter or gauge, the observation count of a histogram, or `undefined` if the
+   * metric was never used. Omit if the implementation records no metrics.
    */
   read?(name: string, ...labelValues: readonly string[]): number | undefined | Promise<number | undefined>
 }
@@ -16,7 +16,7 @@ export interface TelemetryComplianceOptions {
   create(): TelemetryFixture | Promise<TelemetryFixture>
 }
 
-/** Tests that a {@link Telemetry} never throws, whatever it is given, and that metrics which it keeps are right. */
+/** Compliance suite for {@link Telemetry}: no input makes it throw, and the metrics it records are correct. */
 export function telemetryCompliance(t: TestApi, options: TelemetryComplianceOptions): void {
   const { describe, it, expect } = t
 
@@ -48,7 +48,7 @@ export function telemetryCompliance(t: TestApi, options: TelemetryComplianceOpti
       expect(await read('suite_seconds', 'get')).toBe(3)
     })
 
-    it('gives the same metric for the same name', async () => {
+    it('returns the same metric for the same name', async () => {
       const { telemetry, read } = await options.create()
       const definition = { name: 'suite_twice_total', help: 'Declared twice.', labels: ['side'] }
       telemetry.counter(definition).add(1, 'left')
@@ -60,7 +60,7 @@ export function telemetryCompliance(t: TestApi, options: TelemetryComplianceOpti
       expect(await read('suite_twice_seconds')).toBe(2)
     })
 
-    it('never lets a counter shrink', async () => {
+    it('never decreases a counter', async () => {
       const { telemetry, read } = await options.create()
       const counter = telemetry.counter({ name: 'suite_growing_total', help: 'Only grows.' })
       counter.add(4)
@@ -71,7 +71,7 @@ export function telemetryCompliance(t: TestApi, options: TelemetryComplianceOpti
       expect(await read('suite_growing_total')).toBe(4)
     })
 
-    it('throws at nothing it is given', async () => {
+    it('does not throw on any input', async () => {
       const { telemetry } = await options.create()
       const labelled = { help: 'Odd values.', labels: ['one', 'two'] }
       const counter = telemetry.counter({ name: 'suite_odd_total', ...labelled })

@@ -1,4 +1,7 @@
-/** What a suite needs of a test runner. `describe`, `it` and `expect` of Vitest and of Jest fit as they are. */
+/**
+ * The part of a test runner that the suites use. Vitest's and Jest's `describe`, `it` and `expect` can be passed
+ * directly.
+ */
 export interface TestApi {
   describe(name: string, body: () => void): void
   it(name: string, body: () => void | Promise<void>): void

@@ -7,13 +7,13 @@ import {
 } from '../src/transport.ts'
 import type { TestApi } from './test-api.ts'
 
-/** A network to test, without stores at first. */
+/** The network under test, initially without stores. */
 export interface TransportFixture {
-  /** Makes the transport of a store, not yet started. After its `close` the store may be connected again. */
+  /** Creates a store's transport, not yet started. After `close`, the store may be connected again. */
   connect(storeId: number): Promise<Transport>
-  /** Resolves when all messages on their way have arrived or are lost. */
+  /** Resolves once all in-flight messages have arrived or been lost. */
   settle(): Promise<void>
-  /** Lets time pass on the transports' clock. */
+  /** Advances the transports' clock. */
   pass(ms: number): Promise<void>
   dispose(): Promise<void>
 }
@@ -21,9 +21,9 @@ export interface TransportFixture {
 export interface TransportComplianceOptions {
   /** Called once for each test. */
   create(): Promise<TransportFixture>
-  /** How many messages may wait for one store. */
+  /** Maximum number of queued messages per destination store. */
   readonly maxQueueCount: number
-  /** How many snapshots a store may send at a time. */
+  /** Maximum number of snapshots that a store sends concurrently. */
   readonly maxSnapshotCount: number
 }
 
@@ -62,7 +62,7 @@ const chunksOf = (...parts: string[]): SnapshotChunks => ({
   },
 })
 
-/** Tests what the comments of `Transport` promise, on a network without disturbances. */
+/** Compliance suite for `Transport`. Tests its documented guarantees on a fault-free network. */
 export function transportCompliance(t: TestApi, options: TransportComplianceOptions): void {
   const { describe, it, expect } = t
 
@@ -92,7 +92,7 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
     })
 
   describe('messages', () => {
-    test('arrive with their sender, both ways', async ({ one, two, heardByOne, heardByTwo, fixture }) => {
+    test('arrive with the ID of their sender, in both directions', async ({ one, two, heardByOne, heardByTwo, fixture }) => {
       expect([one.storeId, two.storeId]).toEqual([1, 2])
       expect(one.send(2, 7, bytes('to two'))).toBe(true)
       expect(two.send(1, 8, bytes('to one'))).toBe(true)
@@ -112,7 +112,7 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
       expect(heardByTwo.messages).toEqual(all.map((text) => `1 ${text}`))
     })
 
-    test('do not arrive inside the call that sends them', async ({ one, heardByTwo, fixture }) => {
+    test('are never delivered synchronously', async ({ one, heardByTwo, fixture }) => {
       one.send(2, 7, bytes('later'))
       one.flush()
       expect(heardByTwo.messages).toEqual([])
@@ -120,7 +120,7 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
       expect(heardByTwo.messages.length).toBe(1)
     })
 
-    test('may have no bytes, and all of them', async ({ one, heardByTwo, fixture }) => {
+    test('may be empty or contain any bytes', async ({ one, heardByTwo, fixture }) => {
       const all = Uint8Array.from({ length: 256 }, (_, at) => at)
       one.send(2, 2 ** 53 - 1, all)
       one.send(2, 1, new Uint8Array(0))
@@ -128,29 +128,29 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
       expect([...heardByTwo.messages].sort()).toEqual(['1 ', `1 ${readable(all)}`])
     })
 
-    test('that find the buffer full are dropped and counted', async ({ one, heardByTwo, fixture }) => {
+    test('are dropped and counted when the queue is full', async ({ one, heardByTwo, fixture }) => {
       const answers = Array.from({ length: options.maxQueueCount + 10 }, () => one.send(2, 7, bytes('x')))
       expect(answers.filter((isTaken) => !isTaken).length).toBe(10)
       await fixture.settle()
       expect(heardByTwo.messages.length).toBe(options.maxQueueCount)
       expect(one.counts()).toEqual({ sentCount: options.maxQueueCount, droppedCount: 10 })
-      expect(one.send(2, 7, bytes('room again'))).toBe(true)
+      expect(one.send(2, 7, bytes('accepted again'))).toBe(true)
     })
 
-    test('to nobody are lost, which is told once in a while', async ({ one, heardByOne, fixture }) => {
+    test('to an unknown store are dropped, with rate-limited notifications', async ({ one, heardByOne, fixture }) => {
       for (let time = 0; time < 3; time++) {
-        one.send(9, 7, bytes('nobody there'))
+        one.send(9, 7, bytes('first attempt'))
         await fixture.settle()
       }
       expect(heardByOne.unreachable).toEqual([9])
       expect(one.counts()).toEqual({ sentCount: 0, droppedCount: 3 })
       await fixture.pass(unreachableIntervalMs)
-      one.send(9, 7, bytes('still not'))
+      one.send(9, 7, bytes('later attempt'))
       await fixture.settle()
       expect(heardByOne.unreachable).toEqual([9, 9])
     })
 
-    test('reach a store that is back', async ({ one, two, heardByTwo, fixture }) => {
+    test('reach a store that has reconnected', async ({ one, two, heardByTwo, fixture }) => {
       await two.close()
       one.send(2, 7, bytes('lost'))
       await fixture.settle()
@@ -167,7 +167,7 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
   })
 
   describe('snapshots', () => {
-    test('arrive whole', async ({ one, heardByTwo }) => {
+    test('arrive complete', async ({ one, heardByTwo }) => {
       expect(await one.sendSnapshot(2, 7, bytes('head'), chunksOf('abc', 'def', 'g'))).toBe('taken')
       expect(heardByTwo.snapshots).toEqual(['1 head abcdefg'])
     })
@@ -177,7 +177,7 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
       expect(heardByTwo.snapshots).toEqual(['1 head '])
     })
 
-    test('whose source fails are never whole', async ({ one, heardByTwo, fixture }) => {
+    test('fail if their source fails', async ({ one, heardByTwo, fixture }) => {
       const content: SnapshotChunks = {
         async *open() {
           yield bytes('half')
@@ -195,14 +195,14 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
       throw new RangeError('not wanted')
     }
     test(
-      'may be refused',
+      'may be rejected',
       async ({ one }) => {
         expect(await one.sendSnapshot(2, 7, bytes('head'), chunksOf('abc'))).toBe('refused')
       },
       refusing,
     )
 
-    test('to nobody come back', async ({ one, fixture }) => {
+    test('to an unknown store are reported as unreachable', async ({ one, fixture }) => {
       const outcome = one.sendSnapshot(9, 7, bytes('head'), chunksOf('abc'))
       await fixture.settle()
       expect(await outcome).toBe('unreachable')
@@ -212,7 +212,7 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
       ['one', 'closed'],
       ['two', 'unreachable'],
     ] as const) {
-      test(`are cut when store ${closing} closes`, async (pair) => {
+      test(`are interrupted when store ${closing} closes`, async (pair) => {
         let isUnderWay: () => void = () => {}
         const underWay = new Promise<void>((resolve) => {
           isUnderWay = resolve
@@ -235,7 +235,7 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
       })
     }
 
-    test('are sent so many at a time', async ({ one, heardByTwo }) => {
+    test('are limited in concurrency', async ({ one, heardByTwo }) => {
       let release: () => void = () => {}
       const released = new Promise<void>((resolve) => {
         release = resolve
@@ -258,7 +258,7 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
   })
 
   describe('after close', () => {
-    test('nothing leaves', async ({ one, heardByTwo, fixture }) => {
+    test('nothing is sent', async ({ one, heardByTwo, fixture }) => {
       one.send(2, 7, bytes('waits'))
       await one.close()
       await one.close()
@@ -270,8 +270,8 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
       expect(one.counts()).toEqual({ sentCount: 0, droppedCount: 2 })
     })
 
-    test('nothing comes in', async ({ one, two, heardByTwo, fixture }) => {
-      one.send(2, 7, bytes('on its way'))
+    test('nothing is received', async ({ one, two, heardByTwo, fixture }) => {
+      one.send(2, 7, bytes('in flight'))
       await two.close()
       await fixture.settle()
       expect(heardByTwo.messages).toEqual([])

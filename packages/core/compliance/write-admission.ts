@@ -4,26 +4,26 @@ import type { TestApi } from './test-api.ts'
 
 type ChargeVerdict = Awaited<ReturnType<WriteAdmission['charge']>>
 
-/** Longest time that a charge may keep its command's latches. */
+/** Maximum time that a charge may hold its command's latches. */
 const maxChargeWaitMs = 10_000
 
-/** Simulates an engine that is behind, for an implementation that then holds writes back. */
+/** Simulates a compaction backlog, for an implementation that throttles writes. */
 export interface AdmissionPressure {
-  /** Makes the engine fall so far behind that a charge has to wait. */
+  /** Raises the backlog until a charge has to wait. */
   raise(): void | Promise<void>
-  /** Makes the engine catch up, so that charges that wait go through. */
+  /** Clears the backlog, so that waiting charges proceed. */
   relieve(): void | Promise<void>
-  /** Makes the engine fall so far behind that `admit` refuses commands. Absent: it never does. */
+  /** Raises the backlog until `admit` rejects commands. Omit if it never does. */
   overload?(): void | Promise<void>
 }
 
-/** A {@link WriteAdmission} to test, and its clock. At first the engine is not behind. */
+/** The {@link WriteAdmission} under test, and its clock. The engine starts without a backlog. */
 export interface WriteAdmissionFixture {
   readonly admission: WriteAdmission
   now(): Instant
-  /** Lets `ms` pass, and resolves when everything that is due by then has happened. */
+  /** Advances time by `ms`, and resolves once everything due by then has run. */
   pass(ms: number): Promise<void>
-  /** Absent: the implementation never holds a write back. */
+  /** Omit if the implementation never throttles writes. */
   readonly pressure?: AdmissionPressure
 }
 
@@ -32,7 +32,7 @@ export interface WriteAdmissionComplianceOptions {
   create(): WriteAdmissionFixture | Promise<WriteAdmissionFixture>
 }
 
-/** Tests what every {@link WriteAdmission} must do. */
+/** Compliance suite for {@link WriteAdmission}. */
 export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComplianceOptions): void {
   const { describe, it, expect } = t
 
@@ -42,7 +42,7 @@ export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComp
     expect(Number.isFinite(retryAfterMs) && retryAfterMs >= 0).toBe(true)
   }
 
-  /** Begins a charge. `verdict` is set when it has ended. */
+  /** Starts a charge. `verdict` is set once it completes. */
   function begin(charge: ReturnType<WriteAdmission['charge']>): { verdict: ChargeVerdict | undefined } {
     const begun: { verdict: ChargeVerdict | undefined } = { verdict: undefined }
     Promise.resolve(charge).then((verdict) => {
@@ -52,7 +52,7 @@ export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComp
   }
 
   describe('write admission compliance', () => {
-    it('lets writes through while the engine keeps up', async () => {
+    it('admits writes while the engine has no backlog', async () => {
       const { admission, now, pass } = await options.create()
       for (const writeBytes of [0, 1, 4_096, 100_000]) {
         expect(admission.admit()).toBe('go')
@@ -62,7 +62,7 @@ export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComp
       }
     })
 
-    it('takes back what a failed write was charged, as often as it was', async () => {
+    it('refunds failed writes repeatedly', async () => {
       const { admission, now } = await options.create()
       for (let write = 0; write < 100; write++) {
         expect(await admission.charge(10_000, now() + 10_000, 'normal')).toBe('charged')
@@ -72,7 +72,7 @@ export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComp
       expect(admission.admit()).toBe('go')
     })
 
-    it('goes through at once, in the order of the calls, however many ask', async () => {
+    it('charges concurrent writes immediately, in call order', async () => {
       const { admission, now, pass } = await options.create()
       const order: number[] = []
       const charges = Array.from({ length: 20 }, async (_, index) => {
@@ -85,7 +85,7 @@ export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComp
       expect(order).toEqual(Array.from({ length: 20 }, (_, index) => index))
     })
 
-    it('holds a charge until the engine has caught up', async () => {
+    it('delays a charge until the backlog has cleared', async () => {
       const { admission, now, pass, pressure } = await options.create()
       if (pressure === undefined) return
       await pressure.raise()
@@ -104,13 +104,13 @@ export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComp
       const deadline = now() + 40
       const charge = begin(admission.charge(4_096, deadline, 'normal'))
       await pass(39)
-      // An earlier answer is right only if the implementation knows that the wait would be too long.
+      // Returning earlier is allowed only if the implementation knows that the wait would be too long.
       expect(charge.verdict === 'charged').toBe(false)
       await pass(2)
       expect(charge.verdict === 'charged').toBe(false)
       expect(charge.verdict === undefined).toBe(false)
       expect((await admission.charge(4_096, now() - 1, 'normal')) === 'charged').toBe(false)
-      // Nothing was charged, so there is nothing to refund, and the next write goes through once the engine has caught up.
+      // Nothing was charged, so there is nothing to refund, and the next write proceeds once the backlog has cleared.
       await pressure.relieve()
       await pass(60_000)
       const later = admission.charge(4_096, now() + 3_600_000, 'normal')
@@ -118,7 +118,7 @@ export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComp
       expect(await later).toBe('charged')
     })
 
-    it('lets a write that releases locks overtake those that wait, however far the engine is behind', async () => {
+    it('lets a write that releases locks bypass waiting writes, regardless of the backlog', async () => {
       const { admission, now, pass, pressure } = await options.create()
       await pressure?.raise()
       const waiting = begin(admission.charge(4_096, now() + 3_600_000, 'normal'))
@@ -132,7 +132,7 @@ export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComp
       expect(another.verdict).toBe('charged')
     })
 
-    it('does not keep latches for long, even if the engine does not catch up', async () => {
+    it('does not hold latches for long, even if the backlog persists', async () => {
       const { admission, now, pass, pressure } = await options.create()
       if (pressure === undefined) return
       await pressure.raise()
@@ -151,7 +151,7 @@ export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComp
       expect(later.verdict).toBe('charged')
     })
 
-    it('refuses commands under overload, and says go again after it', async () => {
+    it('rejects commands under overload, and admits them again afterwards', async () => {
       const { admission, pass, pressure } = await options.create()
       if (pressure?.overload === undefined) return
       await pressure.overload()

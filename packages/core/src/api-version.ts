@@ -4,14 +4,15 @@ import { StrataError } from './errors.ts'
 import { toHex } from './hex.ts'
 import type { Timestamp } from './timestamp.ts'
 
-/** The API version that a storage is set to, spelled as in TiKV's messages. */
+/** The API version that a store is configured with, spelled as in TiKV's error messages. */
 export type ApiVersionName = 'V1' | 'V1ttl' | 'V2'
+/** Whether a command belongs to the raw or the transactional API. */
 export type CommandKind = 'raw' | 'txn'
 
 /** A raw value and the time at which it expires. */
 export interface RawValue {
   readonly value: Uint8Array
-  /** Unix seconds; 0 = never. */
+  /** Unix seconds, or 0 if the value never expires. */
   readonly expiresAtUnixSeconds: number
 }
 
@@ -23,58 +24,62 @@ export interface RequestRange {
 
 /** One version of a raw key, as it is stored. */
 export interface StoredVersion {
-  /** The key as `encodeRawKey` returns it. A view. */
+  /** The key as returned by `encodeRawKey`. A view into the stored key, not a copy. */
   readonly key: Uint8Array
   readonly timestamp: Timestamp
 }
 
-/** How an API version keeps the history of raw keys: each write adds a version, and the newest one counts. */
+/** The multi-version format of raw keys: each write adds a version, and reads return the newest. */
 export interface RawVersionFormat {
-  /** Stored in place of a value: the key is deleted from this version on. */
+  /** The value that marks a key as deleted from this version on. */
   readonly tombstone: Uint8Array
-  /** All stored raw keys are in `[start, end)`, and nothing else is. */
+  /** The range that contains all stored raw keys and nothing else. */
   readonly range: RequestRange
   /**
-   * The stored key of one version: a key from `encodeRawKey`, then eight bytes for the timestamp, which sort newer versions first. No key is
-   * a prefix of another, so the versions of a key stand together. Returns a new array. The timestamp must not be 0.
+   * Encodes the stored key of one version: a key from `encodeRawKey` followed by an 8-byte timestamp that sorts newer
+   * versions first. No encoded key is a prefix of another, so the versions of a key are adjacent. Returns a new array.
+   * The timestamp must not be 0.
    */
   versionKey(key: Uint8Array, timestamp: Timestamp): Uint8Array
   /** The inverse of `versionKey`. @throws MalformedRawDataError */
   splitVersionKey(stored: Uint8Array): StoredVersion
 }
 
-/** The key and value format of one API version, and the requests that it accepts. Its functions are pure. */
+/** The key and value encoding of one API version, and its request validation. All methods are pure. */
 export interface ApiVersion {
   readonly name: ApiVersionName
-  /** True when raw values can carry a time to live. */
+  /** True if raw values can have a TTL. */
   readonly hasTtl: boolean
-  /** Absent: a raw key has one value, which the next write replaces. */
+  /** Omitted if raw keys are not versioned, so that each write overwrites the previous value. */
   readonly rawVersions?: RawVersionFormat
   /**
    * Throws unless a request of this version may use these keys.
    * @param requestVersion kvrpcpb.APIVersion of the request's Context: 0 V1, 1 V1TTL, 2 V2
-   * @param command for the error text, e.g. `raw_put`
+   * @param command the command name for error messages, e.g. `raw_put`
    * @throws ApiVersionNotMatchedError, KeyModeError
    */
   checkKeys(requestVersion: number, kind: CommandKind, command: string, keys: readonly Uint8Array[]): void
   /** The same check as `checkKeys`, for ranges. */
   checkRanges(requestVersion: number, kind: CommandKind, command: string, ranges: readonly RequestRange[]): void
   /**
-   * The column family that a raw request means when it names `requested`.
+   * Resolves the column family name `requested` in a raw request.
    * @throws InvalidColumnFamilyError, ColumnFamilyDeprecatedError
    */
   rawColumnFamily(requested: string): ColumnFamily
-  /** The form in which a raw key is stored, without the timestamp that `rawVersions` adds. May return `key` itself. */
+  /** Encodes a raw key for storage, without the timestamp that `rawVersions` appends. May return `key` itself. */
   encodeRawKey(key: Uint8Array): Uint8Array
   /** The inverse of `encodeRawKey`. Returns a new array if there are `rawVersions`. @throws MalformedRawDataError */
   decodeRawKey(stored: Uint8Array): Uint8Array
-  /** The form in which a raw value is stored. May return `value` itself. @throws TtlNotEnabledError */
+  /** Encodes a raw value for storage. May return `value` itself. @throws TtlNotEnabledError */
   encodeRawValue(value: Uint8Array, expiresAtUnixSeconds: number): Uint8Array
-  /** `undefined` for a value that is deleted, or expired at `nowUnixSeconds`. @throws MalformedRawDataError */
+  /**
+   * Decodes a stored raw value. Returns `undefined` if it is deleted, or expired at `nowUnixSeconds`. @throws
+   * MalformedRawDataError
+   */
   decodeRawValue(stored: Uint8Array, nowUnixSeconds: number): RawValue | undefined
 }
 
-/** The request uses another API version than the storage. */
+/** The API version of the request does not match that of the store. */
 export class ApiVersionNotMatchedError extends StrataError {
   readonly code = 'KV:Storage:ApiVersionNotMatched'
   readonly command: string
@@ -90,12 +95,12 @@ export class ApiVersionNotMatchedError extends StrataError {
   }
 }
 
-/** The keys or ranges of a request belong to another kind of client: see the key modes of API V2. */
+/** A key or range has the wrong API V2 key mode for the request, such as a transactional key in a raw request. */
 export class KeyModeError extends StrataError {
   readonly code = 'KV:Storage:InvalidKeyMode'
   readonly command: string
   readonly storageVersion: ApiVersionName
-  /** The key, or the range, that is refused. */
+  /** The rejected key or range. */
   readonly refused: Uint8Array | RequestRange
   constructor(command: string, storageVersion: ApiVersionName, refused: Uint8Array | RequestRange) {
     const what = refused instanceof Uint8Array ? `key: ${toHex(refused)}` : `range: ${rangeText(refused)}`
@@ -106,23 +111,23 @@ export class KeyModeError extends StrataError {
   }
 }
 
-/** As TiKV prints a pair of optional hexadecimal strings. */
+/** Formats a range as TiKV does: a pair of optional hex strings. */
 function rangeText({ start, end }: RequestRange): string {
   const bound = (key: Uint8Array) => (key.length === 0 ? 'None' : `Some("${toHex(key)}")`)
   return `(${bound(start)}, ${bound(end)})`
 }
 
-/** Bytes in the engine are not a raw key or value of this API version. */
+/** The stored bytes are not a valid raw key or value in this API version. */
 export class MalformedRawDataError extends StrataError {
   readonly code = 'STORAGE_MALFORMED_RAW_DATA'
   readonly stored: Uint8Array
   constructor(what: 'key' | 'value', stored: Uint8Array, reason: string, options?: ErrorOptions) {
-    super(`stored raw ${what} ${toHex(stored)} is damaged, or was written by another API version: ${reason}`, options)
+    super(`stored raw ${what} ${toHex(stored)} is corrupt or was written with a different API version: ${reason}`, options)
     this.stored = stored
   }
 }
 
-/** The request names a column family, but raw keys of this API version have none. */
+/** The request specifies a column family, which this API version does not support for raw keys. */
 export class ColumnFamilyDeprecatedError extends StrataError {
   readonly code = 'KV:Storage:CFDeprecated'
   readonly columnFamily: string
@@ -132,7 +137,7 @@ export class ColumnFamilyDeprecatedError extends StrataError {
   }
 }
 
-/** A raw request names a column family that does not exist. */
+/** A raw request specifies an unknown column family. */
 export class InvalidColumnFamilyError extends StrataError {
   readonly code = 'KV:Storage:InvalidCF'
   readonly columnFamily: string
@@ -142,7 +147,7 @@ export class InvalidColumnFamilyError extends StrataError {
   }
 }
 
-/** The request sets a time to live, but values of this storage cannot carry one. */
+/** The request sets a TTL, but TTL is not enabled on this store. */
 export class TtlNotEnabledError extends StrataError {
   readonly code = 'KV:Storage:TtlNotEnabled'
   constructor() {

@@ -24,7 +24,7 @@ export interface Violation {
 /** Validates a value at run time. Returns `undefined` if it is valid. */
 export type Check = (value: unknown) => Violation | undefined
 
-/** One check for each property of `T`, so that the compiler reports a property that has none. */
+/** One check per property of `T`, so that the compiler reports any property without a check. */
 export type Shape<T> = { readonly [K in keyof T & string]: Check }
 
 /**
@@ -37,8 +37,8 @@ export function checkArgument(name: string, value: unknown, check: Check): void 
 }
 
 /**
- * Rejects arguments beyond the `count` that a function takes. Collect them with the parameter `...surplus: []`, which leaves the function's
- * type unchanged.
+ * Rejects arguments beyond the `count` that a function accepts. Collect them with the rest parameter `...surplus: []`,
+ * which leaves the function's type unchanged.
  * @throws InvalidArgumentError
  */
 export function checkNoSurplus(count: number, surplus: readonly unknown[]): void {
@@ -54,7 +54,7 @@ export function withDefaults<T extends object>(defaults: T, given: NoInfer<Parti
   return { ...defaults, ...Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)) }
 }
 
-/** `checkArgument(name, value, is.bytes)` for functions that run per key: it is small enough for V8 to inline. */
+/** Equivalent to `checkArgument(name, value, is.bytes)`, for per-key hot paths: it is small enough for V8 to inline. */
 export function checkBytes(name: string, value: unknown): void {
   if (!(value instanceof Uint8Array)) checkArgument(name, value, bytes)
 }
@@ -62,7 +62,7 @@ export function checkBytes(name: string, value: unknown): void {
 /** Unlike `instanceof`, this works for objects from another realm, such as a Jest sandbox. */
 const tagOf = (value: unknown): string => Object.prototype.toString.call(value).slice(8, -1)
 
-/** Long strings and the contents of objects are left out, because they may be user data or secrets. */
+/** Omits long strings and the contents of objects, because they may be user data or secrets. */
 function describe(value: unknown): string {
   if (typeof value === 'string') return value.length <= 24 ? JSON.stringify(value) : 'a string'
   if (typeof value === 'bigint') return `${value}n`
@@ -210,11 +210,11 @@ export const is = {
   byteArrays: arrayOf(bytes),
   /** Any value of type `number`, for functions that check the range themselves. */
   numeric: satisfying('a number', (value) => typeof value === 'number'),
-  /** Any number but `NaN`. */
+  /** Any number except `NaN`. */
   anyNumber: satisfying('a number', (value) => typeof value === 'number' && !Number.isNaN(value)),
   /** A number from 0 to `Infinity`. */
   nonNegative: number(0),
-  /** A safe integer from 0, such as an ID or an offset. */
+  /** A non-negative safe integer, such as an ID or an offset. */
   unsigned: integer(0),
   bigint: satisfying('a bigint', (value) => typeof value === 'bigint'),
   array: satisfying('an array', Array.isArray),

@@ -1,6 +1,6 @@
 import { AssertionError } from './errors.ts'
 
-/** Throws {@link AssertionError} unless `condition` holds. `violated` says what must have been true and was not. */
+/** Throws {@link AssertionError} unless `condition` holds. `invariant` describes what should have been true. */
 export function assert(condition: unknown, violated: string): asserts condition {
   if (!condition) throw new AssertionError(violated)
 }

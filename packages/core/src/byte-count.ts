@@ -1,6 +1,6 @@
 import { checkArgument, is } from './arguments.ts'
 
-/** A number of bytes, made by {@link bytes}, {@link KiB}, {@link MiB} or {@link GiB}. */
+/** A size in bytes, created with {@link bytes}, {@link KiB}, {@link MiB} or {@link GiB}. */
 export type ByteCount = number & { readonly brand?: 'ByteCount' }
 
 export const bytes = (count: number): ByteCount => {

@@ -3,7 +3,10 @@ import { checkArgument, checkBytes, is } from './arguments.ts'
 /** The empty byte string. As the end of a range it means "unbounded". */
 export const emptyBytes: Uint8Array = new Uint8Array(0)
 
-/** Unsigned lexicographic order, the order of every key in StrataKV: negative, zero or positive. */
+/**
+ * Compares two byte strings in unsigned lexicographic order, which is the order of all keys. Returns a negative number,
+ * zero or a positive number.
+ */
 export function compareBytes(left: Uint8Array, right: Uint8Array): number {
   checkBytes('left', left)
   checkBytes('right', right)
@@ -15,14 +18,14 @@ export function compareBytes(left: Uint8Array, right: Uint8Array): number {
   return left.length - right.length
 }
 
-/** True when both hold the same bytes. */
+/** Returns true if both arrays contain the same bytes. */
 export function equalBytes(left: Uint8Array, right: Uint8Array): boolean {
   checkBytes('left', left)
   checkBytes('right', right)
   return left.length === right.length && compareBytes(left, right) === 0
 }
 
-/** A fresh array with the chunks one after another. */
+/** Concatenates the chunks into a new array. */
 export function concatBytes(...chunks: readonly Uint8Array[]): Uint8Array {
   checkArgument('chunks', chunks, is.byteArrays)
   let length = 0
@@ -36,7 +39,7 @@ export function concatBytes(...chunks: readonly Uint8Array[]): Uint8Array {
   return joined
 }
 
-/** True when `start <= key < end`; an empty `end` is unbounded. */
+/** Returns true if `start <= key < end`. An empty `end` is unbounded. */
 export function keyInRange(key: Uint8Array, start: Uint8Array, end: Uint8Array): boolean {
   checkBytes('key', key)
   checkBytes('start', start)

@@ -1,12 +1,15 @@
 import { checkArgument, is } from './arguments.ts'
 import { assert } from './assert.ts'
 
-/** A memory limit that several users share. It only counts bytes: users take them before they fill memory and give them back afterwards. */
+/**
+ * A shared memory quota. It only does the accounting: users acquire bytes before they allocate memory, and release them
+ * afterwards.
+ */
 export class ByteQuota {
   readonly limitBytes: number
   #usedBytes = 0
 
-  /** @param limitBytes 0 or more; Infinity for a quota that only counts */
+  /** @param limitBytes 0 or more, or `Infinity` to track usage without a limit */
   constructor(limitBytes: number) {
     checkArgument('limitBytes', limitBytes, is.anyNumber)
     this.limitBytes = limitBytes
@@ -20,7 +23,7 @@ export class ByteQuota {
     return this.#usedBytes >= this.limitBytes
   }
 
-  /** Takes the bytes. Returns false, and takes none, if they would exceed the limit. */
+  /** Acquires the bytes. Returns false, and acquires nothing, if that would exceed the limit. */
   tryTake(sizeBytes: number): boolean {
     checkArgument('sizeBytes', sizeBytes, is.anyNumber)
     if (this.#usedBytes + sizeBytes > this.limitBytes) return false
@@ -28,7 +31,7 @@ export class ByteQuota {
     return true
   }
 
-  /** Takes the bytes even beyond the limit, for memory that cannot be refused. */
+  /** Acquires the bytes even beyond the limit, for allocations that cannot be rejected. */
   take(sizeBytes: number): void {
     checkArgument('sizeBytes', sizeBytes, is.anyNumber)
     this.#usedBytes += sizeBytes
@@ -37,6 +40,6 @@ export class ByteQuota {
   giveBack(sizeBytes: number): void {
     checkArgument('sizeBytes', sizeBytes, is.anyNumber)
     this.#usedBytes -= sizeBytes
-    assert(this.#usedBytes >= 0, 'more was given back than had been taken')
+    assert(this.#usedBytes >= 0, 'released more bytes than were acquired')
   }
 }

@@ -1,4 +1,4 @@
-/** Checksums over bytes. With an earlier result as `seed`, a checksum continues over more data. Its functions are pure. */
+/** Checksum functions. Pass an earlier result as `seed` to extend a checksum over more data. All methods are pure. */
 export interface Checksum {
   /** CRC-32 (IEEE 802.3, the one that zlib computes). Unsigned 32-bit. */
   crc32(data: Uint8Array, seed?: number): number

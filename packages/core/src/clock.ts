@@ -1,20 +1,22 @@
 import { checkArgument, is } from './arguments.ts'
 
-/** A point on the monotonic time line of one {@link Clock}, in milliseconds (fractions allowed). Not comparable between clocks. */
+/**
+ * A reading of a {@link Clock}'s monotonic time, in (possibly fractional) milliseconds. Not comparable between clocks.
+ */
 export type Instant = number & { readonly brand?: 'Instant' }
 
-/** A timer made by {@link Clock.after}. Cancelling it twice, or after it has fired, does nothing. */
+/** A timer created by {@link Clock.after}. Cancelling it twice, or after it has fired, has no effect. */
 export interface Timer {
   cancel(): void
 }
 
 /** The only source of time in StrataKV, so that tests can replace it. */
 export interface Clock {
-  /** Monotonic: never less than an earlier answer. */
+  /** Returns the monotonic time, which never decreases. */
   now(): Instant
-  /** Wall clock, whole milliseconds since the Unix epoch. It may jump forwards or backwards. */
+  /** Returns the wall-clock time in integer milliseconds since the Unix epoch. It may jump forwards or backwards. */
   unixMs(): number
-  /** Calls `fire` once, after at least `delayMs` and never inside this call. A waiting timer keeps the process alive. */
+  /** Calls `fire` once, after at least `delayMs` and never synchronously. A pending timer keeps the process alive. */
   after(delayMs: number, fire: () => void): Timer
 }
 

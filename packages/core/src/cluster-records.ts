@@ -1,25 +1,27 @@
-/** A short text that the placement driver keeps for the whole cluster. */
+/** A small, cluster-wide string value stored in PD. */
 export interface ClusterRecord {
   readonly name: string
   readonly text: string
-  /** Grows with each change of the record, and is never 0. */
+  /** Increases with each change of the record. Never 0. */
   readonly revision: number
 }
 
 /**
- * Short texts by which the stores of a cluster agree on something. The placement driver keeps them, and they are durable. A call rejects with
- * an error of the implementation when no placement driver answers.
+ * A small, durable key-value store in PD that the stores of a cluster use to coordinate. If PD is unreachable, calls
+ * reject with an implementation-specific error.
  */
 export interface ClusterRecords {
   /**
-   * The records whose names begin with `prefix`, ordered by name, all as they are at one moment. Changes that resolved before the call are
-   * among them.
+   * Returns a consistent snapshot of the records whose names start with `prefix`, ordered by name. It includes all
+   * changes that resolved before the call.
    */
   read(prefix: string): Promise<readonly ClusterRecord[]>
   /**
-   * Writes a record if it is still as the caller knows it. `revision` is that of the record that was read, 0 if there was none. Resolves to
-   * false if somebody else has changed the record. That somebody may be an earlier attempt of this very call whose answer was lost, so
-   * read the record again. `text` undefined removes the record.
+   * Compare-and-swap: writes the record if its revision is still `revision` (0 if it must not exist). Passing
+   * `undefined` as `text` deletes it.
+   *
+   * Resolves to false if the revision differs. The cause may be an earlier attempt of this same call whose response was
+   * lost, so re-read the record.
    */
   replace(name: string, revision: number, text: string | undefined): Promise<boolean>
 }

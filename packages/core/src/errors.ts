@@ -1,9 +1,12 @@
 /**
- * Base class of every error that StrataKV throws on purpose. Subclasses have a literal `code`, and fields that say what happened.
- * Callers branch on the class or the code, never on the text.
+ * Base class of all errors that StrataKV throws deliberately. Subclasses have a literal `code` and fields with the
+ * details. Branch on the class or the code, never on the message.
  */
 export abstract class StrataError extends Error {
-  /** Never changes. Begins with the area of the error, e.g. `FS_NOT_FOUND`; errors that clients know by TiKV's code have that code. */
+  /**
+   * A stable identifier, prefixed with the error's area, e.g. `FS_NOT_FOUND`. Errors that have a TiKV error code use
+   * that code.
+   */
   abstract readonly code: string
 
   constructor(message: string, options?: ErrorOptions) {
@@ -17,7 +20,7 @@ export class AssertionError extends StrataError {
   readonly code = 'CORE_ASSERTION'
 }
 
-/** A call on an object that was closed or released before. */
+/** The object has already been closed or released. */
 export class ClosedError extends StrataError {
   readonly code = 'CORE_CLOSED'
   /** What was closed, e.g. `engine snapshot`. */

@@ -1,41 +1,42 @@
 import { checkArgument, checkBytes, is } from './arguments.ts'
 import { StrataError } from './errors.ts'
 
-/** A backslash in a text begins none of the known escapes. */
+/** A string contains an unknown backslash escape. */
 export class InvalidEscapeError extends StrataError {
   readonly code = 'CORE_INVALID_ESCAPE'
   /** The backslash and what follows it. */
   readonly found: string
 
   constructor(found: string) {
-    super(`${found} is no escape: write \\x and two hexadecimal digits for a byte, and \\\\ for a backslash`)
+    super(`invalid escape sequence ${found}: use \\x and two hex digits for a byte, or \\\\ for a backslash`)
     this.found = found
   }
 }
 
-/** Characters that people cannot see, or that change how others look. */
+/** The backslash, and characters that are invisible or affect how others are rendered. */
 const unseen = /[\\\p{C}\p{Zl}\p{Zp}]/gu
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 
 /**
- * Keys and values for people: bytes that are UTF-8 text stand for themselves, all others and characters that cannot be seen as `\x00`, and a
- * backslash as `\\`. {@link fromEscapedText} reads it back without a loss.
+ * Formats a key or value for display. Valid UTF-8 is shown as is, other bytes and invisible characters are escaped like
+ * `\x00`, and a backslash becomes `\\`. {@link fromEscapedText} reverses this losslessly.
  */
 export function toEscapedText(bytes: Uint8Array): string {
   checkBytes('bytes', bytes)
   let text = ''
   for (let at = 0; at < bytes.length; ) {
     const byte = bytes[at]!
-    // Most keys have only such bytes, and the decoder takes long for each call.
+    // Fast path: most keys are printable ASCII, and each decoder call is expensive.
     if (byte >= 0x20 && byte < 0x7f && byte !== 0x5c) {
       text += String.fromCharCode(byte)
       at++
       continue
     }
     const length = sequenceLength(byte)
-    // The decoder puts one or more replacement characters for bytes that are no text. So these bytes are text if they come back.
+    // The decoder substitutes replacement characters for invalid UTF-8, so the bytes are valid if they survive a round
+    // trip.
     const shown = length === 0 ? '' : decoder.decode(bytes.subarray(at, at + length))
     const isText = length === 1 || (length > 1 && isSame(encoder.encode(shown), bytes, at, length))
     text += isText ? shown.replace(unseen, escapeCharacter) : escapeByte(byte)
@@ -44,7 +45,7 @@ export function toEscapedText(bytes: Uint8Array): string {
   return text
 }
 
-/** Reads what {@link toEscapedText} has written, or what a person has typed. @throws InvalidEscapeError */
+/** Parses the output of {@link toEscapedText}, or user input in the same format. @throws InvalidEscapeError */
 export function fromEscapedText(text: string): Uint8Array {
   checkArgument('text', text, is.string)
   const parts = text.split(/(\\(?:x[0-9a-fA-F]{2}|.?))/su)
@@ -58,7 +59,7 @@ export function fromEscapedText(text: string): Uint8Array {
   return Uint8Array.from(bytes)
 }
 
-/** Length of the UTF-8 sequence that begins with this byte. 0: none does. */
+/** Returns the length of the UTF-8 sequence that starts with this byte, or 0 if it cannot start one. */
 function sequenceLength(first: number): number {
   if (first < 0x80) return 1
   if (first < 0xc2) return 0

@@ -2,12 +2,12 @@ import { checkArgument, is } from './arguments.ts'
 import { StrataError } from './errors.ts'
 
 /**
- * Most fields in one message from the network, nested ones and list elements included. It admits 600,000 pairs with a TTL each, or 500,000
- * Raft entries. Clients split batches at 16 KiB, and Raft at 1 MiB.
+ * Maximum number of fields in one network message, including nested fields and list elements. It allows 600,000 pairs
+ * with a TTL each, or 500,000 Raft entries. Clients split batches at 16 KiB, and Raft at 1 MiB.
  */
 export const maxMessageFields = 2_500_000
 
-/** A message has more fields than its {@link FieldBudget} allows. Sending it again does not help. */
+/** A message has more fields than its {@link FieldBudget} allows. Not retryable. */
 export class TooManyFieldsError extends StrataError {
   readonly code = 'TOO_MANY_FIELDS'
 

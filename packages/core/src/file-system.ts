@@ -1,7 +1,7 @@
 import { checkArgument, is } from './arguments.ts'
 import { StrataError } from './errors.ts'
 
-/** Optional abilities of an implementation. The compliance suite tests it with and without each of them. */
+/** Optional capabilities of an implementation. The compliance suite covers both cases for each. */
 export interface FileSystemSupports {
   /** True when `link` works. Otherwise `link` throws {@link FileIoError} with errno `ENOTSUP`. */
   readonly link: boolean
@@ -9,9 +9,9 @@ export interface FileSystemSupports {
   readonly allocate: boolean
 }
 
-/** What `open` expects of the file, and what the caller may do with it. */
+/** The precondition and access mode for `open`. */
 export type OpenMode =
-  /** The file must exist. Writes are refused. */
+  /** The file must exist. Writes are rejected. */
   | 'read'
   /** The file must exist, and can be read and written. */
   | 'write'
@@ -36,32 +36,36 @@ export interface DiskSpace {
   readonly availableBytes: number
 }
 
-/** An exclusive lock. It is held until `release` or until the process ends, also by a crash. */
+/** An exclusive lock, held until `release` or until the process exits or crashes. */
 export interface FileLock {
-  /** Releasing again does nothing. */
+  /** Idempotent. */
   release(): Promise<void>
 }
 
 /**
- * A disk with files and directories. Paths use `/`. No call blocks the caller's thread. Calls may overlap; if two of them touch the same
- * name or the same bytes, their order is undefined.
+ * An asynchronous file system. Paths use `/`. No call blocks the calling thread. Calls may run concurrently; if two of
+ * them touch the same name or the same bytes, their order is undefined.
  *
- * **Durability.** Written bytes are durable after a `File.sync` that is called when their write has resolved, or after a
- * `File.writeAt` with `sync`. A change of a name (a file or directory is created, renamed, linked or removed) is durable after
- * `syncDirectory` of the directory that contains the name. Until then a power cut may keep or lose each change, in any order, and may
- * leave part of a write. After a failed sync nothing is certain, even if a later sync succeeds: the system may have dropped
- * what it could not write.
+ * **Durability.** Written bytes are durable after a `File.sync` that starts once the write has resolved, or after a
+ * `File.writeAt` with `sync`. Creating, renaming, linking or removing a file or directory is durable after
+ * `syncDirectory` on the parent directory. Until then, a power cut may keep or lose each change, in any order, and may
+ * tear a write. After a failed sync nothing is guaranteed, even if a later sync succeeds, because the kernel may have
+ * dropped the dirty pages.
  */
 export interface FileSystem {
   readonly supports: FileSystemSupports
-  /** A directory cannot be opened: FileIoError with errno `EISDIR`. @throws FileNotFoundError, FileExistsError, NoSpaceError, FileIoError */
+  /**
+   * Opens a file. Opening a directory fails with FileIoError and errno `EISDIR`.
+   * @throws FileNotFoundError, FileExistsError, NoSpaceError, FileIoError
+   */
   open(path: string, mode: OpenMode): Promise<File>
   /**
-   * Creates the directory and its missing parents. Each of them is a new name, durable after `syncDirectory` of its parent. Does
-   * nothing when the directory exists. @throws FileExistsError when a file has the name
+   * Creates the directory and any missing parents. Each is durable after `syncDirectory` on its parent. Does nothing if
+   * the directory exists.
+   * @throws FileExistsError if a file exists at `path`
    */
   createDirectory(path: string): Promise<void>
-  /** Entries in byte order of their names. @throws FileNotFoundError */
+  /** Returns the entries sorted bytewise by name. @throws FileNotFoundError */
   list(path: string): Promise<DirectoryEntry[]>
   /** Returns `undefined` when there is no file or directory of that name. */
   stat(path: string): Promise<FileStatus | undefined>
@@ -70,29 +74,31 @@ export interface FileSystem {
    * contents, and nothing may exist at `to`. @throws FileNotFoundError
    */
   rename(from: string, to: string): Promise<void>
-  /** Gives the file a second name. @throws FileNotFoundError, FileExistsError */
+  /** Creates a hard link. @throws FileNotFoundError, FileExistsError */
   link(existing: string, path: string): Promise<void>
-  /** Removes a file's name. Open {@link File} objects stay usable. @throws FileNotFoundError, FileIoError for a directory */
+  /** Unlinks a file. Open {@link File} objects stay usable. @throws FileNotFoundError, FileIoError for a directory */
   remove(path: string): Promise<void>
   /**
-   * Removes a directory and everything below it, one name at a time, so a crash can leave part of it. Does nothing when the directory is
-   * missing. @throws FileIoError with errno `ENOTDIR` for a file
+   * Removes a directory recursively. Not atomic, so a crash can leave part of it. Does nothing if the directory is
+   * missing.
+   * @throws FileIoError with errno `ENOTDIR` for a file
    */
   removeDirectory(path: string): Promise<void>
-  /** Makes all changes of names in this directory durable, but not those in directories below it. @throws FileNotFoundError */
+  /** Makes all changes to this directory's entries durable. Not recursive. @throws FileNotFoundError */
   syncDirectory(path: string): Promise<void>
   /**
-   * Takes the exclusive lock that `path` names; nobody else, in this or another process, can take it meanwhile. The directory of `path`
-   * must exist. A file may be created at `path` and stay there. @throws FileLockedError, which names the holder if it is known
+   * Acquires the exclusive lock at `path`, which excludes other callers in this and other processes. The parent
+   * directory must exist. A lock file may be created at `path` and left there.
+   * @throws FileLockedError, which names the holder if known
    */
   lock(path: string): Promise<FileLock>
   diskSpace(path: string): Promise<DiskSpace>
 }
 
 /**
- * An open file. Buffers that are passed in belong to the file until the returned promise settles: the caller must not change or
- * reuse them before. After `close` every call but `close` throws ClosedError. In a file opened with `read`, every call that would
- * change the file throws FileIoError with errno `EBADF`.
+ * An open file. The caller must not modify or reuse a buffer until the call it was passed to settles. After `close`,
+ * every call except `close` throws ClosedError. If the file was opened with `read`, every call that would modify it
+ * throws FileIoError with errno `EBADF`.
  */
 export interface File {
   readonly path: string
@@ -103,32 +109,34 @@ export interface File {
    */
   readAt(target: Uint8Array, offset: number): Promise<number>
   /**
-   * Writes the chunks one after another, beginning at `offset`. If the call throws, any number of the first bytes may have been
-   * written. A gap between the old end of the file and `offset` reads as zeros.
+   * Writes the chunks consecutively, starting at `offset`. If the call throws, any prefix of the data may have been
+   * written. A gap between the previous end of the file and `offset` reads as zeros.
    *
-   * With `sync`, the call writes and then does what `File.sync` does, also when there is nothing to write; it resolves when both are
-   * done. This is one call so that an implementation can combine the two steps. If it throws, the bytes may or may not be
-   * durable. @throws NoSpaceError, FileIoError, whose `operation` names the step that failed
+   * With `sync`, the write is followed by the equivalent of `File.sync`, even if there is nothing to write, and the
+   * call resolves when both are done. This lets an implementation combine the two steps. If it throws, the bytes may or
+   * may not be durable.
+   * @throws NoSpaceError, FileIoError, whose `operation` names the step that failed
    */
   writeAt(chunks: readonly Uint8Array[], offset: number, sync?: 'data' | 'all'): Promise<void>
   /**
-   * Writes at the end of the file and returns the offset of the first byte. Appends to one file must not overlap. @throws NoSpaceError,
-   * FileIoError
+   * Writes at the end of the file and returns the offset of the first byte. Appends to one file must not run
+   * concurrently. @throws NoSpaceError, FileIoError
    */
   append(chunks: readonly Uint8Array[]): Promise<number>
   /**
-   * Makes the file at least `offset + lengthBytes` long, filled up with zeros, and reserves disk blocks for the range where that is
-   * supported. Existing bytes do not change. @throws NoSpaceError, FileIoError
+   * Extends the file with zeros to at least `offset + lengthBytes`, and reserves disk blocks for the range if
+   * supported. Existing bytes do not change.
+   * @throws NoSpaceError, FileIoError
    */
   allocate(offset: number, lengthBytes: number): Promise<void>
-  /** Makes the file exactly `sizeBytes` long: cuts off its end, or adds zeros. */
+  /** Sets the file size to `sizeBytes`, by truncating it or extending it with zeros. */
   truncate(sizeBytes: number): Promise<void>
   /**
-   * Makes written bytes durable, and with them the file size that is needed to read them back. `data` (fdatasync) may leave out a
-   * truncate or allocate that came after the last write; `all` (fsync) includes them.
+   * Makes written bytes durable, along with the file size needed to read them back. `data` (fdatasync) may omit a
+   * truncate or allocate that followed the last write; `all` (fsync) includes them.
    */
   sync(what: 'data' | 'all'): Promise<void>
-  /** Waits for running calls. Does not sync. Closing again does nothing. */
+  /** Waits for in-flight calls and closes the file. Does not sync. Idempotent. */
   close(): Promise<void>
 }
 
@@ -172,12 +180,12 @@ export class NoSpaceError extends StrataError {
   }
 }
 
-/** Any other failure of the disk. */
+/** Any other I/O failure. */
 export class FileIoError extends StrataError {
   readonly code = 'FS_IO'
   readonly path: string
   readonly operation: string
-  /** The system's name of the error, e.g. `EIO`. */
+  /** The OS error name, e.g. `EIO`. */
   readonly errno: string
   constructor(path: string, operation: string, errno: string, options?: ErrorOptions) {
     super(`${operation} of ${path} failed: ${errno}`, options)
@@ -191,7 +199,7 @@ export class FileIoError extends StrataError {
 export const openModeCheck = is.keyOf<OpenMode>({ write: true, read: true, create: true, 'create-new': true })
 
 /**
- * The error class that fits the system's `errno`, for an `operation` on `path` that failed.
+ * Creates the error that corresponds to `errno`, for a failed `operation` on `path`.
  *
  * @example
  * throw fileError('ENOSPC', '/data/log', 'write') // a NoSpaceError
@@ -214,7 +222,7 @@ export function fileError(errno: string, path: string, operation: string, option
   }
 }
 
-/** The directory that contains `path`, to be passed to `syncDirectory`. It is `.` for a name without a directory. */
+/** Returns the directory that contains `path`, for use with `syncDirectory`. Returns `.` for a bare file name. */
 export function parentDirectory(path: string): string {
   checkArgument('path', path, is.string)
   const slash = path.lastIndexOf('/')

@@ -2,27 +2,28 @@ import { is } from './arguments.ts'
 import type { ColumnFamily } from './column-family.ts'
 
 /**
- * What one LSM tree of an engine owes: work that it has put off, and that slows it down when there is too much of it. When the engine has
- * caught up, no memtables and no bytes are left. A few tables can stay at level 0, because engines compact only when there are several.
+ * The pending flush and compaction work of one LSM tree. Too much of it causes write stalls. Once the engine has caught
+ * up, no immutable memtables and no pending bytes remain. A few level-0 files may remain, because engines compact only
+ * when there are several.
  */
 export interface TreeDebt {
   /** The column families whose data is in this tree. Each column family is in exactly one tree. */
   readonly columnFamilies: readonly ColumnFamily[]
-  /** Full memtables that are not written to a table yet. 0 if the engine cannot tell. */
+  /** Immutable memtables waiting to be flushed. 0 if the engine does not report them. */
   readonly waitingMemtables: number
-  /** Tables at level 0. Reads look into each of them, and compaction has to merge them into level 1. */
+  /** SST files at level 0. Reads have to check each of them, and compaction has to merge them into level 1. */
   readonly level0Files: number
-  /** Estimate of the bytes that compaction has to rewrite until every level has its proper size. */
+  /** Estimated bytes that compaction must rewrite to bring every level down to its target size. */
   readonly pendingCompactionBytes: number
 }
 
-/** Where an engine slows its writers down by itself (`slow`), and where it lets them wait until the debt is smaller (`stop`). */
+/** The backlog levels at which an engine delays writes (`slow`) and stops them until the backlog shrinks (`stop`). */
 export interface BrakeLine {
   readonly slow: number
   readonly stop: number
 }
 
-/** The lines of each tree. Absent: the engine does not brake for this kind of debt. */
+/** Per-tree write stall thresholds. An omitted threshold means that the engine does not stall on that metric. */
 export interface EngineBrakes {
   readonly waitingMemtables?: BrakeLine
   readonly level0Files?: BrakeLine
@@ -30,19 +31,19 @@ export interface EngineBrakes {
 }
 
 /**
- * What an engine says about its debt, so that somebody can slow down the clients before the engine has to slow down every write. All calls
- * are synchronous and cheap enough to be made ten times a second.
+ * Reports an engine's compaction backlog, so that flow control can throttle clients before the engine stalls all
+ * writes. All calls are synchronous and cheap enough to poll ten times a second.
  */
 export interface FlowSignals {
   readonly brakes: EngineBrakes
   /**
-   * The debt of each tree, always in the same order. It may be as old as the call before, if the engine cannot answer synchronously. Empty
-   * when the engine is closed.
+   * Returns the backlog of each tree, in a stable order. If the engine cannot read its statistics synchronously, the
+   * values may date from the previous call. Empty once the engine is closed.
    */
   debts(): readonly TreeDebt[]
   /**
-   * Number of calls of `deleteRange` that have begun and not ended. They can make the estimate of pending bytes jump, although no client has
-   * written more.
+   * Number of in-flight `deleteRange` calls. They can make the pending bytes estimate jump without any increase in
+   * client writes.
    */
   readonly rangeDeletionCount: number
 }

@@ -1,10 +1,10 @@
 import { checkBytes } from './arguments.ts'
 import { StrataError } from './errors.ts'
 
-/** A text that should be hexadecimal is not. */
+/** The input is not a valid hex string. */
 export class InvalidHexError extends StrataError {
   readonly code = 'CORE_INVALID_HEX'
-  /** What came instead. Not always a string when it was read from JSON. */
+  /** The invalid input. May not be a string if it was parsed from JSON. */
   readonly text: unknown
 
   constructor(text: unknown) {
@@ -13,7 +13,7 @@ export class InvalidHexError extends StrataError {
   }
 }
 
-/** Upper-case hex, the form in which TiKV's error texts show keys. */
+/** Encodes bytes as uppercase hex, as TiKV does for keys in error messages. */
 export function toHex(bytes: Uint8Array): string {
   checkBytes('bytes', bytes)
   let text = ''
@@ -21,7 +21,7 @@ export function toHex(bytes: Uint8Array): string {
   return text.toUpperCase()
 }
 
-/** Reads two hexadecimal digits a byte, in upper or lower case. @throws InvalidHexError */
+/** Decodes a hex string in either case. @throws InvalidHexError */
 export function fromHex(text: string): Uint8Array {
   if (typeof text !== 'string' || !/^(?:[0-9a-fA-F]{2})*$/.test(text)) throw new InvalidHexError(text)
   const bytes = new Uint8Array(text.length / 2)

@@ -1,18 +1,21 @@
 import { checkArgument, is } from './arguments.ts'
 import type { MaybePromise } from './maybe-promise.ts'
 
-/** An HTTP request with its whole body. */
+/** An HTTP request with a fully buffered body. */
 export interface HttpRequest {
   readonly method: string
   /** Path without the query, still percent-encoded. */
   readonly path: string
   readonly query: URLSearchParams
-  /** The query as it was sent, still percent-encoded. Bytes that are no text are lost in `query`. Absent: there are none. */
+  /**
+   * The raw, percent-encoded query string. Unlike `query`, it preserves bytes that are not valid UTF-8. May be omitted
+   * if there are none.
+   */
   readonly search?: string
-  /** Names are in lower case. */
+  /** Header names are lowercase. */
   readonly headers?: Readonly<Record<string, string | undefined>>
   readonly body: string
-  /** Aborted when the client has gone before its answer. */
+  /** Aborted if the client disconnects before the response is sent. */
   readonly signal?: AbortSignal
 }
 
@@ -20,21 +23,23 @@ export interface HttpAnswer {
   readonly status: number
   readonly contentType: string
   readonly body: string | Uint8Array
-  /** Further headers. Names are in lower case. */
+  /** Additional headers, with lowercase names. */
   readonly headers?: Readonly<Record<string, string>>
 }
 
-/** Answers a request. `undefined`: nothing is served at its path, and the next handler is asked. */
+/**
+ * Handles a request. Returns `undefined` if it does not serve the path, which passes the request to the next handler.
+ */
 export type HttpHandler = (request: HttpRequest) => MaybePromise<HttpAnswer | undefined>
 
-/** An answer in plain text. */
+/** Creates a plain text response. */
 export function textAnswer(status: number, text: string): HttpAnswer {
   checkArgument('status', status, is.anyNumber)
   checkArgument('text', text, is.string)
   return { status, contentType: 'text/plain; charset=utf-8', body: text }
 }
 
-/** An answer in JSON, with a newline at its end for people who read it in a terminal. */
+/** Creates a JSON response, with a trailing newline for readability in a terminal. */
 export function jsonAnswer(status: number, value: unknown): HttpAnswer {
   checkArgument('status', status, is.anyNumber)
   return { status, contentType: 'application/json', body: `${JSON.stringify(value)}\n` }

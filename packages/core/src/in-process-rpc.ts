@@ -15,17 +15,17 @@ import { isPromise, type MaybePromise } from './maybe-promise.ts'
 import type { Rpc, RpcCallOptions, RpcCallStream, RpcSupports } from './rpc.ts'
 import { type MethodBinding, type MethodDefinition, type RpcCall, RpcStatusError, rpcStatus } from './rpc-service.ts'
 
-/** Another server of this process already has the address. */
+/** Another in-process server already uses the address. */
 export class InProcessAddressInUseError extends StrataError {
   readonly code = 'CORE_IN_PROCESS_ADDRESS_IN_USE'
   readonly address: string
   constructor(address: string) {
-    super(`${address} is served in this process already`)
+    super(`in-process address ${address} is already in use`)
     this.address = address
   }
 }
 
-/** A call that can be ended from outside. */
+/** An in-flight call that can be terminated. */
 interface RunningCall {
   endNow(error: RpcStatusError): void
 }
@@ -33,16 +33,16 @@ interface RunningCall {
 /** A set of methods that is served under one address. */
 export interface InProcessServer {
   readonly address: string
-  /** Number of calls that have not ended yet. */
+  /** Number of in-flight calls. */
   readonly runningCount: number
-  /** Frees the address and ends running calls with UNAVAILABLE. Idempotent. */
+  /** Releases the address and fails in-flight calls with UNAVAILABLE. Idempotent. */
   close(): void
 }
 
 class Server implements InProcessServer {
   readonly address: string
   readonly bindings: ReadonlyMap<string, MethodBinding>
-  /** Running calls, each with the {@link Rpc} that made it. */
+  /** In-flight calls, each mapped to the {@link Rpc} that started it. */
   readonly calls = new Map<RunningCall, Rpc>()
   readonly #leave: (server: Server) => void
   isClosed = false
@@ -77,7 +77,10 @@ const methodsCheck = is.arrayOf(is.anyObject)
 const inProcessRpcDepsCheck = is.object<InProcessRpcDeps>({ clock: is.clock })
 const inProcessServersCheck = is.implementing('InProcessServers', 'serve', 'at')
 
-/** The servers of this process by their addresses. An address looks like `host:port` but is only a name: nothing listens on it. */
+/**
+ * A registry of in-process servers by address. An address has the form `host:port` but is only a name: no socket is
+ * bound.
+ */
 export class InProcessServers {
   readonly #servers = new Map<string, Server>()
 
@@ -110,8 +113,9 @@ export interface InProcessRpcDeps {
 }
 
 /**
- * An {@link Rpc} that calls the handlers of this process directly. Messages are not encoded. If a handler returns its answer at once, the
- * caller gets the answer at once, whatever its deadline. Signals, timers and promises are made only for calls that need them.
+ * Creates an {@link Rpc} that calls in-process handlers directly, without encoding messages. If a handler returns
+ * synchronously, so does the call, regardless of its deadline. Signals, timers and promises are created only for calls
+ * that need them.
  */
 export function inProcessRpc(deps: InProcessRpcDeps, servers: InProcessServers): Rpc {
   checkArgument('deps', deps, inProcessRpcDepsCheck)
@@ -142,7 +146,7 @@ class InProcessRpc implements Rpc {
     if (server === undefined) throw nobodyAt(address)
     const binding = server.bindings.get(method.path)
     if (binding === undefined) throw unimplemented(method.path)
-    assert(binding.style === 'unary', 'a method with a stream is called by stream()')
+    assert(binding.style === 'a streaming method must be called with stream()', 'a method with a stream is called by stream()')
     const call = new UnaryCall(options)
     let answer: MaybePromise<unknown>
     try {
@@ -166,8 +170,8 @@ class InProcessRpc implements Rpc {
     if (server === undefined) stream.endNow(nobodyAt(address))
     else if (binding === undefined) stream.endNow(unimplemented(method.path))
     else {
-      assert(binding.style === 'stream', 'a method without a stream is called by unary()')
-      // The call is listed before the handler runs, because the handler may end it or close the server.
+      assert(binding.style === 'a unary method must be called with unary()', 'a method without a stream is called by unary()')
+      // Register the call before the handler runs, because the handler may end it or close the server.
       if (!stream.isOver) server.calls.set(stream, this)
       stream.run(binding, options)
     }
@@ -182,7 +186,7 @@ class InProcessRpc implements Rpc {
   }
 }
 
-/** A unary call, as its handler sees it and as the caller waits for it. */
+/** A unary call: the handler's call context and the caller's pending result. */
 class UnaryCall extends CallSignal implements RpcCall, RunningCall {
   readonly #options: RpcCallOptions | undefined
   #reject: ((error: RpcStatusError) => void) | undefined
@@ -250,9 +254,9 @@ function serverClosed(address: string): RpcStatusError {
 }
 
 function nobodyAt(address: string): RpcStatusError {
-  return new RpcStatusError(rpcStatus.unavailable, `nobody serves ${address} in this process`)
+  return new RpcStatusError(rpcStatus.unavailable, `no in-process server at ${address}`)
 }
 
 function unimplemented(path: string): RpcStatusError {
-  return new RpcStatusError(rpcStatus.unimplemented, `${path} is not served`)
+  return new RpcStatusError(rpcStatus.unimplemented, `method ${path} is not implemented`)
 }

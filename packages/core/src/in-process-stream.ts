@@ -3,22 +3,27 @@ import type { RpcCallOptions, RpcCallStream } from './rpc.ts'
 import { type MethodBinding, RpcStatusError, type RpcStream, rpcStatus } from './rpc-service.ts'
 
 /**
- * With this many waiting messages `write` returns false. The limit is that of Node's object streams, which also count objects, not bytes.
+ * `write` returns false once this many messages are queued. This is the high-water mark of Node's object streams, which
+ * also count objects rather than bytes.
  */
 const queuedMessagesMark = 16
 /**
- * Most messages that may wait. If a writer goes on beyond it, its call ends with RESOURCE_EXHAUSTED, because the queue fills the memory.
+ * Maximum number of queued messages. A writer that exceeds it fails the call with RESOURCE_EXHAUSTED, which bounds
+ * memory use.
  */
 const maxQueuedMessages = 65_536
 /**
- * After this many messages of a call, the next one waits for a timer. Messages are handed over in microtasks, so without these pauses two
- * sides that answer each other at once would keep all timers and sockets of the process waiting.
+ * A call yields to the event loop after this many messages. Messages are delivered in microtasks, so two sides that
+ * respond to each other synchronously would otherwise starve all timers and sockets.
  */
 const messagesPerTurn = 1024
-/** Length of such a pause. It is not 0, because two sides that answer each other at once would then stop simulated time. */
+/** Duration of each yield. Not 0, because two such sides would then keep simulated time from advancing. */
 const nextTurnMs = 1
 
-/** The status for an error that a handler threw. Any error but an RpcStatusError is a bug of the handler, and becomes INTERNAL. */
+/**
+ * Converts a handler's error to a status. Anything other than an RpcStatusError is a bug in the handler and becomes
+ * INTERNAL.
+ */
 export function statusOf(error: unknown): RpcStatusError {
   if (error instanceof RpcStatusError) return error
   return new RpcStatusError(rpcStatus.internal, error instanceof Error ? error.message : String(error), {
@@ -27,14 +32,14 @@ export function statusOf(error: unknown): RpcStatusError {
 }
 
 export function cancelledByCaller(cause: unknown): RpcStatusError {
-  return new RpcStatusError(rpcStatus.cancelled, 'the caller gave the call up', { cause })
+  return new RpcStatusError(rpcStatus.cancelled, 'cancelled by the caller', { cause })
 }
 
 export function deadlineExceeded(timeoutMs: number): RpcStatusError {
-  return new RpcStatusError(rpcStatus.deadlineExceeded, `no answer within ${timeoutMs} ms`)
+  return new RpcStatusError(rpcStatus.deadlineExceeded, `no response within ${timeoutMs} ms`)
 }
 
-/** The abort signal of a handler. It is made only when the handler asks for it. */
+/** A handler's abort signal, created lazily on first access. */
 export class CallSignal {
   #abort: AbortController | undefined
   #isAborted = false
@@ -58,7 +63,10 @@ interface Pace {
   messageCount: number
 }
 
-/** One direction of a stream. Messages are handed over in microtasks, so that neither side's code runs inside the other's `write`. */
+/**
+ * One direction of a stream. Messages are delivered in microtasks, so that neither side's code runs inside the other's
+ * `write`.
+ */
 class Pipe<T> {
   readonly #clock: Clock
   readonly #overflow: () => void
@@ -96,13 +104,13 @@ class Pipe<T> {
     return false
   }
 
-  /** The writer sends no more messages. The reader is told after it has received all of them. */
+  /** Marks the end of the messages. The reader is notified after it has received all of them. */
   end(): void {
     this.#isEnded = true
     this.#schedule()
   }
 
-  /** Throws away all waiting messages. No callback is called any more. */
+  /** Discards all queued messages. No further callbacks are invoked. */
   drop(): void {
     this.#isDropped = true
     this.#queue = []
@@ -149,7 +157,7 @@ class Pipe<T> {
   }
 
   #handOver(): void {
-    // Callbacks may write while this loop runs, but that only appends messages. So a position is enough to walk through the queue.
+    // Callbacks may write during this loop, but writes only append, so iterating by index is safe.
     let taken = 0
     try {
       while (taken < this.#queue.length && this.#receive !== undefined && !this.#isPaused && !this.#isDropped) {
@@ -169,7 +177,7 @@ class Pipe<T> {
       this.#isOverMark = false
       this.#notifyDrain?.()
     }
-    // The queue is empty, so the reader has received all messages and can be told of the end.
+    // The queue is empty, so the reader has received all messages and can be notified of the end.
     if (this.#isEnded && !this.#isPaused && this.#queue.length === 0 && this.#notifyEnd !== undefined) {
       this.#isDropped = true
       this.#notifyEnd()
@@ -177,14 +185,14 @@ class Pipe<T> {
   }
 }
 
-/** Keeps the list of running streams, so that a server or a caller that closes can end them. */
+/** Tracks active streams, so that closing a server or a caller can terminate them. */
 export interface StreamHost {
   readonly clock: Clock
-  /** The call has ended and leaves the list. */
+  /** Unregisters a call that has ended. */
   left(call: InProcessStream): void
 }
 
-/** A streaming call within one process. This is the caller's end of it; the handler has a {@link HandlerEnd}. */
+/** The caller's side of an in-process streaming call. The handler's side is a {@link ServerStream}. */
 export class InProcessStream implements RpcCallStream<unknown, unknown> {
   readonly #host: StreamHost
   readonly #requests: Pipe<unknown>
@@ -194,9 +202,12 @@ export class InProcessStream implements RpcCallStream<unknown, unknown> {
   #timer: Timer | undefined
   #notifyEnd: ((error: RpcStatusError | undefined) => void) | undefined
   #status: RpcStatusError | undefined
-  /** The handler has ended the call, or was told that the call has ended. Only messages that it wrote before may still reach the caller. */
+  /**
+   * The handler has ended the call or been notified of its end. Only messages that it wrote earlier may still reach the
+   * caller.
+   */
   #isHandlerDone = false
-  /** The outcome is final: the caller has been told, or is about to be. */
+  /** The outcome is final: the caller has been notified, or is about to be. */
   #isOver = false
   #isTold = false
 
@@ -206,7 +217,7 @@ export class InProcessStream implements RpcCallStream<unknown, unknown> {
       this.endNow(
         new RpcStatusError(
           rpcStatus.resourceExhausted,
-          `${maxQueuedMessages} messages of a stream are waiting to be read`,
+          `stream queue is full: ${maxQueuedMessages} messages are waiting to be read`,
         ),
       )
     const pace: Pace = { messageCount: 0 }
@@ -275,7 +286,7 @@ export class InProcessStream implements RpcCallStream<unknown, unknown> {
     this.endNow(cancelledByCaller(undefined))
   }
 
-  /** Ends the call for the caller, or because one side was closed. Messages that are on their way are lost. */
+  /** Terminates the call on behalf of the caller, or because one side was closed. In-flight messages are lost. */
   endNow(error: RpcStatusError): void {
     if (this.#isOver) return
     this.#isOver = true
@@ -290,7 +301,9 @@ export class InProcessStream implements RpcCallStream<unknown, unknown> {
     queueMicrotask(this.#tellNow)
   }
 
-  /** Ends the call for the handler. The caller is told after it has received all messages that were written before. */
+  /**
+   * Ends the call on behalf of the handler. The caller is notified after it has received all messages written earlier.
+   */
   endFromHandler(): void {
     if (this.#isHandlerDone) return
     this.#isHandlerDone = true
@@ -390,7 +403,10 @@ class HandlerEnd implements RpcStream<unknown, unknown> {
   }
 }
 
-/** The handler's end of a client-stream call, which has one answer. The first `write` ends the call; an `end` without it is an error. */
+/**
+ * The handler's side of a client-streaming call, which has one response. The first `write` ends the call; `end` without
+ * a `write` is an error.
+ */
 class AnswerOnceEnd implements RpcStream<unknown, unknown> {
   readonly #end: HandlerEnd
 
@@ -435,7 +451,7 @@ class AnswerOnceEnd implements RpcStream<unknown, unknown> {
   }
 
   end(): void {
-    this.#end.fail(new RpcStatusError(rpcStatus.internal, 'no answer was given'))
+    this.#end.fail(new RpcStatusError(rpcStatus.internal, 'the handler ended the call without a response'))
   }
 
   fail(error: RpcStatusError): void {

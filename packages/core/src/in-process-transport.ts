@@ -15,14 +15,20 @@ import {
 
 export interface InProcessTransportDeps {
   readonly clock: Clock
-  /** Must call each `deliver` once, later, in the order in which it got them. Absent: they are called in microtasks. */
+  /** Must call each `deliver` once, asynchronously and in FIFO order. Default: microtasks. */
   readonly schedule?: (deliver: () => void) => void
 }
 
 export interface InProcessTransportOptions {
-  /** Most messages that may wait for one store; more are dropped. Default 8192, as TiKV's `raft-client-queue-size`. */
+  /**
+   * Maximum number of queued messages per destination store; further ones are dropped. Default: 8192, like TiKV's
+   * `raft-client-queue-size`.
+   */
   readonly maxQueueCount?: number
-  /** Most snapshots that a store sends at a time, and most that it receives. Default 32, as TiKV's `concurrent-send-snap-limit`. */
+  /**
+   * Maximum number of concurrent snapshots that a store sends, and likewise receives. Default: 32, like TiKV's
+   * `concurrent-send-snap-limit`.
+   */
   readonly maxSnapshotCount?: number
 }
 
@@ -35,7 +41,7 @@ const inProcessTransportOptionsCheck = is.options<InProcessTransportOptions>({
   maxSnapshotCount: is.nonNegative,
 })
 
-/** Connects stores of this process. Messages are passed on as they are, without a copy. */
+/** Connects stores that run in the same process. Messages are passed by reference, without copying. */
 export class InProcessNetwork {
   readonly #deps: InProcessTransportDeps
   readonly #options: Required<InProcessTransportOptions>
@@ -48,7 +54,10 @@ export class InProcessNetwork {
     this.#options = { maxQueueCount: options.maxQueueCount ?? 8192, maxSnapshotCount: options.maxSnapshotCount ?? 32 }
   }
 
-  /** Makes the transport of a store. Others reach the store from the transport's `start` to its `close`; then it may be connected anew. */
+  /**
+   * Creates a store's transport. The store is reachable between `start` and `close`, and may be connected again
+   * afterwards.
+   */
   connect(storeId: StoreId): Transport {
     checkArgument('storeId', storeId, is.unsigned)
     const schedule = this.#deps.schedule ?? ((deliver) => void Promise.resolve().then(deliver))
@@ -64,7 +73,7 @@ class Side implements Transport {
   readonly #options: Required<InProcessTransportOptions>
   readonly #queues = new Map<StoreId, Uint8Array[]>()
   readonly #unreachableAt = new Map<StoreId, Instant>()
-  /** Functions that cut off the snapshots which this side is sending or receiving. */
+  /** Callbacks that interrupt the snapshots this transport is sending or receiving. */
   readonly #cuts = new Set<() => void>()
   #receiver: TransportReceiver | undefined
   #isClosed = false
@@ -89,7 +98,7 @@ class Side implements Transport {
 
   start(receiver: TransportReceiver): void {
     if (this.#isClosed) throw new ClosedError('in-process transport')
-    assert(this.#receiver === undefined, 'a transport is started once')
+    assert(this.#receiver === undefined, 'a transport must be started only once')
     assert(!this.#sides.has(this.storeId), 'a store has only one transport at a time')
     this.#receiver = receiver
     this.#sides.set(this.storeId, this)
@@ -118,7 +127,7 @@ class Side implements Transport {
     this.#queues.delete(to)
     if (queue === undefined) return
     for (const message of queue) {
-      // Looked up for each message, because a receiver may close either side.
+      // Look up the target for each message, because a receiver may close either transport.
       const side = this.#isClosed ? undefined : this.#sides.get(to)
       const receiver = side === undefined ? undefined : side.#receiver
       if (receiver === undefined) this.#droppedCount++
@@ -145,7 +154,7 @@ class Side implements Transport {
     content: SnapshotChunks,
   ): Promise<SnapshotOutcome> {
     if (this.#isClosed || this.#receiver === undefined) return 'closed'
-    // Counted before the first `await`, so that two callers cannot both get the last place.
+    // Count before the first `await`, so that two callers cannot both get the last slot.
     if (this.#sendingCount >= this.#options.maxSnapshotCount) return 'busy'
     this.#sendingCount++
     try {
@@ -167,8 +176,8 @@ class Side implements Transport {
     const from = this.storeId
     let hasSourceFailed = false
     let cut: () => void = () => {}
-    const isCut = new Promise<'cut'>((resolve) => {
-      cut = () => resolve('cut')
+    const isCut = new Promise<'interrupted'>((resolve) => {
+      cut = () => resolve('interrupted')
     })
     async function* chunks(): AsyncGenerator<Uint8Array> {
       const source = content.open()[Symbol.asyncIterator]()
@@ -176,7 +185,7 @@ class Side implements Transport {
       try {
         for (;;) {
           const next = await Promise.race([source.next(), isCut])
-          if (next === 'cut') throw new SnapshotCutError(from)
+          if (next === 'interrupted') throw new SnapshotCutError(from)
           isAtEnd = next.done === true
           if (next.done === true) return
           yield next.value
@@ -199,7 +208,7 @@ class Side implements Transport {
       if (outcome === 'taken') return hasSourceFailed ? 'source-failed' : 'taken'
       taken.catch(() => {})
     } catch {
-      // The receiver refused the snapshot, unless the source failed or a side was closed.
+      // The receiver rejected the snapshot, unless the source failed or a transport was closed.
       if (hasSourceFailed) return 'source-failed'
       if (!this.#isClosed && !target.#isClosed) return 'refused'
     } finally {

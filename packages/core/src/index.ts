@@ -1,7 +1,7 @@
 /**
- * The seams of StrataKV: the interfaces at which its packages meet, with the values and errors that cross them. A few small
- * implementations come along: clocks, random numbers, and calls and messages between stores of one process. This package stores
- * nothing, opens no file and no socket, and depends on no other package. `@stratakv/core/compliance` has a test suite for each seam.
+ * The interfaces between StrataKV's packages, with their shared types and errors. Also includes a few small
+ * implementations: clocks, random number generators, and in-process RPC and Raft transports. This package does no file
+ * or network I/O and has no dependencies. `@stratakv/core/compliance` has a test suite for each interface.
  *
  * @packageDocumentation
  */

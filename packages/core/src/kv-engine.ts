@@ -4,7 +4,7 @@ import { StrataError } from './errors.ts'
 import type { FlowSignals } from './flow-signals.ts'
 import type { MaybePromise } from './maybe-promise.ts'
 
-/** One change of one key. */
+/** A put or delete of one key. */
 export type KeyChange =
   | { readonly type: 'put'; readonly cf: ColumnFamily; readonly key: Uint8Array; readonly value: Uint8Array }
   | { readonly type: 'delete'; readonly cf: ColumnFamily; readonly key: Uint8Array }
@@ -15,44 +15,53 @@ export interface KvEngineSupports {
 }
 
 export interface EngineWriteOptions {
-  /** True: the write resolves only when it and all writes before it are durable. */
+  /** If true, the write resolves only once it and all earlier writes are durable. */
   readonly sync: boolean
 }
 
 export interface IterateOptions {
-  /** Inclusive; empty or absent is unbounded. */
+  /** Inclusive. Unbounded if empty or omitted. */
   readonly lowerBound?: Uint8Array
-  /** Exclusive; empty or absent is unbounded. */
+  /** Exclusive. Unbounded if empty or omitted. */
   readonly upperBound?: Uint8Array
-  /** True when the caller needs no values. `value` is then always empty. */
+  /** If true, values are not read and `value` is always empty. */
   readonly keysOnly?: boolean
   /** Number of entries that the caller expects to visit after a seek, 1 for a point lookup. A hint for read-ahead. */
   readonly expectedCount?: number
   /**
-   * Length of the timestamp at the end of each key. Given when the caller looks, after a seek, only at versions of the sought key: keys that
-   * equal it up to the timestamp. If there are none, the cursor may stand on a later key or on none. An engine may ignore this.
+   * Length of the timestamp suffix of each key. Set it if the caller reads only versions of the seek key, that is, keys
+   * that equal it except for the timestamp. If there are none, the iterator may land on a later key or become invalid.
+   * This is a hint that an engine may ignore.
    */
   readonly versionBytes?: number
   /**
-   * Length of the timestamp at the end of each key. Given when the caller needs only the newest version of each key: the first of the keys that
-   * are equal up to the timestamp. The bounds then have no timestamps. An engine may leave out other versions, or ignore this.
+   * Length of the timestamp suffix of each key. Set it if the caller needs only the newest version of each key, that
+   * is, the first of the keys that are equal except for the timestamp. The bounds must then have no timestamps. An
+   * engine may skip the other versions, or ignore this hint.
    */
   readonly newestVersionBytes?: number
 }
 
 /**
- * A cursor over one column family as it was when the cursor was made. It has no position until the first seek. Seeks and steps return
- * whether the cursor stands on an entry. A step past either end returns false, and then only a seek gives the cursor a position again.
- * Calls on one iterator must not overlap. After `close`, `valid` is false and every other call throws ClosedError.
+ * An iterator over one column family, as of the time it was created. It is invalid until the first seek. Seeks and
+ * steps return whether it is positioned on an entry. A step past either end returns false, after which only a seek
+ * makes it valid again. Calls on one iterator must not run concurrently. After `close`, `valid` is false and every
+ * other call throws ClosedError.
  */
 export interface EngineIterator {
-  /** True while the cursor stands on an entry. */
+  /** True while the iterator is positioned on an entry. */
   readonly valid: boolean
-  /** True when the cursor has left out versions, as {@link IterateOptions.newestVersionBytes} allows. Absent: it leaves out nothing. */
+  /**
+   * True if the iterator has skipped versions, as {@link IterateOptions.newestVersionBytes} allows. Omitted if it never
+   * does.
+   */
   readonly leavesOut?: boolean
-  /** Key of the current entry; may be read only while `valid`. The bytes stay the same when the cursor moves on. Do not write to them. */
+  /**
+   * Key of the current entry; may be read only while `valid`. The bytes stay intact when the iterator moves. Do not
+   * modify them.
+   */
   readonly key: Uint8Array
-  /** Value of the current entry. The rules for `key` hold here too. */
+  /** Value of the current entry. The same rules apply as for `key`. */
   readonly value: Uint8Array
   /** Moves to the first key >= `key`. */
   seek(key: Uint8Array): MaybePromise<boolean>
@@ -68,8 +77,8 @@ export interface EngineIterator {
 }
 
 /**
- * Reads from an engine or a snapshot. Values that are returned never change, and the caller must not write to them. The caller may reuse
- * keys and bounds that it passed in once the call has been answered (for `iterate`: once it has returned).
+ * Read access to an engine or a snapshot. Returned values never change, and the caller must not modify them. The caller
+ * may reuse key and bound buffers once the call has completed (for `iterate`, once it has returned).
  */
 export interface EngineReader {
   get(cf: ColumnFamily, key: Uint8Array): MaybePromise<Uint8Array | undefined>
@@ -78,7 +87,9 @@ export interface EngineReader {
   iterate(cf: ColumnFamily, options?: IterateOptions): EngineIterator
 }
 
-/** The engine as it was when the snapshot was taken. It holds resources until `release`, which is idempotent and closes its iterators. */
+/**
+ * A point-in-time view of the engine. It holds resources until `release`, which is idempotent and closes its iterators.
+ */
 export interface EngineSnapshot extends EngineReader {
   release(): void
 }
@@ -86,43 +97,46 @@ export interface EngineSnapshot extends EngineReader {
 /**
  * An ordered key-value engine with column families. Keys are non-empty and ordered bytewise.
  *
- * Batches take effect in the order of the `write` calls, and each of them entirely or not at all, even if there is a crash. Reads see a
- * batch at the latest when its promise resolves, and never only a part of it. If a failed write may have left unknown bytes on
- * disk, the engine refuses all further writes with EnginePoisonedError but still answers reads. After `close` every call throws
- * ClosedError.
+ * Batches are applied in the order of the `write` calls, and each is atomic, even across a crash. A batch is visible to
+ * reads no later than when its promise resolves, and is never partially visible. If a failed write may have left
+ * unknown bytes on disk, the engine rejects all further writes with EnginePoisonedError but still serves reads. After
+ * `close`, every call throws ClosedError.
  */
 export interface KvEngine extends EngineReader {
   readonly supports: KvEngineSupports
-  /** Keys and values belong to the engine until the promise settles. @throws NoSpaceError, EnginePoisonedError, EngineCorruptionError */
+  /**
+   * Applies a batch atomically. The engine owns the key and value buffers until the promise settles.
+   * @throws NoSpaceError, EnginePoisonedError, EngineCorruptionError
+   */
   write(batch: readonly KeyChange[], options: EngineWriteOptions): Promise<void>
   /** Resolves when every write that resolved before this call is durable. */
   syncWal(): Promise<void>
   /** The snapshot contains every write that has resolved, and none that starts later. */
   snapshot(): EngineSnapshot
   /**
-   * Removes all keys in `[start, end)`; an empty `end` is unbounded. Keeps its place in the order of the writes, but is not atomic:
-   * reads may see some of the keys gone before others, and a crash may leave some of them. Calling it again removes the rest. With
-   * `sync`, the removal is durable when the promise resolves.
+   * Deletes all keys in `[start, end)`; an empty `end` is unbounded. Ordered with respect to other writes, but not
+   * atomic: reads may see a partial deletion, and a crash may leave some keys behind. Calling it again deletes the
+   * rest. With `sync`, the deletion is durable when the promise resolves.
    */
   deleteRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array, options: EngineWriteOptions): Promise<void>
   /**
-   * Frees the disk space that deleted keys in `[start, end)` still take; an empty `end` is unbounded. This rewrites the keys that are
-   * left in the range, so it takes long and needs some free space. Reads and writes go on meanwhile. Absent: the caller cannot speed
-   * this up, and the engine frees such space in its own time.
+   * Compacts `[start, end)` to reclaim the disk space of deleted keys; an empty `end` is unbounded. This rewrites the
+   * remaining keys in the range, so it is slow and needs some free space. Reads and writes continue meanwhile. Omitted
+   * if the engine has no manual compaction and reclaims space only on its own schedule.
    */
   compactRange?(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<void>
-  /** Estimates how many bytes `[start, end)` takes on disk. Recent writes may not be counted yet. */
+  /** Estimates the on-disk size of `[start, end)`. Recent writes may not be counted yet. */
   approximateSizeBytes(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<number>
-  /** What the engine says about its debt. Absent: it has none, like an engine in memory, or it cannot tell. */
+  /** The engine's compaction backlog. Omitted if it has none, like an in-memory engine, or cannot report it. */
   readonly flowSignals?: FlowSignals
-  /** Waits for running writes and releases all snapshots and iterators. Idempotent. */
+  /** Waits for in-flight writes and releases all snapshots and iterators. Idempotent. */
   close(): Promise<void>
 }
 
-/** A file of the engine is damaged. */
+/** An engine file is corrupt. */
 export class EngineCorruptionError extends StrataError {
   readonly code = 'ENGINE_CORRUPTION'
-  /** The damaged file, or the engine's directory if the file is not known. */
+  /** The corrupt file, or the engine's directory if the file is unknown. */
   readonly path: string
   constructor(path: string, detail: string, options?: ErrorOptions) {
     super(`${path} is corrupted: ${detail}`, options)
@@ -130,7 +144,10 @@ export class EngineCorruptionError extends StrataError {
   }
 }
 
-/** An earlier write failed half-way, so the engine refuses all writes until it is opened again. The refused batch was not written. */
+/**
+ * An earlier write failed partway, so the engine rejects all writes until it is reopened. The rejected batch was not
+ * written.
+ */
 export class EnginePoisonedError extends StrataError {
   readonly code = 'ENGINE_POISONED'
 }

@@ -15,73 +15,79 @@ import {
 import type { ReplicaRead } from './replica-read.ts'
 import type { Timestamp } from './timestamp.ts'
 
-/** The region that a request is for, and the state in which its sender knows that region. Requests with outdated state are refused. */
+/** The target region of a request, and the sender's view of it. Requests with a stale view are rejected. */
 export interface KvContext {
   readonly regionId: RegionId
-  /** Absent: not checked. The node's own commands leave it out. */
+  /** Not checked if omitted, as in the node's internal commands. */
   readonly epoch?: RegionEpoch
-  /** Absent: not checked. */
+  /** Not checked if omitted. */
   readonly peer?: { readonly id: PeerId; readonly storeId: StoreId }
   /**
-   * Term in which the sender knew the leader; 0 or absent: not checked. A write that depends on what a snapshot showed has the
-   * snapshot's term. The request is refused when the region's term is two or more ahead, because another peer may have led in between.
-   * One term ahead is accepted: two successive terms led by the same peer leave no room for another leader.
+   * The leader's term as known to the sender; not checked if 0 or omitted. A write that depends on a snapshot passes
+   * the snapshot's term. The request is rejected if the region's term is two or more ahead, because another peer may
+   * have been leader in between. One term ahead is accepted: if the same peer leads two successive terms, there was no
+   * other leader.
    */
   readonly term?: Term
-  /** True: a replica that does not lead the region may serve the read, too. Writes ignore this. */
+  /** If true, a follower may serve the read. Ignored for writes. */
   readonly replicaRead?: boolean
   /**
-   * Asks for a stale read at this timestamp. Any replica may serve it, without asking anybody, if it has all that was committed up to there and
-   * knows this. Otherwise it throws a DataIsNotReadyError. The snapshot can lack later commits, and it can show locks: their transactions
-   * commit above the timestamp, or not at all, so the reader must ignore them. Writes ignore this.
+   * Requests a stale read at this timestamp. Any replica whose safe timestamp has reached it may serve the read
+   * locally; others throw DataIsNotReadyError. The snapshot may lack later commits and may contain locks. The reader
+   * must ignore those locks, because their transactions commit above the timestamp or not at all. Ignored for writes.
    */
   readonly staleReadTs?: Timestamp
   /**
-   * True for a write that adds data although its changes look like those of a commit: a one-phase commit of short values. A store that
-   * is low on disk space rejects it. Reads ignore this.
+   * Marks a write that adds data although its changes look like a commit, that is, a one-phase commit of short values.
+   * A store that is low on disk space rejects it. Ignored for reads.
    */
   readonly addsData?: boolean
 }
 
-/** One change of a region's data. Keys are encoded or raw keys, without the `z` that data keys begin with. */
+/** One modification of a region's data. Keys are encoded or raw keys, without the `z` data prefix. */
 export type Modify =
   | KeyChange
   | { readonly type: 'delete-range'; readonly cf: ColumnFamily; readonly start: Uint8Array; readonly end: Uint8Array }
 
 /**
- * A region's data at one moment. Keys are encoded or raw keys, as in {@link Modify}. The caller must `release` the snapshot. Keys outside
- * the region's range look as if they did not exist, so callers check their keys against `region` first.
+ * A point-in-time view of a region's data. Keys are encoded or raw keys, as in {@link Modify}. The caller must
+ * `release` the snapshot. Keys outside the region's range appear not to exist, so callers must check their keys against
+ * `region` first.
  */
 export interface KvSnapshot extends EngineSnapshot {
   readonly region: Region
   readonly term: Term
-  /** The region's pessimistic locks that are kept in memory only. They are read as they are now, not as they were at the snapshot. */
+  /** The region's in-memory pessimistic locks. This is a live view, not part of the snapshot. */
   readonly locks: MemoryLocks
 }
 
 /**
- * How far a write has come: it is in the leader's log (`proposed`), no leader can remove it any more (`committed`), or the engine has the
- * changes (`applied`). Stages are reported in this order, each at most once, and some may be left out. `applied` may be reported
- * after the write's promise has resolved.
+ * The progress of a write: appended to the leader's log (`proposed`), committed by Raft (`committed`), or written to
+ * the engine (`applied`). Stages are reported in this order, each at most once, and some may be skipped. `applied` may
+ * be reported after the write's promise has resolved.
  */
 export type WriteStage = 'proposed' | 'committed' | 'applied'
 
-/** Reads and atomic, durable writes of single regions. Transactions and raw commands are built on them. */
+/**
+ * Snapshots and atomic, durable writes for single regions. Transactions and raw commands are built on this interface.
+ */
 export interface Kv {
   /**
-   * The snapshot contains every write that was answered before this call (linearizable). Throws a RegionError, or rejects with one.
+   * Takes a snapshot that contains every write acknowledged before this call (linearizable). Throws or rejects with a
+   * RegionError.
    *
-   * A transaction whose `context` has `replicaRead` must say in `read` what it is going to read. If a write is in its way on the store of the
-   * leader, the call rejects with the error that the store's `ReplicaReadGuard` has for it.
+   * A transaction whose `context` has `replicaRead` must describe its read in `read`. If that conflicts with a write on
+   * the leader, the call rejects with the error from the store's `ReplicaReadGuard`.
    */
   snapshot(context: KvContext, read?: ReplicaRead): MaybePromise<KvSnapshot>
   /**
-   * Writes all changes or none, except that a `delete-range` is not atomic (see `KvEngine.deleteRange`). Resolves when later snapshots see
-   * the changes and no crash can lose them. `onStage` is called synchronously while the region works on the write: it must be short and
-   * must not throw. Buffers belong to the Kv until the promise settles.
+   * Writes the changes atomically, except that a `delete-range` is not atomic (see `KvEngine.deleteRange`). Resolves
+   * once the changes are durable and visible to later snapshots. `onStage` is called synchronously while the region
+   * processes the write, so it must be fast and must not throw. The Kv owns the buffers until the promise settles.
    *
-   * Rejects with a RegionError when the changes were not written and never will be, and with a WriteOutcomeUnknownError when they may
-   * be there, now or later. Any other error is a bug of the implementation, and callers must treat the outcome as unknown.
+   * Rejects with a RegionError if the changes were not and never will be written, and with a WriteOutcomeUnknownError
+   * if they may take effect, now or later. Any other error is a bug in the implementation, and callers must treat the
+   * outcome as unknown.
    */
   write(context: KvContext, changes: readonly Modify[], onStage?: (stage: WriteStage) => void): Promise<void>
 }

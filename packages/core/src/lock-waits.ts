@@ -2,25 +2,28 @@ import { is } from './arguments.ts'
 import type { Instant } from './clock.ts'
 import type { Timestamp } from './timestamp.ts'
 
-/** A transaction that waits for the lock of another one. */
+/** A transaction's request to wait for another transaction's lock. */
 export interface LockWait {
   /** Raw key. */
   readonly key: Uint8Array
-  /** The transaction that waits. */
+  /** The waiting transaction. */
   readonly startTs: Timestamp
-  /** The transaction that has the lock. */
+  /** The transaction that holds the lock. */
   readonly lockTs: Timestamp
-  /** Latest moment at which the wait ends. The implementation may have an earlier limit of its own. */
+  /** When the wait times out. The implementation may apply a shorter timeout of its own. */
   readonly deadline: Instant
-  /** True when the waiting transaction has no lock yet. Nobody waits for it then, so that it cannot be part of a deadlock. */
+  /**
+   * True if the waiter holds no lock yet. No transaction can then be waiting for it, so it cannot be part of a
+   * deadlock.
+   */
   readonly isFirstLock: boolean
-  /** What the client has marked the request with, for reports. */
+  /** The client's tag for the request, used in diagnostics. */
   readonly tag: Uint8Array
-  /** Aborted when the client has gone. The wait then ends with `timeout`. */
+  /** Aborted when the client disconnects. The wait then ends with `timeout`. */
   readonly signal?: AbortSignal | undefined
 }
 
-/** One transaction waits for another. */
+/** An edge of the wait-for graph: one transaction waits for another. */
 export interface WaitForEdge {
   readonly startTs: Timestamp
   readonly waitsForTs: Timestamp
@@ -32,42 +35,47 @@ export interface WaitForEdge {
 }
 
 /**
- * How a wait has ended:
- * - `released`: the transaction has given up the lock, with a commit or, when `commitTs` is 0, with a rollback. Another one may have it now.
- * - `timeout`: the lock is still there.
- * - `deadlock`: the transactions wait for each other in a circle, and this one has to give up. `chain` is the circle. It begins with the owner
- *   of the lock, and the wait that has ended is its last edge. `heldKeyHash` is the hash of a key that this transaction has locked, and for
- *   which the edge before waits.
+ * The result of a lock wait:
+ * - `released`: the holder released the lock by committing or, if `commitTs` is 0, by rolling back. Another transaction
+ *   may already hold it.
+ * - `timeout`: the lock is still held.
+ * - `deadlock`: the wait closes a cycle, and this transaction must abort. `chain` is the cycle: it starts at the lock
+ *   holder and ends with this wait. `heldKeyHash` is the hash of the key that this transaction holds and that the
+ *   preceding edge waits for.
  */
 export type LockWaitEnd =
   | { readonly type: 'released'; readonly lockTs: Timestamp; readonly commitTs: Timestamp }
   | { readonly type: 'timeout' }
   | { readonly type: 'deadlock'; readonly heldKeyHash: bigint; readonly chain: readonly WaitForEdge[] }
 
-/** Locks that a transaction gives up. */
+/** Locks released by a transaction. */
 export interface LockRelease {
   readonly startTs: Timestamp
-  /** 0: the transaction was rolled back on these keys. */
+  /** 0 if the transaction was rolled back on these keys. */
   readonly commitTs: Timestamp
   /** Raw keys. */
   readonly keys: readonly Uint8Array[]
 }
 
 export interface LockWaitsSupports {
-  /** False when nobody can wait: each wait ends at once with `timeout`. */
+  /** False if waiting is unsupported, so that each wait ends immediately with `timeout`. */
   readonly waits: boolean
 }
 
-/** The transactions that wait for locks on the keys of one store, whether these locks are in memory or on disk. */
+/** A store's waiter manager: tracks the transactions that wait for locks, whether those are in memory or on disk. */
 export interface LockWaits {
   readonly supports: LockWaitsSupports
   /** Waits until the lock may be free. */
   wait(wait: LockWait): Promise<LockWaitEnd>
-  /** Ends waits for these keys. If several transactions wait for one key, the implementation decides when each of them goes on. */
+  /**
+   * Wakes the waiters for these keys. If several wait for one key, the implementation decides when each of them wakes.
+   */
   release(release: LockRelease): void
 }
 
-/** Lets nobody wait: each wait ends at once, and the client is told that the key is locked. */
+/**
+ * Creates a {@link LockWaits} that never waits: each wait ends immediately, and the client gets a key-is-locked error.
+ */
 export function noLockWaits(): LockWaits {
   return { supports: { waits: false }, wait: async () => ({ type: 'timeout' }), release() {} }
 }

@@ -1,5 +1,6 @@
 /**
- * A value, or a promise of it. Calls that can often answer from memory return this type: a promise for every key would slow reads down.
+ * A value, or a promise of it. Returned by calls that can often be served from memory, where a promise per key would
+ * slow reads down.
  */
 export type MaybePromise<T> = T | Promise<T>
 
@@ -8,7 +9,10 @@ export function isPromise<T>(value: MaybePromise<T>): value is Promise<T> {
   return typeof value === 'object' && value !== null && typeof (value as { then?: unknown }).then === 'function'
 }
 
-/** Calls `next` with the value: at once, or when the promise resolves. An error of `next` is thrown at once, or rejects the result. */
+/**
+ * Calls `next` with the value, synchronously if possible and otherwise when the promise resolves. An error from `next`
+ * is accordingly thrown or rejects the result.
+ */
 export function chain<T, U>(value: MaybePromise<T>, next: (value: T) => MaybePromise<U>): MaybePromise<U> {
   return isPromise(value) ? value.then(next) : next(value)
 }

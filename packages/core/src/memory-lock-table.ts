@@ -2,15 +2,15 @@ import type { MemoryLocks } from './memory-locks.ts'
 import type { Region, Term } from './region.ts'
 import type { RegionObserver } from './region-observer.ts'
 
-/** The locks of all regions that are led on one store. */
+/** The in-memory pessimistic locks of all regions that one store leads. */
 export interface MemoryLockTable {
-  /** Has to be told what happens to the regions. When a region is handed over, it writes the region's locks to disk. */
+  /** Must be registered with the store. It persists a region's locks before a leader transfer or merge. */
   readonly observer: RegionObserver
-  /** The locks of a region, for a snapshot that shows it as `region` in this term. */
+  /** Returns a region's locks, for a snapshot taken with this region metadata and term. */
   ofRegion(region: Region, term: Term): MemoryLocks
   /**
-   * Forgets the locks in `[start, end)` of all regions. For UnsafeDestroyRange, which deletes locks from this store's disk without a write to
-   * their regions. Keys are encoded keys.
+   * Removes the locks in `[start, end)` from all regions. Used by UnsafeDestroyRange, which deletes locks from this
+   * store's disk without going through Raft. Keys are encoded keys.
    */
   forgetRange(start: Uint8Array, end: Uint8Array): void
 }

@@ -1,7 +1,7 @@
 import { is } from './arguments.ts'
 import type { Timestamp } from './timestamp.ts'
 
-/** A pessimistic lock that is kept in memory and was not written to disk. */
+/** An in-memory pessimistic lock, which has not been written to disk. */
 export interface MemoryLock {
   readonly primary: Uint8Array
   readonly startTs: Timestamp
@@ -21,28 +21,34 @@ export interface LockedInMemory {
   readonly lock: MemoryLock
 }
 
-/** The end of a removal that was begun with {@link MemoryLocks.beginRemoval}. One of its functions is called, once. */
+/** Completes a removal started by {@link MemoryLocks.beginRemoval}. Call exactly one of its methods, once. */
 export interface LockRemoval {
-  /** The removal is written, or nobody knows whether it is. The locks are forgotten. Without an outcome that is safe, and to keep them is not. */
+  /**
+   * Drops the locks. Call it if the removal was written or its outcome is unknown: dropping the locks is then safe,
+   * whereas keeping them is not.
+   */
   finish(): void
-  /** The removal was certainly not written. The locks stay. */
+  /** Keeps the locks. Call it only if the removal was definitely not written. */
   undo(): void
 }
 
 /**
- * The pessimistic locks of one region that are kept in memory only. Keys are encoded keys. All calls are synchronous, so that nobody can take
- * a lock between a caller's check and its `acquire`.
+ * The in-memory pessimistic locks of one region. Keys are encoded keys. All calls are synchronous, so no other caller
+ * can acquire a lock between a check and the following `acquire`.
  *
- * A `MemoryLocks` belongs to the state in which a snapshot saw the region: the leader's term and the version of the epoch. When they have
- * changed, `get` and `scan` throw a StaleCommandError or an EpochNotMatchError. If they returned nothing instead, a prewrite would take a
- * lock for lost that is only somewhere else.
+ * An instance is bound to the term and epoch version of its snapshot. Once either has changed, `get` and `scan` throw a
+ * StaleCommandError or an EpochNotMatchError. If they returned nothing instead, a prewrite would consider a lock lost
+ * that has merely moved.
  *
- * A lock in memory may be lost at any time, for example when the store stops. Its transaction then fails if somebody else has written the
- * key. Locks that readers depend on are therefore never kept here, but written to the region.
+ * An in-memory lock may be lost at any time, for example when the store stops. Its transaction then fails if another
+ * one has written the key. Locks that readers depend on are therefore always written to the region, never kept here.
  */
 export interface MemoryLocks {
   readonly supports: MemoryLocksSupports
-  /** The lock on `key`. A lock is there until its removal has finished. @throws StaleCommandError, EpochNotMatchError */
+  /**
+   * Returns the lock on `key`. A lock stays visible until its removal has finished.
+   * @throws StaleCommandError, EpochNotMatchError
+   */
   get(key: Uint8Array): MemoryLock | undefined
   /**
    * The first `limit` locks in `[start, end)`, in key order. An empty `end` is unbounded.
@@ -50,13 +56,14 @@ export interface MemoryLocks {
    */
   scan(start: Uint8Array, end: Uint8Array, limit: number): readonly LockedInMemory[]
   /**
-   * Takes all locks or none. A lock replaces an earlier one on its key. `refused`: there is no room, the region is being handed over, or it
-   * has changed. The caller then writes its locks to the region, which also tells it what has changed.
+   * Acquires all locks or none. A lock replaces an earlier one on the same key. Returns `rejected` if the memory limit
+   * is reached, a leader transfer or merge is in progress, or the region has changed. The caller then writes its locks
+   * to the region, which also reports any region change.
    */
   acquire(locks: readonly LockedInMemory[]): 'acquired' | 'refused'
   /**
-   * To be called in the same synchronous step as the write that puts or deletes the locks of these keys in the region, just before it.
-   * `undefined`: none of the keys has a lock in memory, and there is nothing to end.
+   * Call this synchronously, just before the write that puts or deletes these keys' locks in the region. Returns
+   * `undefined` if none of the keys has an in-memory lock.
    */
   beginRemoval(keys: readonly Uint8Array[]): LockRemoval | undefined
 }
@@ -69,7 +76,7 @@ const nothing: MemoryLocks = {
   beginRemoval: () => undefined,
 }
 
-/** For a node that writes all pessimistic locks to disk: holds no lock. */
+/** Returns a {@link MemoryLocks} that holds no locks, for a node that writes all pessimistic locks to disk. */
 export function noMemoryLocks(): MemoryLocks {
   return nothing
 }

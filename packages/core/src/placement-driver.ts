@@ -8,12 +8,12 @@ export interface StoreLabel {
   readonly value: string
 }
 
-/** What the placement driver knows about a store. */
+/** A store's metadata in PD. */
 export interface StoreMeta {
   readonly id: StoreId
   /** Address for clients: `host:port`. */
   readonly address: string
-  /** Address for other stores; empty = the same as `address`. */
+  /** Address for other stores. If empty, `address` is used. */
   readonly peerAddress: string
   /** Address of the HTTP status server: `host:port`. */
   readonly statusAddress: string
@@ -27,7 +27,7 @@ export interface StoreMeta {
   readonly deployPath: string
 }
 
-/** What was read from one region on one store. */
+/** Read statistics of one region on one store. */
 export interface RegionReads {
   readonly regionId: RegionId
   /** Size of the keys that were found, and of their values. */
@@ -49,26 +49,29 @@ export interface StoreStats {
   /** The four counters above cover the time from here to `intervalEnd`. Unix seconds. */
   readonly intervalStart: number
   readonly intervalEnd: number
-  /** The regions that were read most in this time, whether the store leads them or not. Absent: none was read much. */
+  /**
+   * The most heavily read regions in this interval, whether or not the store leads them. Omitted if there are no hot
+   * regions.
+   */
   readonly hotReads?: readonly RegionReads[]
-  /** 1 (fast) to 100: how slow the store's disk has become, as TiKV computes it. Absent: not known. */
+  /** TiKV's slow score for the store's disk, from 1 (healthy) to 100. Omitted if unknown. */
   readonly slowScore?: number
   /**
-   * How long writes waited from being proposed until they were committed, in ms: the 99th percentile since the last heartbeat. Absent: there
-   * were none, or the store does not measure it.
+   * P99 latency from proposal to commit since the last heartbeat, in ms. Omitted if there were no writes or it is not
+   * measured.
    */
   readonly proposeWaitMs?: number
-  /** How late the store's event loop ran its timers, in ms: the 99th percentile since the last heartbeat. Absent: not measured. */
+  /** P99 event loop delay since the last heartbeat, in ms. Omitted if not measured. */
   readonly loopDelayMs?: number
-  /** Raft snapshots that the store is sending, receiving and applying now. Absent: 0. */
+  /** Numbers of Raft snapshots currently being sent, received and applied. Default: 0. */
   readonly sendingSnapshotCount?: number
   readonly receivingSnapshotCount?: number
   readonly applyingSnapshotCount?: number
-  /** When the store was started, Unix seconds. Absent: not known. */
+  /** The store's start time in Unix seconds. Omitted if unknown. */
   readonly startTimestamp?: number
 }
 
-/** A peer that the leader of its region has not heard from for `downSeconds`. */
+/** A peer from which the region's leader has received no message for `downSeconds`. */
 export interface DownPeer {
   readonly peer: Peer
   readonly downSeconds: number
@@ -83,37 +86,40 @@ export interface RegionHeartbeat {
   readonly keysWritten: number
   readonly bytesRead: number
   readonly keysRead: number
-  /** Unix seconds. Absent: the interval is unknown, so the counters do not tell how busy the region is. */
+  /** Unix seconds. If omitted, the interval is unknown and no rates can be derived from the counters. */
   readonly intervalStart?: number
   readonly intervalEnd?: number
   /** 0 until the region has been measured. */
   readonly approximateSizeBytes: number
   readonly approximateKeyCount: number
-  /** Absent: none. */
+  /** Default: none. */
   readonly downPeers?: readonly DownPeer[]
-  /** Peers that need a Raft snapshot, because the leader's log no longer has the entries that they lack. Absent: none. */
+  /**
+   * Peers that need a Raft snapshot because the entries they lack have been compacted from the leader's log. Default:
+   * none.
+   */
   readonly pendingPeers?: readonly Peer[]
 }
 
-/** One store's connection for region heartbeats: reports go to the placement driver, and its orders come back. */
+/** A store's region heartbeat stream: heartbeats go to PD, and operators come back. */
 export interface RegionHeartbeats {
   /** Reports the state of a region that the store leads. Rejects after `close`. */
   report(heartbeat: RegionHeartbeat): Promise<void>
-  /** Ends the connection. No more orders come. Idempotent. */
+  /** Closes the stream. No more operators are delivered. Idempotent. */
   close(): void
 }
 
-/** Ids for one new region of a split. */
+/** IDs for one new region created by a split. */
 export interface SplitIds {
   readonly regionId: RegionId
-  /** One id for each peer of the region that is split, in the order of those peers. */
+  /** One ID for each peer of the original region, in the same order. */
   readonly peerIds: readonly PeerId[]
 }
 
-/** A region, and the peer that leads it as far as the placement driver knows. */
+/** A region and its leader, as known to PD. */
 export interface RegionWithLeader {
   readonly region: Region
-  /** Absent until a leader has sent a heartbeat. */
+  /** Undefined until a leader has sent a heartbeat. */
   readonly leader: Peer | undefined
 }
 
@@ -122,39 +128,40 @@ export const builtInGcCaller = 'stratakv-gc'
 /** Name of the cluster record that exists while an application manages the GC safe point. */
 export const externalGcRecord = '/stratakv/gc/external'
 
-/** A service, e.g. a backup, has asked to keep all versions that reads at `safePoint` or later need. */
+/** A request by a service, e.g. a backup, to retain all versions needed by reads at `safePoint` or later. */
 export interface ServiceSafePoint {
   readonly serviceId: string
   readonly safePoint: Timestamp
-  /** Seconds until the request expires; Infinity = never. */
+  /** Seconds until the request expires, or `Infinity` if it never does. */
   readonly ttlSeconds: number
 }
 
-/** A named part of the key space of API V2. Each application has its own, for raw and for transactional keys. */
+/** An API V2 keyspace: a named partition of the raw and transactional keys, typically one per application. */
 export interface KeyspaceInfo {
-  /** Below 2^24. Part of every key. */
+  /** Less than 2^24. Encoded in the prefix of every key. */
   readonly id: number
   readonly name: string
-  /** Clients use only enabled keyspaces. The data of a tombstone is gone. */
+  /** Clients can use only enabled keyspaces. The data of a tombstone keyspace has been deleted. */
   readonly state: 'enabled' | 'disabled' | 'archived' | 'tombstone'
 }
 
 export type BootstrapOutcome = 'bootstrapped' | 'already-bootstrapped'
 
 /**
- * The placement driver, as stores and clients call it. When it cannot be reached, a call rejects with an error of the implementation.
- * What must survive a crash (cluster id, ids, timestamps, stores, safe points) is durable before the call resolves.
+ * The PD (Placement Driver) API used by stores and clients. If PD is unreachable, calls reject with an
+ * implementation-specific error. State that must survive a crash (cluster ID, IDs, timestamps, stores, safe points) is
+ * durable before a call resolves.
  */
 export interface PlacementDriver {
-  /** The id of the cluster: random, not 0, and the same for ever. */
+  /** Returns the cluster ID, which is random, non-zero and never changes. */
   clusterId(): Promise<ClusterId>
   isBootstrapped(): Promise<boolean>
   /**
-   * Creates the cluster from its first store and first region, atomically. The region must cover all keys and have one peer, on that
-   * store. Of several calls only the first has an effect.
+   * Creates the cluster from its first store and first region, atomically. The region must cover all keys and have one
+   * peer, on that store. Only the first call has an effect.
    */
   bootstrap(store: StoreMeta, region: Region): Promise<BootstrapOutcome>
-  /** Reserves `count` consecutive ids and returns the first. No id is ever given out twice. */
+  /** Allocates `count` consecutive IDs and returns the first. IDs are never reused. */
   allocateIds(count: number): Promise<number>
   putStore(store: StoreMeta): Promise<void>
   /** Resolves to `undefined` for an unknown store. */
@@ -162,19 +169,24 @@ export interface PlacementDriver {
   stores(options: { readonly includeTombstones: boolean }): Promise<readonly StoreMeta[]>
   storeHeartbeat(stats: StoreStats): Promise<void>
   /**
-   * Reports the timestamp up to which all replicas on a store are complete: no commit at or below it can still come. 0: not known for all of
-   * them. From these reports the placement driver tells up to when the whole cluster is complete.
+   * Reports the minimum resolved timestamp of a store's replicas: no further commit can occur at or below it. 0 means
+   * that it is unknown for some replica. PD derives the cluster's minimum resolved timestamp from these reports.
    */
   reportResolvedTs(storeId: StoreId, timestamp: Timestamp): Promise<void>
-  /** Reports a region without listening for orders. Stores use {@link PlacementDriver.openRegionHeartbeats} instead. */
+  /**
+   * Sends a region heartbeat without receiving operators. Stores use {@link PlacementDriver.openRegionHeartbeats}
+   * instead.
+   */
   regionHeartbeat(heartbeat: RegionHeartbeat): Promise<void>
   /**
-   * Opens a store's connection for region heartbeats. `onOperator` is called with each order for a region that the store leads, never
-   * inside a call of this interface. An order may come twice, or get lost when many are waiting; an order that is still needed is sent
-   * again. If a store opens two connections, only the newer one receives orders. A lost connection is restored automatically.
+   * Opens a store's region heartbeat stream. `onOperator` is called with each operator for a region that the store
+   * leads, never synchronously from a call of this interface. An operator may be delivered twice, or dropped if many
+   * are queued; PD resends it while it is still needed. If a store opens two streams, only the newer one receives
+   * operators. A broken stream reconnects automatically.
    *
-   * @param onRenewed called after a lost connection, as soon as a placement driver leads again. It may be another one, which does not know
-   * who leads the regions: the store should report them all, a few at a time. Absent: the regular reports have to do.
+   * @param onReconnect called after a broken connection, as soon as PD has a leader again. A new PD leader does not
+   * know the region leaders, so the store should report all its regions, a few at a time. If omitted, PD learns them
+   * from the periodic heartbeats.
    */
   openRegionHeartbeats(
     storeId: StoreId,
@@ -182,8 +194,8 @@ export interface PlacementDriver {
     onRenewed?: () => void,
   ): RegionHeartbeats
   /**
-   * Reserves ids for `count` new regions that a split will cut off `region`, each with as many peers as `region`. Rejects when the
-   * placement driver knows a newer epoch of the region. It learns the result of the split from the heartbeats of the resulting regions.
+   * Allocates IDs for `count` new regions to be split off `region`, each with as many peers as `region`. Rejects if PD
+   * knows a newer epoch of the region. PD learns the result of the split from the heartbeats of the resulting regions.
    */
   askSplit(region: Region, count: number): Promise<readonly SplitIds[]>
   /** The region whose range contains `key`, an encoded or raw key. */
@@ -191,34 +203,43 @@ export interface PlacementDriver {
   /** The region directly before the one that `regionByKey` finds. Resolves to `undefined` if there is none or if it is unknown. */
   regionBefore(key: Uint8Array): Promise<RegionWithLeader | undefined>
   regionById(id: RegionId): Promise<RegionWithLeader | undefined>
-  /** The first `limit` regions that overlap `[start, end)`, in key order; 0 = all. */
+  /** The first `limit` regions that overlap `[start, end)`, in key order. A `limit` of 0 means no limit. */
   regionsInRange(start: Uint8Array, end: Uint8Array, limit: number): Promise<readonly RegionWithLeader[]>
-  /** Reserves `count` consecutive timestamps and returns the last. All are greater than those given out before, also before a restart. */
+  /**
+   * Allocates `count` consecutive timestamps and returns the last. They are greater than all earlier ones, even across
+   * restarts.
+   */
   timestamps(count: number): Promise<Timestamp>
   /**
-   * Moves the transaction safe point forward; clients refuse to read below it. It never goes back. Resolves to the safe point in force.
+   * Advances the transaction safe point, below which clients reject reads. It never decreases. Resolves to the current
+   * safe point.
    *
-   * Garbage collection takes three steps. `updateServiceSafePoint` for the service `gc_worker` tells how far it may go. This call then
-   * stops reads below that timestamp. When all clients have had time to notice, `updateGcSafePoint` lets the stores drop versions.
+   * GC has three steps. First, `updateServiceSafePoint` for the service `gc_worker` returns how far GC may advance.
+   * This call then blocks reads below that timestamp. Once all clients have had time to notice, `updateGcSafePoint`
+   * allows the stores to delete versions.
    */
   advanceTxnSafePoint(target: Timestamp): Promise<Timestamp>
   /** The GC safe point: stores may drop the versions that no read at or after this timestamp needs. */
   gcSafePoint(): Promise<Timestamp>
   /**
-   * Moves the GC safe point forward. It never goes back. Resolves to the safe point in force, which may be greater than `safePoint`.
+   * Advances the GC safe point. It never decreases. Resolves to the current safe point, which may be greater than
+   * `safePoint`.
    *
-   * Any `caller` but {@link builtInGcCaller} is an application. StrataKV's PD records that in {@link externalGcRecord}, unless `safePoint` is 0,
-   * and ignores built-in GC from then on.
+   * Any `caller` other than {@link builtInGcCaller} counts as an application. Unless `safePoint` is 0, StrataKV's PD
+   * records that in {@link externalGcRecord} and ignores built-in GC from then on.
    */
   updateGcSafePoint(safePoint: Timestamp, caller?: string): Promise<Timestamp>
   /**
-   * Asks to keep, for the next `ttlSeconds`, all versions that reads at `safePoint` or later need. 0 seconds or less withdraws the
-   * request. A safe point below the lowest one in force is ignored. Resolves to the lowest safe point of all services after the call:
-   * garbage collection may go up to there. The service `gc_worker` always exists, never expires (its time to live is Infinity), and has
-   * the safe point 0 until it is moved.
+   * Sets a service safe point, which retains for `ttlSeconds` all versions needed by reads at `safePoint` or later. A
+   * TTL of 0 or less removes it. A safe point below the current minimum is ignored. Resolves to the minimum service
+   * safe point after the call, which is how far GC may advance. The service `gc_worker` always exists, never expires
+   * (its TTL is `Infinity`), and starts at 0.
    */
   updateServiceSafePoint(serviceId: string, safePoint: Timestamp, ttlSeconds: number): Promise<ServiceSafePoint>
-  /** The keyspace with this name. Resolves to `undefined` when there is none. Every cluster has the keyspace `DEFAULT`, with the id 0. */
+  /**
+   * Looks up a keyspace by name, and resolves to `undefined` if there is none. Every cluster has the keyspace
+   * `DEFAULT`, with ID 0.
+   */
   keyspace(name: string): Promise<KeyspaceInfo | undefined>
 }
 

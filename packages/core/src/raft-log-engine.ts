@@ -9,13 +9,13 @@ export interface RaftLogEngineSupports {
 }
 
 /**
- * One change of a region's log, or of the key-value pairs that are stored beside the log. Entries, keys and values are any bytes; only
- * a key must not be empty.
+ * One change to a region's log or to the key-value pairs stored with it. Entries, keys and values are arbitrary bytes,
+ * but keys must not be empty.
  */
 export type RaftLogChange =
   /**
-   * Appends entries: `entries[i]` gets the index `firstIndex + i`. All older entries from `firstIndex` on are dropped, also those after
-   * the last new one. Does nothing when `entries` is empty.
+   * Appends entries: `entries[i]` gets the index `firstIndex + i`. All existing entries from `firstIndex` on are
+   * truncated, including those after the last new one. Does nothing if `entries` is empty.
    */
   | {
       readonly type: 'append'
@@ -32,20 +32,20 @@ export type RaftLogChange =
   | { readonly type: 'clean'; readonly regionId: RegionId }
 
 export interface RaftLogWriteOptions {
-  /** True: the write resolves only when it and all writes before it are durable. */
+  /** If true, the write resolves only once it and all earlier writes are durable. */
   readonly sync: boolean
 }
 
 export interface RaftLogReadOptions {
-  /** Largest total size of the entries that are returned, in bytes. The first entry is returned even if it is larger. */
+  /** Maximum total size of the returned entries. The first entry is returned even if it is larger. */
   readonly maxBytes?: number
 }
 
 /** Selects values of a region by their keys. */
 export interface RaftLogValueRange {
-  /** Inclusive; absent is unbounded. */
+  /** Inclusive. Unbounded if omitted. */
   readonly start?: Uint8Array
-  /** Exclusive; absent is unbounded. */
+  /** Exclusive. Unbounded if omitted. */
   readonly end?: Uint8Array
   readonly reverse?: boolean
 }
@@ -54,25 +54,26 @@ export interface RaftLogValueRange {
 export type RaftLogValue = readonly [key: Uint8Array, value: Uint8Array]
 
 /**
- * A log engine: stores the Raft logs of all regions of a store, and some small key-value pairs for each region.
+ * Stores the Raft logs of all regions of a store, plus a few small key-value pairs per region.
  *
- * The indexes of a region's log run from `firstIndex` to `lastIndex` without a gap. A region exists from its first append or put until
- * `clean`. If it has neither entries nor values left, it may be gone when the engine is opened again.
+ * A region's log indexes run from `firstIndex` to `lastIndex` without gaps. A region exists from its first append or
+ * put until `clean`. If it has no entries or values left, it may disappear when the engine is reopened.
  *
- * Reads see every write that has resolved, and never a part of one that has not. Bytes that are returned never change, and the caller
- * must not write to them. After `close` every call throws ClosedError.
+ * Reads see every write that has resolved, and never a partial write. Returned bytes never change, and the caller must
+ * not modify them. After `close`, every call throws ClosedError.
  */
 export interface RaftLogEngine {
   readonly supports: RaftLogEngineSupports
   /**
-   * Makes all changes or none, in their order, even if there is a crash. Writes take effect in the order of the calls. Calls that come
-   * while the disk is busy share one write to the disk and one sync. Resolves to the number of bytes that the changes take in the
-   * log, which is an estimate when calls share a write, and 0 when there are no changes.
+   * Applies the changes in order and atomically, even across a crash. Writes take effect in call order. Calls that
+   * arrive while the disk is busy share one disk write and one sync (group commit). Resolves to the size of the changes
+   * in the log, in bytes: an estimate for grouped calls, and 0 if there are no changes.
    *
-   * Buffers belong to the engine until the promise settles. If one change does not fit the log, the call writes nothing at all. After a
-   * failed sync, or a failed write that could not be undone, the engine refuses all further writes with RaftLogPoisonedError but still
-   * answers reads.
-   * @throws RaftLogGapError, RaftLogCompactedError, RaftLogBatchTooLargeError, NoSpaceError, FileIoError, RaftLogPoisonedError
+   * The engine owns the buffers until the promise settles. If any change is invalid for the log, nothing is written.
+   * After a failed sync, or a failed write that could not be undone, the engine rejects all further writes with
+   * RaftLogPoisonedError but still serves reads.
+   * @throws RaftLogGapError, RaftLogCompactedError, RaftLogBatchTooLargeError, NoSpaceError, FileIoError,
+   * RaftLogPoisonedError
    */
   write(changes: readonly RaftLogChange[], options: RaftLogWriteOptions): Promise<number>
   /** Resolves when every write that resolved before this call is durable. */
@@ -83,9 +84,9 @@ export interface RaftLogEngine {
   /** The entry at `index`, or `undefined` when the log has none there. @throws RaftLogCorruptionError */
   entry(regionId: RegionId, index: LogIndex): MaybePromise<Uint8Array | undefined>
   /**
-   * The entries with indexes in `[from, to)`. An empty range gives an empty list, wherever it lies.
+   * The entries with indexes in `[from, to)`. An empty range always returns an empty list.
    * @throws RaftLogCompactedError when `from` is below the first index
-   * @throws RaftLogUnavailableError when the range reaches beyond the last index, or the region has no entries
+   * @throws RaftLogUnavailableError when the range extends beyond the last index, or the region has no entries
    * @throws RaftLogCorruptionError
    */
   entries(
@@ -97,21 +98,21 @@ export interface RaftLogEngine {
   /** Index of the first entry; `undefined` while the region has no entries. */
   firstIndex(regionId: RegionId): LogIndex | undefined
   lastIndex(regionId: RegionId): LogIndex | undefined
-  /** The ids of all regions, in ascending order. */
+  /** The IDs of all regions, in ascending order. */
   regions(): RegionId[]
   /**
-   * Frees disk space that no region needs any more. The caller should do this regularly (TiKV: every 10 s). Resolves to the regions whose
-   * old entries keep much space from being freed, and which should compact their logs. While a purge runs, another call resolves to
-   * an empty list at once.
+   * Reclaims disk space that no region needs any more. Call it periodically (TiKV does every 10 s). Resolves to the
+   * regions that should compact their logs because their old entries pin a lot of space. A call during a running purge
+   * resolves immediately to an empty list.
    */
   purge(): Promise<RegionId[]>
   /** Approximate size of all logs on disk, in bytes. */
   usedBytes(): number
-  /** Waits for running calls and makes all writes durable. Idempotent. */
+  /** Waits for in-flight calls and makes all writes durable. Idempotent. */
   close(): Promise<void>
 }
 
-/** An append would leave a gap between the log's last entry and the new ones. The whole write was refused. */
+/** An append would leave a gap between the log's last entry and the new ones. The whole write was rejected. */
 export class RaftLogGapError extends StrataError {
   readonly code = 'RAFT_LOG_GAP'
   readonly regionId: RegionId
@@ -129,21 +130,21 @@ export class RaftLogGapError extends StrataError {
   }
 }
 
-/** The log begins after this index, because older entries were compacted. They can be neither read nor written. */
+/** The entry has been compacted, so it can be neither read nor overwritten. */
 export class RaftLogCompactedError extends StrataError {
   readonly code = 'RAFT_LOG_COMPACTED'
   readonly regionId: RegionId
   readonly index: LogIndex
   readonly firstIndex: LogIndex
   constructor(regionId: RegionId, index: LogIndex, firstIndex: LogIndex) {
-    super(`region ${regionId}: entry ${index} is compacted, the log begins at ${firstIndex}`)
+    super(`region ${regionId}: entry ${index} is compacted, the first index is ${firstIndex}`)
     this.regionId = regionId
     this.index = index
     this.firstIndex = firstIndex
   }
 }
 
-/** Entries were asked for that lie beyond the log's end. */
+/** The requested entries are beyond the end of the log. */
 export class RaftLogUnavailableError extends StrataError {
   readonly code = 'RAFT_LOG_UNAVAILABLE'
   readonly regionId: RegionId
@@ -152,7 +153,7 @@ export class RaftLogUnavailableError extends StrataError {
   readonly lastIndex: LogIndex | undefined
   constructor(regionId: RegionId, index: LogIndex, lastIndex: LogIndex | undefined) {
     super(
-      `region ${regionId}: entry ${index} is not there, ${lastIndex === undefined ? 'the log is empty' : `the log ends at ${lastIndex}`}`,
+      `region ${regionId}: entry ${index} is unavailable, ${lastIndex === undefined ? 'the log is empty' : `the log ends at ${lastIndex}`}`,
     )
     this.regionId = regionId
     this.index = index
@@ -160,23 +161,23 @@ export class RaftLogUnavailableError extends StrataError {
   }
 }
 
-/** One write has more bytes than the log can store in one piece. The whole write was refused. */
+/** A write exceeds the maximum batch size of the log. The whole write was rejected. */
 export class RaftLogBatchTooLargeError extends StrataError {
   readonly code = 'RAFT_LOG_BATCH_TOO_LARGE'
   readonly sizeBytes: number
   readonly limitBytes: number
   constructor(sizeBytes: number, limitBytes: number) {
-    super(`a write has ${sizeBytes} bytes of entries, and the log takes at most ${limitBytes} at a time`)
+    super(`Raft log batch is too large: ${sizeBytes} bytes of entries exceed the limit of ${limitBytes}`)
     this.sizeBytes = sizeBytes
     this.limitBytes = limitBytes
   }
 }
 
-/** A file of the log is damaged. */
+/** A Raft log file is corrupt. */
 export class RaftLogCorruptionError extends StrataError {
   readonly code = 'RAFT_LOG_CORRUPTION'
   readonly path: string
-  /** Offset of the damage in the file, in bytes; undefined if unknown. */
+  /** Offset of the corruption in the file, in bytes; undefined if unknown. */
   readonly offset: number | undefined
   constructor(path: string, offset: number | undefined, detail: string, options?: ErrorOptions) {
     super(`${path} is corrupted${offset === undefined ? '' : ` at ${offset}`}: ${detail}`, options)
@@ -186,14 +187,14 @@ export class RaftLogCorruptionError extends StrataError {
 }
 
 /**
- * After an earlier failure it is not certain where the log ends on disk, so the engine refuses all writes until it is opened again. A
- * failed sync is never repeated: the system may have dropped what it could not write (Rebello et al., "Can Applications Recover from
- * fsync Failures?", USENIX ATC 2020).
+ * An earlier failure left the on-disk end of the log uncertain, so the engine rejects all writes until it is reopened.
+ * A failed sync is never retried, because the kernel may have dropped the dirty pages (Rebello et al., "Can
+ * Applications Recover from fsync Failures?", USENIX ATC 2020).
  */
 export class RaftLogPoisonedError extends StrataError {
   readonly code = 'RAFT_LOG_POISONED'
   constructor(options?: ErrorOptions) {
-    super('an earlier write of the Raft log failed half-way: open it again to go on', options)
+    super('an earlier Raft log write failed partway: reopen the log to accept writes again', options)
   }
 }
 

@@ -15,8 +15,8 @@ export function fraction(random: Random): number {
 }
 
 /**
- * A random whole number, uniform over [0, bound). `bound` is a whole number in [1, 2^32]. The highest draws are rejected where keeping
- * them would make small results more frequent.
+ * Returns a uniform random integer in [0, bound). `bound` is an integer in [1, 2^32]. Uses rejection sampling to avoid
+ * modulo bias.
  */
 export function below(random: Random, bound: number): number {
   checkArgument('random', random, is.random)

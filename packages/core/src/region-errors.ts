@@ -12,13 +12,14 @@ import {
 import type { Timestamp } from './timestamp.ts'
 
 /**
- * This store cannot serve the request now, so the client should ask another store, or try again. A write that fails with a region error
- * was not written and never will be; if that is not certain, the error is a WriteOutcomeUnknownError. Clients receive each class as its
- * own field of errorpb.Error (TiKV `components/raftstore/src/errors.rs`), which tells them how to go on.
+ * This store cannot serve the request now, so the client should retry, possibly on another store. A write that fails
+ * with a region error was not and never will be written; if that is uncertain, the error is a WriteOutcomeUnknownError.
+ * Each subclass maps to a field of errorpb.Error (TiKV `components/raftstore/src/errors.rs`), from which clients decide
+ * how to retry.
  */
 export abstract class RegionError extends StrataError {}
 
-/** The request is for another store than the one that received it. */
+/** The request is addressed to a different store. */
 export class StoreNotMatchError extends RegionError {
   readonly code = 'REGION_STORE_NOT_MATCH'
   readonly requestStoreId: StoreId
@@ -31,7 +32,7 @@ export class StoreNotMatchError extends RegionError {
   }
 }
 
-/** The request is for another peer of the region than the one on this store. */
+/** The request is addressed to a different peer than the region's peer on this store. */
 export class PeerMismatchError extends RegionError {
   readonly code = 'REGION_PEER_MISMATCH'
   readonly requestPeerId: PeerId
@@ -44,7 +45,7 @@ export class PeerMismatchError extends RegionError {
   }
 }
 
-/** This peer does not lead the region. `leader` is undefined if the leader is unknown. */
+/** This peer is not the region's leader. `leader` is undefined if the leader is unknown. */
 export class NotLeaderError extends RegionError {
   readonly code = 'REGION_NOT_LEADER'
   readonly regionId: RegionId
@@ -59,7 +60,7 @@ export class NotLeaderError extends RegionError {
   }
 }
 
-/** A follower cannot serve the read now: it does not hear from the leader, or lacks entries that the read needs. */
+/** A follower cannot serve the read now: it has lost contact with the leader, or lacks entries that the read needs. */
 export class ReadIndexNotReadyError extends RegionError {
   readonly code = 'REGION_READ_INDEX_NOT_READY'
   readonly regionId: RegionId
@@ -72,7 +73,7 @@ export class ReadIndexNotReadyError extends RegionError {
   }
 }
 
-/** A replica cannot serve a stale read: the timestamp is above `safeTs`, up to which the replica knows that its data is complete. */
+/** A replica cannot serve a stale read, because the read timestamp is above its safe timestamp `safeTs`. */
 export class DataIsNotReadyError extends RegionError {
   readonly code = 'REGION_DATA_IS_NOT_READY'
   readonly regionId: RegionId
@@ -98,7 +99,7 @@ export class RegionNotFoundError extends RegionError {
   }
 }
 
-/** The key, an encoded or raw key, lies outside the region's range. */
+/** The key, an encoded or raw key, is outside the region's range. */
 export class KeyNotInRegionError extends RegionError {
   readonly code = 'REGION_KEY_NOT_IN_REGION'
   readonly key: Uint8Array
@@ -112,8 +113,8 @@ export class KeyNotInRegionError extends RegionError {
 }
 
 /**
- * The request has another epoch than the region, so the region may have another range than its sender believes. `currentRegions` lets
- * the client update its cache; the region of the request comes first.
+ * The request's epoch differs from the region's, so the sender's view of the range may be stale. `currentRegions` lets
+ * the client update its cache; the requested region comes first.
  */
 export class EpochNotMatchError extends RegionError {
   readonly code = 'REGION_EPOCH_NOT_MATCH'
@@ -131,18 +132,21 @@ export class EpochNotMatchError extends RegionError {
   }
 }
 
-/** The region is being merged into another one. It serves no reads and no writes until the merge is done or given up. */
+/**
+ * The region is being merged into another one. It serves no reads and no writes until the merge is committed or rolled
+ * back.
+ */
 export class MergingModeError extends RegionError {
   readonly code = 'REGION_MERGING_MODE'
   readonly regionId: RegionId
 
   constructor(regionId: RegionId) {
-    super(`region ${regionId} is in merging mode: proposal refused`)
+    super(`region ${regionId} is in merging mode: proposal rejected`)
     this.regionId = regionId
   }
 }
 
-/** The write did not take place: its term is too old, or another entry was committed at its place in the log. */
+/** The write was not applied: its term is stale, or a different entry was committed at its log index. */
 export class StaleCommandError extends RegionError {
   readonly code = 'REGION_STALE_COMMAND'
 
@@ -151,11 +155,11 @@ export class StaleCommandError extends RegionError {
   }
 }
 
-/** The store cannot take the request at the moment. Clients recognize some reasons by text: `scheduler is busy`, `deadline is exceeded`. */
+/** The store is overloaded. Clients match some reasons by text: `scheduler is busy`, `deadline is exceeded`. */
 export class ServerIsBusyError extends RegionError {
   readonly code = 'REGION_SERVER_IS_BUSY'
   readonly reason: string
-  /** How long the client should wait before it tries again. 0: the client decides. */
+  /** How long the client should wait before retrying. If 0, the client uses its own backoff. */
   readonly retryAfterMs: number
 
   constructor(reason: string, retryAfterMs = 0) {
@@ -182,7 +186,7 @@ export class RaftEntryTooLargeError extends RegionError {
   }
 }
 
-/** An async commit or one-phase commit came before the store had updated its `max_ts` from the placement driver. */
+/** An async commit or one-phase commit arrived before the store had synced its `max_ts` from PD. */
 export class MaxTimestampNotSyncedError extends RegionError {
   readonly code = 'REGION_MAX_TIMESTAMP_NOT_SYNCED'
   readonly regionId: RegionId
@@ -193,7 +197,7 @@ export class MaxTimestampNotSyncedError extends RegionError {
   }
 }
 
-/** The store's disk has no room for the write. Reads still work. */
+/** The store has too little disk space for the write. Reads still work. */
 export class StoreDiskFullError extends RegionError {
   readonly code = 'REGION_DISK_FULL'
   readonly storeIds: readonly StoreId[]
@@ -213,7 +217,7 @@ export class StoreStoppedError extends RegionError {
 
   constructor(storeId: StoreId, options?: ErrorOptions) {
     const cause = options?.cause instanceof Error ? `it failed (${options.cause.message})` : 'it was closed'
-    super(`store ${storeId} serves no more requests: ${cause}`, options)
+    super(`store ${storeId} has stopped: ${cause}`, options)
     this.storeId = storeId
   }
 }

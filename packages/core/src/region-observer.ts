@@ -8,81 +8,88 @@ export interface AppliedWrite {
   /** Position of the write in the region's log. */
   readonly index: LogIndex
   readonly term: Term
-  /** In the order in which they took effect. The buffers must not be changed, and are valid during the call only: copy what you keep. */
+  /**
+   * The changes in the order they were applied. The buffers are read-only and valid only during the call, so copy
+   * anything you keep.
+   */
   readonly changes: readonly Modify[]
 }
 
 /**
- * What has become of a region on this store. `region` is the region after the change.
- * - `epoch`: its members have changed, or a merge of the region was prepared or rolled back. The range is the same.
- * - `split`: it has given parts of its range to the regions `created`, which are on this store now.
- * - `merge`: it has taken over the range and the data of `source`, which has ended.
- * - `snapshot`: a Raft snapshot has replaced its data and its range, or has brought the region to this store. Other regions in this range
- *   were merged into the region, and have ended. The writes that the snapshot contains are not told.
+ * A change to a region on this store. `region` is the region after the change.
+ * - `epoch`: its membership changed, or a merge was prepared or rolled back. The range is unchanged.
+ * - `split`: parts of its range moved to the new regions `created`, which are on this store.
+ * - `merge`: it took over the range and data of `source`, which no longer exists.
+ * - `snapshot`: a Raft snapshot replaced its data and range, or created the region on this store. Any other regions in
+ *   this range were merged into it and no longer exist. The writes contained in the snapshot are not reported.
  */
 export type RegionChange =
   | { readonly type: 'epoch' | 'snapshot'; readonly region: Region }
   | { readonly type: 'split'; readonly region: Region; readonly created: readonly Region[] }
   | { readonly type: 'merge'; readonly region: Region; readonly source: Region }
 
-/** Writes to a region that is about to be handed over. Resolves and rejects as `Kv.write` does. */
+/** Writes to a region just before a handover. Resolves and rejects like `Kv.write`. */
 export type WriteBeforeHandOver = (changes: readonly Modify[]) => Promise<void>
 
 /**
- * Is told what happens to the regions of one store. Whoever runs the regions calls these functions; in a node that is the `RaftStore`.
+ * Receives events for the regions of one store, like a raftstore coprocessor observer in TiKV. In a node, the
+ * `RaftStore` emits the events.
  *
- * An observer has the functions that it needs, and the others cost nothing. When it is registered, `onBeginLeading` tells it at once which
- * regions are led on the store. After the store has closed or failed, it is told nothing more.
+ * All callbacks are optional, and omitted ones cost nothing. On registration, `onBecomeLeader` is called immediately
+ * for each region that the store leads. No events are emitted after the store has closed or failed.
  *
- * All functions are called synchronously, while the store takes a turn or applies entries. They must return quickly, because all regions
- * wait meanwhile, and they must not throw, because an exception stops the store. Calls do not overlap. Only `beforeHandOver` may take
- * longer: it can return a promise.
+ * Callbacks run synchronously and one at a time, while the store processes a poll round or applies entries. They must
+ * return quickly, because they block all regions, and must not throw, because an exception stops the store. Only
+ * `beforeHandover` may take longer, by returning a promise.
  */
 export interface RegionObserver {
   /**
-   * This store leads the region from now on, in this term. Called before the region answers its first read or write of the term. Other
-   * stores may have served reads and writes since this store last led the region, and their last writes may not be applied here yet.
+   * This store has become the region's leader in this term. Called before the region serves its first read or write of
+   * the term. Other stores may have served reads and writes since this store was last the leader, and their last writes
+   * may not be applied here yet.
    *
-   * `isFirst`: the region is new, and no other replica can have led it. After a split, what an observer knows about the old region's keys is
-   * still true then.
+   * `isFirst` is true if the region is new and no other replica can have been its leader. After a split, an observer's
+   * state for the parent region's keys is then still valid.
    */
   onBeginLeading?(region: Region, term: Term, isFirst: boolean): void
   /**
-   * This store no longer leads the region: another replica was elected, the region was merged into another, or its replica here is removed.
-   * The next leader may have served reads and writes already. Writes that were begun here may still take effect.
+   * This store is no longer the region's leader: another replica was elected, the region was merged into another, or
+   * the local replica was removed. The next leader may already have served reads and writes. Writes started here may
+   * still take effect.
    */
   onEndLeading?(region: Region): void
   /**
-   * A region that is led here is about to be handed over: its leadership will be offered to another replica, or the region will be merged
-   * into another. This is the time to write down what the observer has only in memory.
+   * A region that this store leads is about to be handed over, by a leader transfer or by a merge into another region.
+   * Use this to persist state that the observer keeps only in memory.
    *
-   * The hand-over waits until the promises of all observers have resolved. Meanwhile the region serves reads and writes. What `write` has
-   * written by then is in the region before the next leader, or the target of the merge, serves it. In the log it stands behind all writes
-   * that the region was given before. If a promise rejects, the region is not handed over.
+   * The handover waits for the promises of all observers, while the region keeps serving reads and writes. Whatever
+   * `write` has written by then is visible before the next leader or the merge target serves the region, and is ordered
+   * in the log after all earlier writes. If a promise rejects, the handover is aborted.
    *
-   * Afterwards either `onHandOverEnd` or `onEndLeading` is called for the region. Until then, `beforeHandOver` is not called for it again,
-   * even if further hand-overs are tried.
+   * Afterwards, either `onHandoverAborted` or `onLoseLeadership` is called for the region. Until then, `beforeHandover`
+   * is not called for it again, even if further handovers are attempted.
    */
   beforeHandOver?(region: Region, write: WriteBeforeHandOver): MaybePromise<void>
   /**
-   * The region is still led here, and is not being handed over any more: nobody has taken the offer, or the merge was refused or rolled
-   * back. A `RaftStore` notices this with its next tick. A replica that got the offer late may still be elected.
+   * The handover was aborted and this store is still the leader: the leader transfer did not complete, or the merge was
+   * rejected or rolled back. A `RaftStore` detects this on its next tick. A transferee that receives the request late
+   * may still be elected.
    */
   onHandOverEnd?(region: Region): void
   /**
-   * A region has changed on this store, whether it is led here or not. Called in the order of the region's log, when the engine has the
-   * change, and before any request is served by the new range or epoch. At each moment, every key of the store belongs to one of the
-   * regions that were told.
+   * A region has changed on this store, whether it is the leader or not. Called in log order, after the change is
+   * applied and before any request is served with the new range or epoch. At all times, every key on the store belongs
+   * to one of the reported regions.
    *
-   * That a replica is removed from the store is told by `onEndLeading`, and only if it led.
+   * The removal of a replica is reported only through `onLoseLeadership`, and only if it was the leader.
    */
   onRegionChange?(change: RegionChange): void
   /**
-   * The engine has a write, whether the region is led here or not. Each write is told once, in the order of the region's log, but not if it
-   * was refused. After a crash, writes that the engine has lost are applied and told again.
+   * A write has been applied, whether this store is the leader or not. Each write is reported once, in log order;
+   * rejected writes are not reported. After a crash, writes that the engine lost are applied and reported again.
    *
-   * A snapshot that is taken during the call shows the write, and perhaps later ones. Before the call, the writer may have been answered,
-   * and readers may have seen the write.
+   * A snapshot taken during the call includes the write, and possibly later ones. The write may already have been
+   * acknowledged and been visible to readers before the call.
    */
   onWrite?(region: Region, write: AppliedWrite): void
 }

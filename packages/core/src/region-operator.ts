@@ -9,41 +9,43 @@ import {
   regionEpochCheck,
 } from './region.ts'
 
-/** One change of a region's members. For `remove`, `peer` is the member as it is now. */
+/** One membership change. For `remove`, `peer` is the current member. */
 export interface PeerChange {
   readonly type: 'add-voter' | 'add-learner' | 'remove'
   readonly peer: Peer
 }
 
-/** What the placement driver wants a region to do. The region's leader may ignore it, and then sends no answer. */
+/** An operator step that PD asks a region to execute. The leader may ignore it without responding. */
 export type RegionOrder =
   /** Changes one member, without a joint configuration. */
   | { readonly type: 'change-peer'; readonly change: PeerChange }
   /**
-   * Changes several members. With two or more changes, the region enters a joint configuration; an order without changes makes the region
-   * leave it. One change needs no joint configuration. `add-learner` for a voter makes the voter a learner.
+   * Changes several members. With two or more changes, the region enters a joint configuration, and a step without
+   * changes makes it leave. A single change needs no joint configuration. `add-learner` for a voter demotes it.
    */
   | { readonly type: 'change-peers'; readonly changes: readonly PeerChange[] }
-  /** Hands leadership over to `peer`. If `peers` is not empty, it contains `peer`, and any other of them may become leader instead. */
+  /**
+   * Transfers leadership to `peer`. If `peers` is not empty, it contains `peer`, and any of them may become the leader.
+   */
   | { readonly type: 'transfer-leader'; readonly peer: Peer; readonly peers: readonly Peer[] }
   /**
-   * Splits the region. With `use-keys` the new boundaries are `keys`. With the other policies the store chooses the middle: from all
-   * keys for `scan`, by an estimate for `approximate`.
+   * Splits the region. With `use-keys`, the split keys are `keys`. Otherwise the store picks the middle key, by
+   * scanning all keys for `scan` or from an estimate for `approximate`.
    */
   | {
       readonly type: 'split'
       readonly policy: 'scan' | 'approximate' | 'use-keys'
       readonly keys: readonly Uint8Array[]
     }
-  /** Merges the region into its neighbour `target`, which has its peers on the same stores. */
+  /** Merges the region into the adjacent region `target`, whose peers must be on the same stores. */
   | { readonly type: 'merge'; readonly target: Region }
 
-/** An order of the placement driver to a region's leader. */
+/** An operator step sent by PD to a region's leader. */
 export interface RegionOperator {
   readonly regionId: RegionId
-  /** The region's epoch when the order was made. If the region has another epoch by now, the order is ignored. */
+  /** The region's epoch when the step was issued. The step is ignored if the epoch has changed since. */
   readonly epoch: RegionEpoch
-  /** The leader, which carries out the order. */
+  /** The leader, which executes the step. */
   readonly targetPeer: Peer
   readonly order: RegionOrder
 }

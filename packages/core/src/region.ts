@@ -1,17 +1,17 @@
 import { checkArgument, is } from './arguments.ts'
 
 /**
- * The placement driver gives out the ids of regions, peers and stores, each number only once; 0 is not a valid id. Ids, terms and indexes
- * are safe integers, which is checked when they are decoded.
+ * PD allocates unique IDs for regions, peers and stores; 0 is not a valid ID. IDs, terms and indexes are safe integers,
+ * which is checked on decoding.
  */
 export type RegionId = number & { readonly brand?: 'RegionId' }
 export type PeerId = number & { readonly brand?: 'PeerId' }
 export type StoreId = number & { readonly brand?: 'StoreId' }
-/** Number of a Raft term. */
+/** A Raft term. */
 export type Term = number & { readonly brand?: 'Term' }
 /** Index of an entry in a Raft log. */
 export type LogIndex = number & { readonly brand?: 'LogIndex' }
-/** 64 random bits, which do not fit a number. */
+/** A random 64-bit ID, which is too large for a `number`. */
 export type ClusterId = bigint
 
 /** Role of a peer, as in metapb.PeerRole. The last two exist only in a joint configuration. */
@@ -23,15 +23,15 @@ export interface Peer {
   readonly role: PeerRole
 }
 
-/** `version` grows with each split or merge, `confVer` with each change of members. Neither ever goes back. */
+/** `version` increases with each split or merge, and `confVer` with each membership change. Neither ever decreases. */
 export interface RegionEpoch {
   readonly confVer: number
   readonly version: number
 }
 
 /**
- * A range `[startKey, endKey)` of keys that are replicated together. The boundaries are any bytes, compared with encoded and raw keys; an
- * empty one is unbounded.
+ * A key range `[startKey, endKey)` that is replicated as one Raft group. The boundaries are arbitrary bytes, compared
+ * with encoded and raw keys; an empty boundary is unbounded.
  */
 export interface Region {
   readonly id: RegionId

@@ -2,7 +2,7 @@ import { type RequestRange, requestRangeCheck } from './api-version.ts'
 import { is } from './arguments.ts'
 import type { Timestamp } from './timestamp.ts'
 
-/** What a transaction reads from a replica that may not lead the region. */
+/** A transactional read served by a replica that may not be the leader. */
 export interface ReplicaRead {
   readonly readTs: Timestamp
   /** Encoded keys. */
@@ -10,20 +10,20 @@ export interface ReplicaRead {
 }
 
 /**
- * Checks the reads of transactions that followers are about to serve. A follower cannot do this alone: only the store of the leader knows
- * the writes of async commits that are under way, and chooses their commit timestamps.
+ * Checks transactional follower reads on the leader. A follower cannot do this alone: only the leader's store knows the
+ * in-flight async commit writes and chooses their commit timestamps.
  *
- * Whoever runs the regions carries the questions and answers between the stores; in a node that is the `RaftStore`. Both functions are called
- * synchronously while the store takes a turn. They must be quick, and must not throw.
+ * In a node, the `RaftStore` carries the requests and responses between the stores. Both methods are called
+ * synchronously during a poll round, so they must be fast and must not throw.
  */
 export interface ReplicaReadGuard {
   /**
-   * Called on the store of the leader, before it tells the follower how far it must have applied the log. From then on no write in `ranges`
-   * may commit at or below `readTs`, unless the log already has it. Returns `undefined` when the read may take place. Otherwise returns the
-   * reason, in a form that only `errorOf` understands.
+   * Called on the leader's store before it returns the read index to the follower. From then on, no write in `ranges`
+   * may commit at or below `readTs` unless it is already in the log. Returns `undefined` if the read may proceed, and
+   * otherwise an opaque rejection for `toError`.
    */
   check(read: ReplicaRead): Uint8Array | undefined
-  /** Called on the store of the follower. Returns the error that the reader gets. */
+  /** Called on the follower's store. Converts a rejection from `check` to the error for the reader. */
   errorOf(refusal: Uint8Array): Error
 }
 

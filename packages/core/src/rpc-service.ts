@@ -10,7 +10,8 @@ export interface MessageCodec<T> {
   /**
    * The message may contain views into `bytes`, so the caller must not change them afterwards.
    *
-   * @param budget given for untrusted bytes. A codec whose messages can hold any number of objects must count them against it.
+   * @param budget set for untrusted input. A codec whose messages can hold any number of objects must count them
+   * against it.
    * @throws if the bytes are malformed; TooManyFieldsError
    */
   decode(bytes: Uint8Array, budget?: FieldBudget): T
@@ -26,9 +27,9 @@ export interface MethodDefinition<Req, Res> {
   readonly response: MessageCodec<Res>
 }
 
-/** What a handler can learn about the call that it serves. */
+/** The context of a call, as seen by its handler. */
 export interface RpcCall {
-  /** First value of a request header, lower-case name. */
+  /** Returns the first value of a request header. `name` must be lowercase. */
   metadata(name: string): string | undefined
   /** The caller's address, for logs. */
   readonly peer: string
@@ -38,24 +39,28 @@ export interface RpcCall {
 
 /** A streaming call, seen from the server. The handler must set its callbacks before it returns. */
 export interface RpcStream<Req, Res> extends RpcCall {
-  /** Sets the callback for messages of the caller. In a server-stream call exactly one comes. */
+  /** Sets the callback for the caller's messages. A server-streaming call has exactly one. */
   onMessage(receive: (message: Req) => void): void
   /**
-   * For a handler that keeps a message after the callback of `onMessage` has returned; call it in that callback. The message then counts
-   * against the server's memory for requests until the returned function is called, exactly once. Absent where nothing is counted.
+   * Call this in the `onMessage` callback to keep the message after the callback returns. The message then counts
+   * against the server's request memory quota until the returned function is called, exactly once. Omitted if the
+   * server has no such quota.
    */
   retainMessage?(): () => void
   /** Sets the callback for the end of the caller's messages. The handler can still write until it calls `end` or `fail`. */
   onHalfClose(notify: () => void): void
-  /** Sends a message. False: too many bytes or messages are waiting, so the handler should write no more until `onDrain` calls it. */
+  /**
+   * Sends a message. Returns false if the send buffer is full; the handler should then stop writing until `onDrain`
+   * fires.
+   */
   write(message: Res): boolean
   onDrain(notify: () => void): void
-  /** Stops taking messages, which makes the caller wait. */
+  /** Stops reading messages, which applies backpressure to the caller. */
   pause(): void
   resume(): void
   /**
-   * Reports whether the handler has requests in flight. A graceful shutdown waits for busy streams and ends the others with UNAVAILABLE.
-   * Absent if the server has no graceful shutdown.
+   * Reports whether the handler has requests in flight. A graceful shutdown waits for busy streams and ends the others
+   * with UNAVAILABLE. Omitted if the server has no graceful shutdown.
    */
   setBusy?(isBusy: boolean): void
   /** Ends the call with status OK. */
@@ -67,7 +72,10 @@ export interface RpcStream<Req, Res> extends RpcCall {
 export type UnaryHandler<Req, Res> = (request: Req, call: RpcCall) => MaybePromise<Res>
 export type StreamHandler<Req, Res> = (stream: RpcStream<Req, Res>) => void
 
-/** A method with its handler. {@link unary} and {@link streaming} make bindings, and check that the types of both fit. */
+/**
+ * A method with its handler. Create bindings with {@link unary} and {@link streaming}, which check that the types
+ * match.
+ */
 export type MethodBinding =
   | {
       readonly style: 'unary'
@@ -80,7 +88,10 @@ export type MethodBinding =
       readonly handle: StreamHandler<unknown, unknown>
     }
 
-/** Binds a method without streams. If the handler throws an {@link RpcStatusError}, the call ends with that status; else with INTERNAL. */
+/**
+ * Binds a unary method. If the handler throws an {@link RpcStatusError}, the call ends with that status; any other
+ * error becomes INTERNAL.
+ */
 export function unary<Req, Res>(method: MethodDefinition<Req, Res>, handle: UnaryHandler<Req, Res>): MethodBinding {
   checkArgument('method', method, is.anyObject)
   checkArgument('handle', handle, is.function)

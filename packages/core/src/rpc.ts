@@ -2,57 +2,64 @@ import type { MaybePromise } from './maybe-promise.ts'
 import type { MethodDefinition, RpcStatusError } from './rpc-service.ts'
 
 export interface RpcCallOptions {
-  /** Aborting ends the call with CANCELLED. If the signal is aborted already, the call is not made. */
+  /** Aborting ends the call with CANCELLED. If the signal is already aborted, the call is not sent. */
   readonly signal?: AbortSignal
-  /** Time until the call ends with DEADLINE_EXCEEDED; 0 or less ends it at once. Absent: no limit. */
+  /** Time until the call fails with DEADLINE_EXCEEDED; 0 or less fails it immediately. Default: no timeout. */
   readonly timeoutMs?: number
-  /** Request headers, lower-case names. */
+  /** Request headers, with lowercase names. */
   readonly metadata?: Readonly<Record<string, string>>
-  /** Connects even where an attempt has just failed. For callers who wait between their own attempts. Default: such calls fail at once. */
+  /**
+   * Attempts to connect even during the reconnect backoff after a failure. For callers that do their own backoff. By
+   * default, such calls fail immediately.
+   */
   readonly skipsBackoff?: boolean
 }
 
 /**
- * A streaming call, seen from the caller. There is one callback of each kind, and the caller must set them in the same turn of the event
- * loop in which it made the call. No callback runs inside a call of this interface.
+ * A streaming call, seen from the caller. There is one callback of each kind, and the caller must set them in the same
+ * event loop iteration in which it started the call. Callbacks never run synchronously from a call of this interface.
  */
 export interface RpcCallStream<Req, Res> {
   /**
-   * Sends a message. False: too many bytes or messages are waiting, so the caller should write no more until `onDrain` calls it. If it
-   * goes on all the same, it fills the memory, or the call ends with RESOURCE_EXHAUSTED. When the call has ended, `write` does
-   * nothing and returns true.
+   * Sends a message. Returns false if the send buffer is full; the caller should then stop writing until `onDrain`
+   * fires. Ignoring this grows memory use or ends the call with RESOURCE_EXHAUSTED. After the call has ended, `write`
+   * does nothing and returns true.
    */
   write(message: Req): boolean
   onDrain(notify: () => void): void
   onMessage(receive: (message: Res) => void): void
-  /** Sets the callback for the end of the call. It runs exactly once, after all other callbacks; `undefined` = status OK. */
+  /**
+   * Sets the callback for the end of the call. It runs exactly once, after all other callbacks, with `undefined` for
+   * status OK.
+   */
   onEnd(notify: (error: RpcStatusError | undefined) => void): void
-  /** Stops taking messages, which makes the server wait. */
+  /** Stops reading messages, which applies backpressure to the server. */
   pause(): void
   resume(): void
-  /** Tells the server that the caller sends no more messages. Answers may still come. */
+  /** Signals that the caller will send no more messages. Responses may still arrive. */
   halfClose(): void
   /** Ends the call with CANCELLED. */
   cancel(): void
 }
 
 export interface RpcSupports {
-  /** True when calls go over a network, so that sending many commands in one call saves time. False when a call costs next to nothing. */
+  /** True if calls go over a network, so that batching commands saves time. False if calls are nearly free. */
   readonly batchingPays: boolean
 }
 
 /**
- * Calls gRPC methods of stores and placement drivers. An address is `host:port`. Connections are opened when first needed, kept open, and
- * opened again after a failure.
+ * A gRPC client for stores and PD. An address is `host:port`. Connections are opened lazily, kept open, and reopened
+ * after a failure.
  *
- * A call that fails gives an RpcStatusError: UNAVAILABLE when the server cannot be reached or the connection broke (the request may
- * have been executed), UNIMPLEMENTED when the server does not know the method. After `close`, calls fail with ClosedError.
+ * A call fails with an RpcStatusError: UNAVAILABLE if the server is unreachable or the connection broke (the request
+ * may have been executed), or UNIMPLEMENTED if the server does not know the method. After `close`, calls fail with
+ * ClosedError.
  *
- * Neither side may change a message, or the bytes in it, after passing it on: within one process both sides have the same objects.
+ * Neither side may modify a message or its bytes after sending it, because in-process calls share the same objects.
  */
 export interface Rpc {
   readonly supports: RpcSupports
-  /** Makes a call without streams. If the server is in this process, the answer may be returned at once, and an error thrown at once. */
+  /** Makes a unary call. If the server is in this process, the call may return or throw synchronously. */
   unary<Req, Res>(
     address: string,
     method: MethodDefinition<Req, Res>,
@@ -60,14 +67,14 @@ export interface Rpc {
     options?: RpcCallOptions,
   ): MaybePromise<Res>
   /**
-   * Starts a call that streams requests, responses or both. `onEnd` of the result tells whether the call failed. For a server-stream
-   * method, call `write` once and then `halfClose`. @throws ClosedError
+   * Starts a call that streams requests, responses or both. The stream's `onEnd` reports whether the call failed. For a
+   * server-stream method, call `write` once and then `halfClose`. @throws ClosedError
    */
   stream<Req, Res>(
     address: string,
     method: MethodDefinition<Req, Res>,
     options?: RpcCallOptions,
   ): RpcCallStream<Req, Res>
-  /** Ends running calls with CANCELLED and drops all connections. Idempotent. */
+  /** Cancels in-flight calls with CANCELLED and closes all connections. Idempotent. */
   close(): Promise<void>
 }

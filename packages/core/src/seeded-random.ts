@@ -1,30 +1,33 @@
 import { checkArgument, is } from './arguments.ts'
 import type { Random } from './random.ts'
 
-/** Random numbers that depend on the seed alone and are the same on every machine. Not for secrets. */
+/**
+ * A deterministic random number generator that produces the same sequence on every machine. Not cryptographically
+ * secure.
+ */
 export interface SeededRandom extends Random {
   readonly seed: number
   /**
-   * A separate source, whose numbers depend only on this seed and `name`. Give one to each part of a test (disk, network, workload):
-   * if one part then draws more numbers than before, the other parts still get the same ones.
+   * Derives an independent generator from this seed and `name`. Use one per part of a test (disk, network, workload),
+   * so that drawing more numbers in one part does not change the others.
    */
   fork(name: string): SeededRandom
 }
 
 /**
- * xoshiro128** 1.1 (Blackman and Vigna, https://prng.di.unimi.it/xoshiro128starstar.c), its state filled from `seed` by
- * a 32-bit SplitMix. `seed` is a whole number in [0, 2^53). Period 2^128 - 1.
+ * Creates a xoshiro128** 1.1 generator (Blackman and Vigna, https://prng.di.unimi.it/xoshiro128starstar.c), with its
+ * state initialized from `seed` by a 32-bit SplitMix. `seed` is an integer in [0, 2^53). The period is 2^128 - 1.
  */
 export function seededRandom(seed: number): SeededRandom {
   checkArgument('seed', seed, is.unsigned)
-  // Every word of the state depends on every bit of the seed. Otherwise small seeds would begin alike, because the first number comes
-  // from one word alone; and tests use many small seeds and draw few numbers from each.
+  // Every state word depends on every bit of the seed. Otherwise small seeds would start with similar output, because
+  // the first number comes from a single word, and tests draw few numbers from many small seeds.
   const low = splitMix32(seed % 2 ** 32)
   const high = splitMix32(Math.floor(seed / 2 ** 32) ^ 0x5bd1e995)
   let s0 = low() ^ high()
   let s1 = low() ^ high()
   let s2 = low() ^ high()
-  // Never all zeros, because such a state would give only zeros.
+  // The state must not be all zeros, which would produce only zeros.
   let s3 = (low() ^ high()) | 1
   return {
     seed,

@@ -1,9 +1,11 @@
 import type { Clock, Instant, Timer } from './clock.ts'
 
-/** Longest delay that `setTimeout` can keep. With a longer one it fires at once. */
+/** Maximum delay that `setTimeout` supports. With a longer one, it fires immediately. */
 const maxTimeoutMs = 2 ** 31 - 1
 
-/** The machine's clocks and timers. No other source file may use them directly, so that tests can replace them. */
+/**
+ * Returns the system's clocks and timers. No other source file may use them directly, so that tests can replace them.
+ */
 export function systemClock(): Clock {
   return {
     now: () => performance.now() as Instant,
@@ -20,7 +22,8 @@ function startTimer(delayMs: number, fire: () => void): Timer {
     return setTimeout(check, Math.min(Math.ceil(leftMs), maxTimeoutMs))
   }
 
-  // The delay may not be over yet: a timer of the machine can fire a fraction of a millisecond early, and a long delay takes several.
+  // The delay may not have elapsed yet: a system timer can fire a fraction of a millisecond early, and a long delay
+  // needs several timers.
   function check(): void {
     const leftMs = due - performance.now()
     if (leftMs > 0) handle = arm(leftMs)

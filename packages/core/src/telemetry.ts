@@ -1,17 +1,19 @@
-/** Name and labels of a metric. Metrics that TiKV has too have TiKV's names. */
+/** Name and labels of a metric. Metrics that also exist in TiKV use TiKV's names. */
 export interface MetricDefinition {
   readonly name: string
   readonly help: string
-  /** Names of the labels. A label should have few different values, because all combinations stay in memory as long as the node runs. */
+  /**
+   * Label names. Keep label cardinality low, because every combination stays in memory for the lifetime of the node.
+   */
   readonly labels?: readonly string[]
 }
 
 export interface HistogramDefinition extends MetricDefinition {
-  /** Upper bounds of the buckets, ascending. Absent: TiKV's default for seconds, 20 bounds from 0.0005 on, each twice the one before. */
+  /** Ascending upper bounds of the buckets. Default: TiKV's buckets for seconds, 20 bounds that double from 0.0005. */
   readonly buckets?: readonly number[]
 }
 
-/** A number that only grows. */
+/** A monotonically increasing metric. */
 export interface Counter {
   /** `labelValues` are in the order of the definition's `labels`. */
   add(amount: number, ...labelValues: readonly string[]): void
@@ -25,12 +27,14 @@ export interface Histogram {
   observe(value: number, ...labelValues: readonly string[]): void
 }
 
-/** A unit of work with a beginning and an end. */
+/** A timed unit of work, for tracing. */
 export interface Span {
   end(error?: unknown): void
 }
 
-/** Collects metrics about the running node. Declaring a name twice gives the same metric. No call throws or blocks. */
+/**
+ * Collects metrics about the running node. Declaring a name twice returns the same metric. No call throws or blocks.
+ */
 export interface Telemetry {
   counter(definition: MetricDefinition): Counter
   gauge(definition: MetricDefinition): Gauge
@@ -39,7 +43,7 @@ export interface Telemetry {
   span(name: string): Span
 }
 
-/** For a node without metrics: ignores everything. */
+/** Returns a no-op {@link Telemetry}, for a node without metrics. */
 export function noTelemetry(): Telemetry {
   const counter: Counter = { add() {} }
   const gauge: Gauge = { set() {} }

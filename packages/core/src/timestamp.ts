@@ -8,19 +8,22 @@ export type Timestamp = bigint
 
 /** Width of the logical part, in bits. */
 export const logicalBits = 18n
-/** Logical values are below this. */
+/** Exclusive upper bound of the logical part. */
 export const logicalCount = 1 << 18
-/** Greater than every timestamp that is ever given out. A read with it sees the newest versions. */
+/** Greater than every timestamp that PD allocates. A read at this timestamp sees the newest versions. */
 export const maxTimestamp: Timestamp = 2n ** 64n - 1n
 
-/** `physicalMs` is whole milliseconds since the Unix epoch; `logical` is below {@link logicalCount}. */
+/**
+ * Builds a timestamp. `physicalMs` is integer milliseconds since the Unix epoch, and `logical` must be below
+ * {@link logicalCount}.
+ */
 export function composeTimestamp(physicalMs: number, logical: number): Timestamp {
   checkArgument('physicalMs', physicalMs, is.anyNumber)
   checkArgument('logical', logical, is.anyNumber)
   return (BigInt(physicalMs) << logicalBits) + BigInt(logical)
 }
 
-/** Milliseconds since the Unix epoch. */
+/** Returns the physical part of a timestamp, in milliseconds since the Unix epoch. */
 export function physicalMs(timestamp: Timestamp): number {
   checkArgument('timestamp', timestamp, is.bigint)
   return Number(timestamp >> logicalBits)

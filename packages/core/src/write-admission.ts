@@ -2,37 +2,41 @@ import { is } from './arguments.ts'
 import type { Instant } from './clock.ts'
 import type { MaybePromise } from './maybe-promise.ts'
 
-/** The write is refused because the engine is behind. */
+/** A write was rejected because of the engine's compaction backlog. */
 export interface AdmissionRefusal {
-  /** How long the client should wait before it tries again. Finite. 0: the client decides. */
+  /** How long the client should wait before retrying. Always finite. If 0, the client uses its own backoff. */
   readonly retryAfterMs: number
 }
 
 /**
- * What a write is for. `release`: it commits, rolls back, checks or prolongs locks that exist already, so others may wait for it. It is
- * charged, but never has to wait: the write that took the locks did. `normal`: every other write.
+ * The purpose of a write. A `release` write commits, rolls back, checks or extends existing locks, so others may be
+ * waiting for it. It is charged but never delayed, because the write that acquired the locks already was. All other
+ * writes are `normal`.
  */
 export type WritePurpose = 'normal' | 'release'
 
-/** Decides whether a write may begin while the engine is behind. It only decides, and never touches the engine. */
+/**
+ * Flow control for writes: decides whether a write may start while the engine has a compaction backlog. It never
+ * accesses the engine's data.
+ */
 export interface WriteAdmission {
-  /** Called before a command takes latches. A refused command fails with a ServerIsBusyError. */
+  /** Called before a command acquires its latches. A rejected command fails with a ServerIsBusyError. */
   admit(): 'go' | AdmissionRefusal
   /**
-   * Called when the size of the write is known and the command holds its latches. Waits while the engine is behind. Refuses the write when
-   * the wait would keep the latches for too long, at most 10 seconds. Answers `deadline` when the wait reaches `deadline`, or earlier if it
-   * certainly will. Only a write that is `charged` may be refunded.
+   * Called once the size of the write is known and the command holds its latches. Waits while writes are throttled, and
+   * rejects the write if that would hold the latches for too long (at most 10 seconds). Returns `deadline` when the
+   * wait reaches `deadline`, or earlier if it is certain to. Only a `charged` write may be refunded.
    */
   charge(
     writeBytes: number,
     deadline: Instant,
     purpose: WritePurpose,
   ): MaybePromise<'charged' | 'deadline' | AdmissionRefusal>
-  /** Gives back the bytes that were charged for a write that failed. */
+  /** Refunds the bytes charged for a write that failed. */
   refund(writeBytes: number): void
 }
 
-/** Lets every write through at once. */
+/** Creates a {@link WriteAdmission} that admits every write immediately. */
 export function unlimitedAdmission(): WriteAdmission {
   return { admit: () => 'go', charge: () => 'charged', refund() {} }
 }

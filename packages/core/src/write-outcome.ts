@@ -3,23 +3,23 @@ import type { RegionId } from './region.ts'
 
 /**
  * Why the outcome of a write is unknown:
- * - `failure`: the disk, an engine or the store failed, or was closed, while the write was under way. Until the store is opened again, its
- *   reads may not show the write; afterwards they may.
- * - `replica-gone`: this store's replica of the region was removed or replaced, and the other replicas decide. A snapshot that this store
- *   gives from now on is taken after that decision.
- * - `deadline`: the caller's time was up. The write is still under way, and may take effect at any time.
+ * - `failure`: the disk, an engine or the store failed or was closed while the write was in flight. Reads may not see
+ *   the write until the store is reopened.
+ * - `replica-gone`: this store's replica was removed or replaced, so the other replicas decide the outcome. Any later
+ *   snapshot from this store reflects that decision.
+ * - `deadline`: the caller's deadline passed. The write is still in flight and may take effect at any time.
  */
 export type UnknownOutcomeReason = 'failure' | 'replica-gone' | 'deadline'
 
 const explanations: Record<UnknownOutcomeReason, string> = {
-  failure: 'the store failed or was closed while it was under way',
+  failure: 'the store failed or was closed while it was in flight',
   'replica-gone': 'the replica that proposed it was removed or replaced',
-  deadline: 'its deadline passed while it was under way',
+  deadline: 'its deadline passed while it was in flight',
 }
 
 /**
- * The write may have taken effect, or may do so later, or never. It must not be reported as "not written". Repeating it is safe only if the
- * write may take effect twice.
+ * The write may have taken effect, may do so later, or may never. It must not be reported as "not written". Retrying is
+ * safe only if the write is idempotent.
  */
 export class WriteOutcomeUnknownError extends StrataError {
   readonly code = 'KV_WRITE_OUTCOME_UNKNOWN'
@@ -28,7 +28,7 @@ export class WriteOutcomeUnknownError extends StrataError {
 
   constructor(regionId: RegionId, reason: UnknownOutcomeReason, options?: ErrorOptions) {
     const cause = options?.cause instanceof Error ? ` (${options.cause.message})` : ''
-    super(`region ${regionId}: whether the write took effect is unknown: ${explanations[reason]}${cause}`, options)
+    super(`region ${regionId}: the outcome of the write is unknown: ${explanations[reason]}${cause}`, options)
     this.regionId = regionId
     this.reason = reason
   }

@@ -6,7 +6,7 @@ const someBytes = fc.uint8Array({ maxLength: 6, max: 3 })
 const anyBytes = fc.uint8Array({ maxLength: 12 })
 
 describe('compareBytes', () => {
-  it('is the order of hex texts', () => {
+  it('matches the order of hex strings', () => {
     fc.assert(
       fc.property(fc.oneof(someBytes, anyBytes), fc.oneof(someBytes, anyBytes), (left, right) => {
         const [leftText, rightText] = [toHex(left), toHex(right)]
@@ -17,7 +17,7 @@ describe('compareBytes', () => {
     )
   })
 
-  it('takes bytes as unsigned, and a prefix as smaller', () => {
+  it('treats bytes as unsigned, and sorts a prefix first', () => {
     expect(compareBytes(Uint8Array.of(0x7f), Uint8Array.of(0x80))).toBeLessThan(0)
     expect(compareBytes(Uint8Array.of(1), Uint8Array.of(1, 0))).toBeLessThan(0)
     expect(compareBytes(emptyBytes, Uint8Array.of(0))).toBeLessThan(0)
@@ -25,7 +25,7 @@ describe('compareBytes', () => {
 })
 
 describe('concatBytes', () => {
-  it('joins, and shares nothing with its input', () => {
+  it('concatenates into a new buffer', () => {
     const first = Uint8Array.of(1, 2)
     const joined = concatBytes(first, emptyBytes, Uint8Array.of(3))
     first.fill(9)
@@ -35,7 +35,7 @@ describe('concatBytes', () => {
 })
 
 describe('keyInRange', () => {
-  it('includes the start, not the end, and is unbounded where the end is empty', () => {
+  it('includes the start, excludes the end, and treats an empty end as unbounded', () => {
     const [one, two, three] = [Uint8Array.of(1), Uint8Array.of(2), Uint8Array.of(3)]
     expect(keyInRange(one, one, three)).toBe(true)
     expect(keyInRange(three, one, three)).toBe(false)

@@ -10,7 +10,7 @@ describe('toEscapedText', () => {
     ['<b onclick="x">', '<b onclick="x">'],
     ['C:\\temp', 'C:\\\\temp'],
     ['a\nb\0', 'a\\x0ab\\x00'],
-    // Would turn the direction of the text behind it.
+    // Would reverse the direction of the following text.
     ['a\u202eb', 'a\\xe2\\x80\\xaeb'],
   ])('shows %j as %s', (text, shown) => {
     expect(toEscapedText(utf8(text))).toBe(shown)
@@ -18,20 +18,20 @@ describe('toEscapedText', () => {
 
   it.each([
     ['61ff62', 'a\\xffb'],
-    // The beginning of a character whose end is missing.
+    // A truncated multi-byte sequence.
     ['61e69d', 'a\\xe6\\x9d'],
     ['c080', '\\xc0\\x80'],
     ['eda080', '\\xed\\xa0\\x80'],
     // A replacement character that really is in the key.
     ['efbfbd', '\ufffd'],
     ['efbbbf61', '\\xef\\xbb\\xbfa'],
-  ])('shows the bytes %s as %s', (hex, shown) => {
+  ])('formats the bytes %s as %s', (hex, shown) => {
     expect(toEscapedText(fromHex(hex))).toBe(shown)
   })
 })
 
 describe('fromEscapedText', () => {
-  it('reads back every key', () => {
+  it('round-trips every key', () => {
     const random = seededRandom(7)
     for (let round = 0; round < 500; round++) {
       const bytes = Uint8Array.from({ length: round % 23 }, () => below(random, 256))
@@ -39,7 +39,7 @@ describe('fromEscapedText', () => {
     }
   })
 
-  it.each(['a\\', '\\n', '\\x4', '\\xzz'])('refuses %s', (text) => {
+  it.each(['a\\', '\\n', '\\x4', '\\xzz'])('rejects %s', (text) => {
     expect(() => fromEscapedText(text)).toThrow(InvalidEscapeError)
   })
 })

@@ -2,7 +2,7 @@ import type { FlowSignals } from '@stratakv/core'
 import { flowSignalsCompliance } from '@stratakv/core/compliance'
 import { describe, expect, it } from 'vitest'
 
-// Tests the suite itself with a simple engine of two trees. It compacts one file in each rest.
+// Tests the suite itself with a simple two-tree engine that compacts one file per idle period.
 flowSignalsCompliance(
   { describe, it, expect },
   {

@@ -2,7 +2,7 @@ import { emptyBytes, fromHex, InvalidHexError, toHex } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 
 describe('toHex', () => {
-  it('is upper case, two digits a byte', () => {
+  it('produces two uppercase digits per byte', () => {
     expect(toHex(Uint8Array.of(0, 0x0f, 0xab, 255))).toBe('000FABFF')
     expect(toHex(emptyBytes)).toBe('')
   })
@@ -14,11 +14,11 @@ describe('fromHex', () => {
     expect(fromHex('')).toEqual(emptyBytes)
   })
 
-  it.each(['0', 'xy', '0x0F', '00 0F', '00\n'])('refuses %j', (text) => {
+  it.each(['0', 'xy', '0x0F', '00 0F', '00\n'])('rejects %j', (text) => {
     expect(() => fromHex(text)).toThrow(InvalidHexError)
   })
 
-  it('refuses what JSON has in the place of a text', () => {
+  it('rejects non-string JSON values', () => {
     expect(() => fromHex(12 as never)).toThrow(new InvalidHexError(12))
   })
 })

@@ -15,10 +15,10 @@ import { describe, expect, it } from 'vitest'
 
 const unused = {
   encode: (): Uint8Array => {
-    throw new Error('nothing is encoded in one process')
+    throw new Error('in-process calls must not encode messages')
   },
   decode: (): never => {
-    throw new Error('nothing is decoded in one process')
+    throw new Error('in-process calls must not decode messages')
   },
 }
 const method = (name: string, kind: MethodKind): MethodDefinition<object, object> => ({
@@ -39,7 +39,7 @@ function setUp(...methods: Parameters<InProcessServers['serve']>[1]) {
 }
 
 describe('in-process rpc', () => {
-  it('returns an answer that is there at once, the very object, without a promise', () => {
+  it('returns a synchronous response by reference, without a promise', () => {
     const answer = {}
     const { rpc, server, clock } = setUp(unary(get, () => answer))
     const given = rpc.unary(address, get, {}, { timeoutMs: 1000, signal: new AbortController().signal })
@@ -49,7 +49,7 @@ describe('in-process rpc', () => {
     clock.assertIdle()
   })
 
-  it('throws what fails at once, and keeps what a handler threw as the cause', () => {
+  it('throws synchronous failures, with the error of the handler as the cause', () => {
     const bug = new TypeError('boom')
     const { rpc } = setUp(
       unary(get, () => {
@@ -60,11 +60,11 @@ describe('in-process rpc', () => {
     expect(call).toThrow(RpcStatusError)
     expect(call).toThrow(expect.objectContaining({ status: rpcStatus.internal, cause: bug }))
     expect(() => rpc.unary('elsewhere:1', get, {})).toThrow(
-      expect.objectContaining({ status: rpcStatus.unavailable, message: 'nobody serves elsewhere:1 in this process' }),
+      expect.objectContaining({ status: rpcStatus.unavailable, message: 'no in-process server at elsewhere:1' }),
     )
   })
 
-  it('runs deadlines on the clock it was given, and leaves no timer behind', async () => {
+  it('uses the injected clock for deadlines, and leaks no timer', async () => {
     const { rpc, clock, server } = setUp(unary(get, () => new Promise(() => {})))
     const call = Promise.resolve(rpc.unary(address, get, {}, { timeoutMs: 1000 }))
     const outcome = call.catch((error) => error)
@@ -72,7 +72,7 @@ describe('in-process rpc', () => {
     await clock.advance(999)
     expect(server.runningCount).toBe(1)
     await clock.advance(1)
-    expect(await outcome).toMatchObject({ status: rpcStatus.deadlineExceeded, message: 'no answer within 1000 ms' })
+    expect(await outcome).toMatchObject({ status: rpcStatus.deadlineExceeded, message: 'no response within 1000 ms' })
     expect(server.runningCount).toBe(0)
 
     const stream = rpc.stream(address, method('Missing', 'bidi'), { timeoutMs: 1000 })
@@ -80,7 +80,7 @@ describe('in-process rpc', () => {
     clock.assertIdle()
   })
 
-  it('serves an address once, and knows servers that come later', () => {
+  it('rejects a duplicate address, and finds servers registered later', () => {
     const { servers, server, rpc } = setUp()
     expect(() => servers.serve(address, [])).toThrow(InProcessAddressInUseError)
     server.close()
@@ -105,7 +105,7 @@ describe('in-process rpc', () => {
     expect(await theirs).toBe(answer)
   })
 
-  it('ends a stream whose writer never holds back', async () => {
+  it('fails a stream whose writer ignores backpressure', async () => {
     const { rpc } = setUp(streaming(chat, (stream) => stream.pause()))
     const stream = rpc.stream(address, chat)
     const end = new Promise((resolve) => stream.onEnd(resolve))
@@ -114,7 +114,7 @@ describe('in-process rpc', () => {
     expect(await end).toMatchObject({ status: rpcStatus.resourceExhausted })
   })
 
-  it('leaves the event loop to others while two sides answer each other without a pause', async () => {
+  it('yields to the event loop while two sides exchange messages continuously', async () => {
     const { rpc, clock } = setUp(
       streaming(chat, (stream) => {
         stream.onMessage((message) => stream.write(message))

@@ -2,7 +2,7 @@ import { chain, isPromise } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 
 describe('chain', () => {
-  it('applies at once what is there', () => {
+  it('runs synchronously for a plain value', () => {
     let applied = false
     const result = chain(2, (value) => {
       applied = true
@@ -11,18 +11,18 @@ describe('chain', () => {
     expect([applied, result]).toEqual([true, 6])
   })
 
-  it('waits for what is not', async () => {
+  it('waits for a promise', async () => {
     const result = chain(Promise.resolve(2), (value) => value * 3)
     expect(isPromise(result)).toBe(true)
     expect(await result).toBe(6)
   })
 
-  it('passes on what the next step gives, value or promise', async () => {
+  it('returns the result of the next step, value or promise', async () => {
     expect(isPromise(chain(1, async (value) => value))).toBe(true)
     expect(await chain(Promise.resolve(1), async (value) => value + 1)).toBe(2)
   })
 
-  it('throws at once where it ran at once, and rejects where it waited', async () => {
+  it('throws when synchronous, and rejects when asynchronous', async () => {
     const fail = () => {
       throw new RangeError('no')
     }
@@ -38,7 +38,7 @@ describe('chain', () => {
 })
 
 describe('isPromise', () => {
-  it('goes by then', () => {
+  it('detects thenables', () => {
     for (const value of [0, '', null, undefined, {}, new Uint8Array(1), () => 1]) expect(isPromise(value)).toBe(false)
     expect(isPromise(Promise.resolve())).toBe(true)
     // Everything with a `then` can be awaited, not only the platform's promises.

@@ -1,7 +1,7 @@
 import { below, fraction, InvalidArgumentError, type Random } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 
-/** Gives these numbers, and fails when asked for more. */
+/** Returns these numbers in order, and throws when they run out. */
 function scripted(...numbers: readonly number[]): Random & { leftCount(): number } {
   const left = [...numbers]
   return {
@@ -22,18 +22,18 @@ describe('below', () => {
     expect(below(scripted(2 ** 32 - 1), 1)).toBe(0)
   })
 
-  it('draws again in the tail that would favour small results', () => {
-    // 2^32 = 1431655765 * 3 + 1: only the very last number is unfair for a bound of 3.
+  it('redraws values that would cause modulo bias', () => {
+    // 2^32 = 1431655765 * 3 + 1: only the very last number is rejected for a bound of 3.
     expect(below(scripted(2 ** 32 - 2), 3)).toBe(2)
     const random = scripted(2 ** 32 - 1, 2 ** 32 - 1, 4)
     expect(below(random, 3)).toBe(1)
     expect(random.leftCount()).toBe(0)
-    // The worst bound: nearly half of all draws are unfair.
+    // The worst bound: nearly half of all draws are rejected.
     const half = 2 ** 31 + 1
     expect(below(scripted(half, 2 ** 32 - 1, half - 1), half)).toBe(half - 1)
   })
 
-  it('gives each result from equally many draws', () => {
+  it('maps equally many draws to each result', () => {
     // The number of accepted draws is a multiple of the bound. The first draw beyond them is rejected.
     for (const bound of [1, 2, 3, 5, 7, 12, 40]) {
       const fair = 2 ** 32 - (2 ** 32 % bound)
@@ -43,7 +43,7 @@ describe('below', () => {
     }
   })
 
-  it('refuses bounds that mean nothing', () => {
+  it('rejects invalid bounds', () => {
     for (const bound of [0, -1, 1.5, Number.NaN, 2 ** 32 + 1]) {
       expect(() => below(scripted(1), bound)).toThrow(InvalidArgumentError)
     }

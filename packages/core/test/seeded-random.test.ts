@@ -3,15 +3,15 @@ import { describe, expect, it } from 'vitest'
 
 const draws = (random: { uint32(): number }, count = 8) => Array.from({ length: count }, () => random.uint32())
 
-describe('seeded dice', () => {
-  it('give these numbers for ever: seeds that are kept in files and messages rely on it', () => {
+describe('seededRandom', () => {
+  it('produces a stable sequence, which recorded seeds rely on', () => {
     expect(draws(seededRandom(0), 4)).toEqual([3537168312, 3408869669, 1568621095, 512711364])
     expect(draws(seededRandom(1), 4)).toEqual([1859756884, 2932928853, 1348694823, 1395335378])
     expect(draws(seededRandom(2 ** 53 - 1), 4)).toEqual([953100580, 2647916238, 1413619168, 1018684593])
     expect(draws(seededRandom(1).fork('disk'), 4)).toEqual([2260656694, 3102097945, 3479543222, 3665481784])
   })
 
-  it('agree with the generator written out in big integers', () => {
+  it('matches a bigint reference implementation', () => {
     const state = expand(7n)
     const twin = () => {
       const result = (rotate((state[1]! * 5n) % word, 7n) * 9n) % word
@@ -27,14 +27,14 @@ describe('seeded dice', () => {
     expect(draws(seededRandom(7), 1_000)).toEqual(Array.from({ length: 1_000 }, twin))
   })
 
-  it('differ for near seeds, also in their high halves', () => {
+  it('differs for nearby seeds, including in their high bits', () => {
     const seeds = [0, 1, 2, 3, 2 ** 32, 2 ** 32 + 1, 2 ** 33, 2 ** 52, 2 ** 53 - 1]
     const firsts = seeds.map((seed) => draws(seededRandom(seed), 2).join())
     expect(new Set(firsts).size).toBe(seeds.length)
   })
 
-  // A former bug: the first number came from the upper half of the seed alone.
-  it('are fair in their first number over small seeds', () => {
+  // Regression test: the first number used to depend only on the upper half of the seed.
+  it('has a uniform first number across small seeds', () => {
     const counts = [0, 0, 0, 0]
     for (let seed = 0; seed < 4_000; seed++) counts[seededRandom(seed).uint32() >>> 30]!++
     for (const count of counts) expect(Math.abs(count - 1_000)).toBeLessThan(200)
@@ -43,7 +43,7 @@ describe('seeded dice', () => {
     for (const count of low) expect(Math.abs(count - 1_000)).toBeLessThan(200)
   })
 
-  it('fork by name, whatever was drawn before', () => {
+  it('forks by name, regardless of earlier draws', () => {
     const random = seededRandom(5)
     const before = draws(random.fork('disk'))
     draws(random, 100)
@@ -53,7 +53,7 @@ describe('seeded dice', () => {
     expect(draws(random.fork('disk').fork('disk'))).not.toEqual(before)
   })
 
-  it('refuse seeds that a message could not carry', () => {
+  it('rejects seeds that are not non-negative safe integers', () => {
     for (const seed of [-1, 0.5, 2 ** 53, Number.NaN]) expect(() => seededRandom(seed)).toThrow(InvalidArgumentError)
   })
 })

@@ -11,7 +11,8 @@ clockCompliance(
         clock,
         async pass(ms) {
           await sleep(clock, ms)
-          // A timer that came a fraction of a millisecond early is started again for one more, so it may fire only now.
+          // A timer that fired a fraction of a millisecond early is rearmed for another millisecond, so it may fire
+          // only now.
           await sleep(clock, 2)
         },
       }

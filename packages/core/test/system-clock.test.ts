@@ -1,8 +1,8 @@
 import { systemClock } from '@stratakv/core'
 import { expect, it, vi } from 'vitest'
 
-// A former bug: setTimeout fires after 1 ms when the delay exceeds 2^31 ms.
-it('does not fire a month-long timer at once, and a cancel reaches its later parts', () => {
+// Regression test: setTimeout fires after 1 ms if the delay exceeds 2^31 ms.
+it('does not fire a month-long timer immediately, and can cancel it after it is rearmed', () => {
   vi.useFakeTimers()
   try {
     const clock = systemClock()
@@ -21,8 +21,8 @@ it('does not fire a month-long timer at once, and a cancel reaches its later par
   }
 })
 
-// A former bug: a timer of the machine counts whole milliseconds and may fire a fraction of a millisecond early.
-it('waits on when the machine’s timer comes early', () => {
+// Regression test: system timers have millisecond resolution and may fire slightly early.
+it('keeps waiting if the system timer fires early', () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   const now = vi.spyOn(performance, 'now').mockReturnValue(100.9)
   try {

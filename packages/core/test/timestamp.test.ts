@@ -2,7 +2,7 @@ import { composeTimestamp, logicalBits, logicalCount, logicalPart, maxTimestamp,
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 
-it('takes apart what it put together', () => {
+it('round-trips the physical and logical parts', () => {
   fc.assert(
     fc.property(fc.nat({ max: 2 ** 46 - 1 }), fc.nat({ max: logicalCount - 1 }), (physical, logical) => {
       const timestamp = composeTimestamp(physical, logical)

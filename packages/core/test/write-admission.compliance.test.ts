@@ -2,11 +2,11 @@ import type { AdmissionRefusal, WriteAdmission } from '@stratakv/core'
 import { writeAdmissionCompliance } from '@stratakv/core/compliance'
 import { describe, expect, it } from 'vitest'
 
-/** How a charge ends that has waited for too long. */
+/** The result of a charge that has waited too long. */
 type Late = 'deadline' | AdmissionRefusal
 
-// Tests the suite itself with a simple implementation that holds writes back. The one in core never does, so half of the suite would not
-// run.
+// Tests the suite itself with a simple implementation that throttles writes. The one in core never does, so half of
+// the suite would not run.
 writeAdmissionCompliance(
   { describe, it, expect },
   {

@@ -1,4 +1,4 @@
-/** The state of a cluster: the answer to `GET /dashboard/api/cluster`, and what `stratakv pd status --json` prints. */
+/** The cluster status, as returned by `GET /dashboard/api/cluster` and printed by `stratakv pd status --json`. */
 export interface ClusterStatus {
   readonly placement_driver: { readonly leader: string; readonly member_count: number }
   readonly stores: readonly StoreStatus[]
@@ -12,23 +12,23 @@ export interface StoreStatus {
   readonly address: string
   /** As PD names it: `Up`, `Disconnected`, `Down` or `Offline`. */
   readonly state: string
-  /** What else is to be known of its state: `drained`, `busy`, `slow`. */
+  /** Additional state flags: `drained`, `busy`, `slow`. */
   readonly notes: readonly string[]
   readonly leader_count: number
   readonly region_count: number
   /** With units, such as `75.6GiB`. */
   readonly available: string
   readonly capacity: string
-  /** As Go writes a duration, such as `1h2m3s`. */
+  /** In Go's duration format, such as `1h2m3s`. */
   readonly uptime: string
-  /** The version of TiKV that the store tells clients. */
+  /** The TiKV version that the store reports to clients. */
   readonly version: string
   readonly labels: Readonly<Record<string, string>>
 }
 
 export interface RegionCounts {
   readonly count: number
-  /** Regions that lack a replica, by what they lack. A region can be in several counts. */
+  /** Numbers of regions with missing, pending or down peers. A region can be in several counts. */
   readonly missing_peer_count: number
   readonly pending_peer_count: number
   readonly down_peer_count: number
@@ -36,17 +36,17 @@ export interface RegionCounts {
 
 export interface SchedulerStatus {
   readonly name: string
-  /** `scheduling`, `pending`, `normal` or `paused`. Absent: this placement driver does not tell. */
+  /** `scheduling`, `pending`, `normal` or `paused`. Omitted if this PD does not report it. */
   readonly status?: string
-  /** The last decision of the scheduler, or what keeps it from moving anything. */
+  /** The scheduler's last decision, or what blocks it. */
   readonly summary: string
-  /** Moves that it still wants to make, as far as it knows. */
+  /** Estimated number of operators that it still needs to create. */
   readonly waiting_moves: number
-  /** Absent: nothing is to be done, or no move has ended lately. */
+  /** Omitted if nothing is pending or no operator has finished recently. */
   readonly seconds_left?: number
 }
 
-/** Moves of one kind that are under way. */
+/** The number of running operators of one kind. */
 export interface MoveStatus {
   readonly reason: string
   readonly count: number

@@ -1,15 +1,15 @@
 import { checkArgument, type HttpAnswer, type HttpHandler, type HttpRequest, is, textAnswer } from '@stratakv/core'
 import { openSite, type Site, siteCheck } from './site.ts'
 
-/** How the pages reach the cluster. Both calls reject when nobody answers. */
+/** How the dashboard reaches the cluster. Both methods reject if the target is unreachable. */
 export interface ClusterAccess {
-  /** Asks the placement driver. `path` begins with `/pd/api/` and has the query. */
+  /** Sends a request to PD. `path` starts with `/pd/api/` and includes the query. */
   askPlacementDriver(path: string, signal?: AbortSignal): Promise<HttpAnswer>
-  /** Asks the status port of a store. `path` has the query. */
+  /** Sends a request to a store's status port. `path` includes the query. */
   askStore(storeId: number, path: string, signal?: AbortSignal): Promise<HttpAnswer>
 }
 
-/** What the pages may read from a store's status port. */
+/** The status port paths that the dashboard may read. */
 const storePaths = new Set([
   'status',
   'config',
@@ -22,20 +22,21 @@ const storePaths = new Set([
   'profiles/files',
 ])
 
-/** What a store tells of its keys below `/dashboard/api/data/`. */
+/** The paths under `/dashboard/api/data/` that a store serves. */
 const dataNames = new Set(['keys', 'key', 'value'])
 
-const clusterAccessCheck = is.implementing('ClusterAccess', 'askPlacementDriver', 'askStore')
+const clusterAccessCheck = is.implementing('ClusterAccess', 'askPlacementDriver', 'requestStore')
 
 /**
- * Serves the pages below `/dashboard/`. A browser talks only to the node that it got them from, which asks the others:
+ * Serves the dashboard under `/dashboard/`. The browser talks only to the node that served the pages, which proxies to
+ * the others:
  *
- * - `GET /dashboard/api/pd/stores` is `/pd/api/v1/stores` of the placement driver, and so for its other paths.
- * - `GET /dashboard/api/stores/3/locks` is `/locks` on the status port of store 3.
- * - `GET /dashboard/api/data/keys` is answered by a store. A node that is a store answers it before this handler is asked.
- * - `GET /dashboard/api/keyvisual/heatmaps` is the heat map of keys, as TiDB Dashboard has it at this path.
+ * - `GET /dashboard/api/pd/stores` maps to PD's `/pd/api/v1/stores`, and likewise for other PD paths.
+ * - `GET /dashboard/api/stores/3/locks` maps to `/locks` on the status port of store 3.
+ * - `GET /dashboard/api/data/keys` is proxied to a store. A node that is a store handles it before this handler runs.
+ * - `GET /dashboard/api/keyvisual/heatmaps` is the Key Visualizer heatmap, at the same path as in TiDB Dashboard.
  *
- * @param site default: the built pages, read at the first request
+ * @param site Default: the built pages, loaded on the first request.
  */
 export function dashboardHttp(cluster: ClusterAccess, site?: Site): HttpHandler {
   checkArgument('cluster', cluster, clusterAccessCheck)
@@ -44,8 +45,8 @@ export function dashboardHttp(cluster: ClusterAccess, site?: Site): HttpHandler 
   return async (request) => {
     const { method, path } = request
     if (path !== '/dashboard' && !path.startsWith('/dashboard/')) return undefined
-    if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'only GET is served here\n')
-    // The pages name their files relative to their directory.
+    if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'method not allowed: use GET\n')
+    // The pages use relative URLs, so the path needs a trailing slash.
     if (path === '/dashboard') return { ...textAnswer(308, ''), headers: { location: 'dashboard/' } }
     const name = path.slice('/dashboard/'.length)
     if (name.startsWith('api/')) return answerApi(cluster, name.slice('api/'.length), request)
@@ -67,7 +68,7 @@ async function answerApi(cluster: ClusterAccess, name: string, request: HttpRequ
     }
     if (name === 'keyvisual/heatmaps') {
       const answer = await cluster.askPlacementDriver(`/pd/api/v1/${path([area!, ...rest])}`, signal)
-      return answer.status === 404 ? textAnswer(404, "only StrataKV's placement driver keeps a heat map\n") : answer
+      return answer.status === 404 ? textAnswer(404, "Key Visualizer requires StrataKV's PD\n") : answer
     }
     if (area === 'data' && dataNames.has(rest.join('/')))
       return await cluster.askStore(await anyStore(cluster, signal), `/dashboard/api/${path([area, ...rest])}`, signal)
@@ -81,7 +82,7 @@ async function answerApi(cluster: ClusterAccess, name: string, request: HttpRequ
   }
 }
 
-/** Every store can read the data of all. @throws Error when none is there */
+/** Picks a store that is up; any store can read the data of the whole cluster. @throws Error if there is none */
 async function anyStore(cluster: ClusterAccess, signal: AbortSignal | undefined): Promise<number> {
   const { body } = await cluster.askPlacementDriver('/pd/api/v1/stores', signal)
   const text = typeof body === 'string' ? body : new TextDecoder().decode(body)

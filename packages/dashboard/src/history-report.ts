@@ -1,12 +1,12 @@
-/** The answer of a store to `GET /history`. */
+/** A store's response to `GET /history`. */
 export interface HistoryReport {
-  /** The clock of the store when it answered, Unix milliseconds. */
+  /** The store's clock at the time of the response, in Unix milliseconds. */
   readonly unix_ms: number
   /** Version of StrataKV. */
   readonly version: string
-  /** Beginning of the first interval, Unix milliseconds. */
+  /** Start of the first interval, in Unix milliseconds. */
   readonly from: number
   readonly interval_ms: number
-  /** One value for each interval, by name. `null`: there was none, mostly because the store did not run. */
+  /** One value per interval for each metric name. `null` means no data, usually because the store was not running. */
   readonly figures: Readonly<Record<string, readonly (number | null)[]>>
 }

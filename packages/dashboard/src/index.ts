@@ -1,6 +1,6 @@
 /**
- * The pages that a node serves on its status port, and the HTTP paths that feed them. The node gives them access to the cluster through
- * {@link ClusterAccess}; they store nothing.
+ * The web dashboard that a node serves on its status port, and its HTTP API. The node provides cluster access through
+ * {@link ClusterAccess}; the dashboard itself is stateless.
  *
  * @packageDocumentation
  */

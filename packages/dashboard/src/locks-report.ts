@@ -1,25 +1,25 @@
 import { checkArgument, is } from '@stratakv/core'
 
-/** A locked key. Timestamps are texts, because JSON's numbers are too small for them. */
+/** A locked key. Timestamps are strings, because they exceed the precision of JSON numbers. */
 export interface LockReport {
   readonly region_id: number
   readonly key: string
   readonly start_ts: string
   readonly primary: string
-  /** What the transaction will do with the key. `pessimistic`: it has only reserved the key until now. */
+  /** The lock type. `pessimistic` means that the key has not been prewritten yet. */
   readonly kind: 'put' | 'delete' | 'lock' | 'pessimistic'
-  /** Some pessimistic locks are only in the memory of the store. */
+  /** Pessimistic locks may exist only in the store's memory. */
   readonly place: 'disk' | 'memory'
   /** Time since the transaction began. */
   readonly age_ms: number
-  /** Time to live of the lock, counted from the beginning of the transaction: see {@link expiredLocks}. */
+  /** The lock's TTL, measured from the start of the transaction. See {@link expiredLocks}. */
   readonly ttl_ms: number
 }
 
 export interface WaitReport {
   /** The transaction that waits. */
   readonly start_ts: string
-  /** The transaction that has the lock. */
+  /** The transaction that holds the lock. */
   readonly waits_for_ts: string
   readonly key: string
 }
@@ -28,16 +28,16 @@ export interface RunningWaitReport extends WaitReport {
   readonly waited_ms: number
 }
 
-/** The answer of a store to `GET /locks`. Keys are texts as `toEscapedText` of `@stratakv/core` writes them. */
+/** A store's response to `GET /locks`. Keys are strings in the format of `toEscapedText` from `@stratakv/core`. */
 export interface LocksReport {
-  /** In the regions that the store leads. The oldest transaction comes first. */
+  /** Locks in the regions that the store leads, oldest transaction first. */
   readonly locks: readonly LockReport[]
-  /** Number of locks that were found. `locks` has at most 1000 of them: the oldest. */
+  /** Number of locks found. `locks` contains at most the oldest 1000. */
   readonly lock_count: number
-  /** False when there was no time to look at all locks on disk. */
+  /** False if the scan of the on-disk locks ran out of time. */
   readonly is_whole: boolean
   readonly waits: readonly RunningWaitReport[]
-  /** The newest deadlocks, each with its transactions in a circle. The last one was told to give up. */
+  /** Recent deadlocks, each with its wait-for cycle. The last transaction in `chain` was aborted. */
   readonly deadlocks: readonly { readonly time: string; readonly chain: readonly WaitReport[] }[]
 }
 
@@ -54,10 +54,10 @@ const lockReportCheck = is.having<LockReport>({
 const locksCheck = is.arrayOf(lockReportCheck)
 
 /**
- * The locks of transactions whose clients have not been heard of for too long. Others may remove them. A living client extends only the time of the
- * lock on its first key, so that lock decides about all. If it is not listed, a lock's own time counts.
+ * Returns the locks whose TTL has expired, which other transactions may resolve. A live client only extends the TTL of
+ * its primary lock, so that lock decides for the whole transaction. If it is not listed, each lock's own TTL applies.
  *
- * @param locks of all stores, because the first key can be on another one
+ * @param locks the locks of all stores, because the primary may be on another store
  */
 export function expiredLocks<Lock extends LockReport>(locks: readonly Lock[]): ReadonlySet<Lock> {
   checkArgument('locks', locks, locksCheck)

@@ -5,16 +5,13 @@ import { securityHeaders } from './site.ts'
 export type SignInFailure = 'wrong' | 'unknown'
 
 const failures: Record<SignInFailure, string> = {
-  wrong: 'This is not the token of the cluster. Perhaps it was replaced by a new one.',
-  unknown: 'No placement driver answers, so the token cannot be checked now. Try again in a moment.',
+  wrong: 'Invalid access token. It may have been rotated.',
+  unknown: 'PD is unreachable, so the token cannot be verified. Try again shortly.',
 }
 
 const signInFailureCheck = is.keyOf<SignInFailure>({ unknown: true, wrong: true })
 
-/**
- * A page that asks for the token of the cluster. It needs no script. The form goes to the address that the page was opened at, as
- * `token=TOKEN`.
- */
+/** Returns the sign-in page, which needs no JavaScript. The form posts `token=TOKEN` to the page's own URL. */
 export function signInPage(failure?: SignInFailure): HttpAnswer {
   if (failure !== undefined) checkArgument('failure', failure, signInFailureCheck)
   const alert = failure === undefined ? '' : `<p class="failure" role="alert" id="failure">${failures[failure]}</p>`
@@ -53,7 +50,7 @@ export function signInPage(failure?: SignInFailure): HttpAnswer {
     headers: {
       ...securityHeaders,
       'cache-control': 'no-store',
-      // With `no-referrer` browsers send the form without its origin, and the node could not tell it from a form of another site.
+      // With `no-referrer`, browsers omit the form's origin, and the node could not detect cross-site submissions.
       'referrer-policy': 'same-origin',
     },
   }

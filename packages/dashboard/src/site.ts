@@ -8,7 +8,7 @@ import { checkArgument, type HttpAnswer, type HttpRequest, is } from '@stratakv/
 
 /** Static files in memory. */
 export interface Site {
-  /** `undefined`: there is no file with this name. */
+  /** Returns `undefined` if there is no such file. */
   answer(name: string, request: HttpRequest): HttpAnswer | undefined
 }
 
@@ -19,10 +19,7 @@ const contentTypes: Record<string, string> = {
   '.svg': 'image/svg+xml',
 }
 
-/**
- * Nothing comes from another site, no other site may show the pages in a frame, and no script runs that is written into a page. So even a
- * key that looks like HTML does no harm.
- */
+/** Forbids external resources, framing and inline scripts, so that even a key that looks like HTML is harmless. */
 export const securityHeaders = {
   'content-security-policy':
     "default-src 'self'; img-src 'self' data: blob:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'",
@@ -30,14 +27,17 @@ export const securityHeaders = {
   'referrer-policy': 'no-referrer',
 }
 
-/** The build puts the pages beside the module that this file becomes a part of. */
+/** The build puts the pages next to the bundle that contains this module. */
 const builtPages = fileURLToPath(new URL('site', import.meta.url))
 
-export const siteCheck = is.implementing('Site', 'answer')
+export const siteCheck = is.implementing('Site', 'respond')
 
-/** Reads the pages, less than 1 MiB. Browsers keep them and ask whether they have changed. A directory that does not exist has no files. */
+/**
+ * Loads the pages (less than 1 MiB) into memory. Browsers cache and revalidate them. A missing directory yields an
+ * empty site.
+ */
 export async function openSite(directory = builtPages): Promise<Site> {
-  checkArgument('folder', directory, is.string)
+  checkArgument('directory', directory, is.string)
   const names = await readdir(directory).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return []
     throw error
@@ -59,14 +59,14 @@ export async function openSite(directory = builtPages): Promise<Site> {
   }
 }
 
-/** A file in one form in which it is sent. */
+/** A file in one content encoding. */
 interface SentFile {
   readonly body: Uint8Array
-  /** Differs for each form, so that a browser never takes one for the other. */
+  /** Differs per encoding, so that caches never confuse them. */
   readonly etag: string
 }
 
-/** Compresses the file here, once, and not for each browser. */
+/** Compresses the file once, instead of on every request. */
 async function openFile(path: string): Promise<{ readonly plain: SentFile; readonly zipped: SentFile }> {
   const body = await readFile(path)
   const hash = createHash('sha256').update(body).digest('base64url')

@@ -32,7 +32,7 @@ function history(
 const says = (...known: Parameters<typeof adviceFor>) =>
   adviceFor(...known).map(({ severity, says }) => `${severity}: ${says}`)
 
-it('has nothing to say of a cluster that is well', () => {
+it('reports nothing for a healthy cluster', () => {
   const figures = {
     disk_capacity_bytes: [100],
     disk_available_bytes: [50],
@@ -44,7 +44,7 @@ it('has nothing to say of a cluster that is well', () => {
   expect(says(undefined, [])).toEqual([])
 })
 
-it('names stores that are away, the worst first, and what they leave behind', () => {
+it('reports unavailable stores and their effects, most severe first', () => {
   const stores = [
     store(1),
     store(2, { notes: ['drained', 'slow'] }),
@@ -53,21 +53,21 @@ it('names stores that are away, the worst first, and what they leave behind', ()
     store(5, { state: 'Offline', region_count: 7 }),
   ]
   expect(says(cluster(stores, { missing_peer_count: 1, down_peer_count: 2 }), [])).toEqual([
-    'danger: Store 4 (db4:20160) is silent. 1 region had the leader there, and no other store has taken over yet: clients may not reach their keys.',
-    'warning: The disk of store 2 has become slow: its log is written late.',
-    'warning: Store 3 (db3:20160) is silent. Other stores have taken over its leaders.',
+    'danger: Store 4 (db4:20160) is unreachable. 1 region led by it still without a new leader: those keys may be unavailable.',
+    'warning: Store 2 has a slow disk: Raft log writes are delayed.',
+    'warning: Store 3 (db3:20160) is unreachable. Its leaders have moved to other stores.',
     'warning: 1 region has too few replicas.',
-    'warning: 2 regions have a replica that is silent.',
-    'note: Store 2 gets no leaders, because it is drained for a restart.',
+    'warning: 2 regions have a down peer.',
+    'note: Store 2 is drained for a restart and accepts no leaders.',
     'note: Store 5 is being removed. 7 regions still have a replica there.',
   ])
   expect(says(cluster([]), [])).toEqual(['danger: No store has joined.'])
   expect(says(cluster([store(1)], { missing_peer_count: 12 }), [])).toEqual([
-    'note: There is one store, and no second copy of its data.',
+    'note: There is only one store, so its data is not replicated.',
   ])
 })
 
-it('names a disk that is nearly full, writes that wait for long, late answers and failures', () => {
+it('reports a nearly full disk, prolonged throttling, event loop delay and failures', () => {
   const throttled = [0, ...Array.from({ length: 18 }, () => 1)]
   const full = { disk_capacity_bytes: [100, null], disk_available_bytes: [4, null] }
   const histories = [
@@ -76,24 +76,24 @@ it('names a disk that is nearly full, writes that wait for long, late answers an
     history(3, { 'failures:kv_get': [3], 'failures:kv_scan': [1.6], throttled: throttled.slice(0, 8) }),
   ]
   expect(says(cluster([store(1), store(2), store(3)]), histories)).toEqual([
-    'danger: 4% of the disk of store 1 are free. New data are refused when its reserve is reached.',
-    'warning: Store 1 has been slowing down writes for 3 minutes, because its disk cannot keep up.',
-    'warning: 19% of the disk of store 2 are free. New data are refused when its reserve is reached.',
-    'warning: Store 2 answers late: its process is busy for 140 ms at a time.',
-    'warning: 5 calls a second fail on store 3.',
+    'danger: Store 1 has 4% disk space left. Writes are rejected once it reaches the reserved space.',
+    'warning: Store 1 has been throttling writes for 3 minutes, because its disk cannot keep up.',
+    'warning: Store 2 has 19% disk space left. Writes are rejected once it reaches the reserved space.',
+    'warning: Store 2 responds slowly: its event loop is blocked for 140 ms at a time.',
+    'warning: 5 requests per second are failing on store 3.',
   ])
 })
 
-it('names a status port that does not answer, but only of a store that is there', () => {
+it('reports an unreachable status port only for a store that is up', () => {
   const silent = (storeId: number): StoreHistory => ({ ...history(storeId), report: undefined, error: 'refused' })
   const stores = [store(1), store(2, { state: 'Disconnected', leader_count: 0 })]
   expect(says(cluster(stores), [silent(1), silent(2)])).toEqual([
-    'warning: Store 2 (db2:20160) is silent. Other stores have taken over its leaders.',
-    'warning: Store 1 does not show its figures: refused.',
+    'warning: Store 2 (db2:20160) is unreachable. Its leaders have moved to other stores.',
+    'warning: Cannot fetch metrics from store 1: refused.',
   ])
 })
 
-it('finds clocks that are apart, as far as the time of the answers lets it know', () => {
+it('detects clock skew beyond the round-trip uncertainty', () => {
   expect(clockGapMs(history(1), history(2, {}, { clockMs: now + 30 }))).toBe(0)
   expect(clockGapMs(history(1), history(2, {}, { clockMs: now - 1000 }))).toBe(960)
   const histories = [history(1), history(2, {}, { clockMs: now + 60_000, version: '1.1.0' }), history(3)]
@@ -103,7 +103,7 @@ it('finds clocks that are apart, as far as the time of the answers lets it know'
   ])
 })
 
-it('says when profiles are not kept, as the newest one tells', () => {
+it('reports when the latest profile was not saved', () => {
   const profile = (state: 'finished' | 'failed' | 'skipped', reason?: string) => {
     return { kind: 'cpu' as const, thread: 'main', unixMs: now, durationMs: 60_000, state, ...(reason && { reason }) }
   }
@@ -118,7 +118,7 @@ it('says when profiles are not kept, as the newest one tells', () => {
     answer(5),
   ]
   expect(says(undefined, [], profiles)).toEqual([
-    'warning: Store 3 keeps no profiles: the disk is full.',
+    'warning: Store 3 cannot save profiles: the disk is full.',
     'note: Store 2 is too busy to record profiles: timers are 900 ms late.',
   ])
 })

@@ -17,7 +17,7 @@ function history(storeId: number, from: number, figures: Readonly<Record<string,
   return { storeId, ...times, report: { unix_ms: 0, version: '1', from, interval_ms: 10, figures } }
 }
 
-/** The second store was started one interval later, and the third does not answer. */
+/** The second store was started one interval later, and the third is unreachable. */
 const histories: readonly StoreHistory[] = [
   history(1, 100, {
     'rate:kv_get': [1, 2, 3],
@@ -34,8 +34,8 @@ const histories: readonly StoreHistory[] = [
   { storeId: 3, ...times, report: undefined, error: 'refused' },
 ]
 
-describe('curves', () => {
-  it('of a kind of command add up the calls of all stores, and have the worst latency', () => {
+describe('series', () => {
+  it('of a command type sum the rates of all stores and take the worst latency', () => {
     expect(busiestKinds(histories)).toEqual(['kv_get', 'raw_put'])
     expect(curvesByKind(histories, ['kv_get'], 'rate')).toEqual({
       times: [100, 110, 120],
@@ -45,7 +45,7 @@ describe('curves', () => {
     expect(curvesByKind(histories, ['kv_get'], 'p99_ms').curves).toEqual([{ name: 'kv_get', values: [5, 2, 9] }])
   })
 
-  it('of a store have a gap where it did not answer', () => {
+  it('of a store have a gap where it has no data', () => {
     expect(curvesByStore(histories, 'leaders').curves).toEqual([
       { name: 'Store 1', values: [4, 4, 4] },
       { name: 'Store 2', values: [null, null, null] },
@@ -55,7 +55,7 @@ describe('curves', () => {
     expect(curvesByStore([], 'leaders')).toEqual({ times: [], intervalMs: 0, curves: [] })
   })
 
-  it('have a peak, and the store that made it', () => {
+  it('have a peak, attributed to a store', () => {
     const latency = curvesByKind(histories, ['kv_get'], 'p99_ms')
     expect(peakOf(latency)).toEqual({ curve: 'kv_get', timeMs: 120, value: 9 })
     expect(storeAt(histories, 'p99_ms:', 120)).toBe(2)
@@ -64,7 +64,7 @@ describe('curves', () => {
     expect(peakOf({ times: [1], intervalMs: 1, curves: [{ name: 'a', values: [0] }] })).toBeUndefined()
   })
 
-  it('have a table of a few rows, in which no peak is lost', () => {
+  it('are downsampled for the table without losing peaks', () => {
     const set = { times: [1, 2, 3, 4, 5], intervalMs: 1, curves: [{ name: 'a', values: [1, 9, null, null, 2] }] }
     expect(tableRows(set, 3)).toEqual([
       { timeMs: 1, values: [9] },
@@ -74,7 +74,7 @@ describe('curves', () => {
   })
 })
 
-it('the time of the curves is in the address, and nonsense there does no harm', () => {
+it('the time range is read from the URL, ignoring invalid values', () => {
   const read = (query: string) => curveTime((name) => new URLSearchParams(query).get(name) ?? undefined)
   expect(read('')).toEqual({ span: '1h', fixed: undefined })
   expect(read('span=3d&from=5&to=9')).toEqual({ span: '3d', fixed: { fromMs: 5, toMs: 9 } })

@@ -6,7 +6,7 @@ import { type HttpHandler, jsonAnswer, textAnswer } from '@stratakv/core'
 import { type ClusterAccess, dashboardHttp, openSite } from '@stratakv/dashboard'
 import { describe, expect, it, onTestFinished } from 'vitest'
 
-/** Answers with what it was asked. */
+/** Echoes each request. */
 const echo: ClusterAccess = {
   askPlacementDriver: async (path) => jsonAnswer(200, { pd: path }),
   askStore: async (storeId, path) => jsonAnswer(200, { storeId, path }),
@@ -26,7 +26,7 @@ async function siteOf(files: Record<string, string>) {
 }
 
 describe('the pages', () => {
-  it('are served with headers that keep foreign scripts out', async () => {
+  it('are served with headers that block third-party scripts', async () => {
     const handle = dashboardHttp(echo, await siteOf({ 'index.html': '<p>', 'dashboard.js': 'go()' }))
     const page = await ask(handle, '/dashboard/')
     expect(page).toMatchObject({ status: 200, text: '<p>', contentType: 'text/html; charset=utf-8' })
@@ -35,13 +35,13 @@ describe('the pages', () => {
     expect(await ask(handle, '/dashboard')).toMatchObject({ status: 308, headers: { location: 'dashboard/' } })
   })
 
-  it('are not sent again to a browser that has them', async () => {
+  it('are not sent again to a browser that has cached them', async () => {
     const handle = dashboardHttp(echo, await siteOf({ 'index.html': '<p>' }))
     const etag = (await ask(handle, '/dashboard/'))!.headers!.etag!
     expect(await ask(handle, '/dashboard/', { 'if-none-match': etag })).toMatchObject({ status: 304, text: '' })
   })
 
-  it('are compressed for browsers that take it', async () => {
+  it('are compressed for browsers that accept gzip', async () => {
     const text = 'go()\n'.repeat(1000)
     const handle = dashboardHttp(echo, await siteOf({ 'dashboard.js': text }))
     const plain = (await ask(handle, '/dashboard/dashboard.js'))!
@@ -62,7 +62,7 @@ describe('the pages', () => {
     expect(await ask(handle, '/dashboard/', {}, 'POST')).toMatchObject({ status: 405 })
   })
 
-  it('say how to build them when they are not there', async () => {
+  it('explain how to build them when they are missing', async () => {
     expect(await ask(dashboardHttp(echo, await siteOf({})), '/dashboard/')).toMatchObject({
       status: 404,
       text: 'the pages are not built: run `npm run build`\n',
@@ -70,8 +70,8 @@ describe('the pages', () => {
   })
 })
 
-describe('the paths below api', () => {
-  it('ask the placement driver and the stores', async () => {
+describe('the API paths', () => {
+  it('proxy to PD and the stores', async () => {
     const handle = dashboardHttp(echo)
     const answer = async (path: string) => JSON.parse((await ask(handle, `/dashboard/api/${path}`))!.text)
     expect(await answer('pd/region/key/a%2Fb?x=%ff')).toEqual({ pd: '/pd/api/v1/region/key/a%2Fb?x=%ff' })
@@ -92,20 +92,20 @@ describe('the paths below api', () => {
     expect(await ask(handle, '/dashboard/api/data/other')).toBeUndefined()
   })
 
-  it('reach nothing else on a store', async () => {
+  it('expose no other store paths', async () => {
     const handle = dashboardHttp(echo)
     for (const path of ['stores/3/faults', 'stores/3/../../x', 'stores/x/locks', 'stores/3', 'stores', 'pd', '']) {
       expect(await ask(handle, `/dashboard/api/${path}`), path).toBeUndefined()
     }
   })
 
-  it('say that another placement driver has no heat map', async () => {
+  it('report that an upstream PD has no Key Visualizer', async () => {
     const pages = dashboardHttp({ ...echo, askPlacementDriver: async () => textAnswer(404, '404 page not found\n') })
     const answer = await ask(pages, '/dashboard/api/keyvisual/heatmaps')
-    expect(answer).toMatchObject({ status: 404, text: "only StrataKV's placement driver keeps a heat map\n" })
+    expect(answer).toMatchObject({ status: 404, text: "Key Visualizer requires StrataKV's PD\n" })
   })
 
-  it('say who does not answer', async () => {
+  it('report an unreachable target', async () => {
     const away = async () => {
       throw new Error('connect ECONNREFUSED')
     }

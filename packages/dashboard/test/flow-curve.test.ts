@@ -11,7 +11,7 @@ const step = (time: string, bytes_per_second: number | null, bytes: number) => (
 })
 
 describe('flowCurves', () => {
-  it('goes on to the present, and keeps the last of several steps at one time', () => {
+  it('extends to the present and keeps the last of simultaneous steps', () => {
     const flow: Flow = {
       ...{ policy: 'adaptive', bytes_per_second: null, refused_share: 0, debts: debts(5, 0) },
       steps: [

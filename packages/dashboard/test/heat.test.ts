@@ -9,7 +9,7 @@ import { borderText, keyGroups, regionKey } from '../pages/heat/region-key.ts'
 
 const hex = (text: string) => Buffer.from(text, 'latin1').toString('hex')
 
-/** Two rows, and three columns of one, one and two minutes; the second one is unknown. */
+/** Two rows, and three columns of one, one and two minutes; the second one has no data. */
 const answer: HeatAnswer = {
   timeAxis: [0, 60, 120, 240],
   keyAxis: [{ key: '' }, { key: hex('m') }, { key: '' }],
@@ -24,7 +24,7 @@ const answer: HeatAnswer = {
 }
 const model = heatModel(answer)
 
-describe('a key of a region', () => {
+describe('a region boundary key', () => {
   it('is shown as the user wrote it', () => {
     expect(regionKey(hex('users/17'))).toEqual({ keyspace: undefined, mode: undefined, text: 'users/17' })
     expect(regionKey(hex('users/17\xff')).text).toBe('users/17')
@@ -39,12 +39,12 @@ describe('a key of a region', () => {
     expect(regionKey(hex('row1\0\0\0\0\xfb'))).toMatchObject({ keyspace: undefined, text: 'row1' })
   })
 
-  it('has a name at both ends of all keys', () => {
+  it('has a label for the unbounded start and end', () => {
     expect([borderText(''), borderText('', true)]).toEqual(['the first key', 'the last key'])
   })
 })
 
-it('rows are grouped by the parts of their keys', () => {
+it('rows are grouped by key segments', () => {
   const names = (texts: string[]) =>
     keyGroups(texts, '/').map(({ label, startRow, endRow }) => [label, startRow, endRow])
   expect(names(['', 'a/1', 'a/2', 'b/1'])).toEqual([
@@ -60,8 +60,8 @@ it('rows are grouped by the parts of their keys', () => {
   expect(names(['a', 'b'])).toHaveLength(2)
 })
 
-describe('the model of a heat map', () => {
-  it('adds up rows over time, and columns per minute', () => {
+describe('the heatmap model', () => {
+  it('sums rows over time and columns per minute', () => {
     expect([...model.rowSums]).toEqual([12, 40])
     expect([...model.columnSums]).toEqual([10, 0, 21])
     expect(model).toMatchObject({ maxRate: 20, columns: [[10, 0], undefined, [1, 20]] })
@@ -76,18 +76,18 @@ describe('the model of a heat map', () => {
     expect(summary(model, 'written_bytes')).toContain('The hottest range is m … the last key with 77% of all traffic.')
   })
 
-  it('finds times and keys, also outside', () => {
+  it('locates times and keys, clamping out-of-range values', () => {
     expect([-5, 0, 60_000, 200_000, 1e9].map((ms) => partAt(model.times, ms))).toEqual([0, 0, 1, 2, 2])
     expect(['', hex('a'), hex('m'), hex('z')].map((key) => partAt(model.keys, key))).toEqual([0, 0, 1, 1])
   })
 })
 
-describe('the picture', () => {
+describe('the heatmap image', () => {
   const draw = (width: number, height: number, brightness = 0) =>
     painted(pixelLevels(model, { width, height }), { palette: 'fire', brightness })
   const table = colours('fire')
 
-  it('has time in proportion, and rows of one height', () => {
+  it('has a linear time axis and rows of equal height', () => {
     const [dark, light, low] = [table[1]!, table[255]!, table[colourOf(levelOf(1, 20), 0)]!]
     const middle = table[colourOf(levelOf(10, 20), 0)]!
     expect([...draw(4, 2)]).toEqual([middle, 0, low, low, dark, 0, light, light])
@@ -97,7 +97,7 @@ describe('the picture', () => {
     expect([...draw(1, 1)]).toEqual([table[255]])
   })
 
-  it('becomes brighter', () => {
+  it('responds to the brightness setting', () => {
     expect(draw(4, 2, 1)[0]).toBe(table[255])
     for (const name of ['fire', 'sea'] as const) {
       const lightness = [...colours(name).subarray(1)].map((colour) => {
@@ -110,7 +110,7 @@ describe('the picture', () => {
 })
 
 describe('a selection', () => {
-  it('is found at a point, and has its place there', () => {
+  it('maps between points and cells', () => {
     const cell = cellAt(model, 0.9, 0.6)
     expect(cell).toEqual({ column: 2, row: 1 })
     expect(placeOf(model, { anchor: cell, cursor: cell })).toEqual({ left: 0.5, width: 0.5, top: 0.5, height: 0.5 })
@@ -132,10 +132,10 @@ describe('a selection', () => {
   })
 })
 
-describe('the view in the address', () => {
+describe('the view in the URL', () => {
   const view = (query: string) => heatView((name) => new URLSearchParams(query).get(name) ?? undefined)
 
-  it('is what a request asks for', () => {
+  it('determines the request', () => {
     expect(heatPath(view(''), 7_200_000 * 3)).toBe(
       'keyvisual/heatmaps?starttime=0&endtime=21600&startkey=&endkey=&type=integration',
     )
@@ -144,7 +144,7 @@ describe('the view in the address', () => {
     )
   })
 
-  it('is the usual one where the address makes no sense', () => {
+  it('falls back to defaults for invalid values', () => {
     const odd = 'span=toString&from=9&to=3&k0=xyz&type=x&palette=&bright=99&at=-1'
     expect(view(odd)).toEqual({ ...view(''), brightness: 10 })
   })
@@ -165,7 +165,7 @@ it('axes have round times and as many keys as fit', () => {
   ])
 })
 
-it('amounts are short', () => {
+it('amounts are formatted compactly', () => {
   expect(rateText('written_bytes', 3_565_158)).toBe('3.40 MiB/min')
   expect(rateText('read_keys', 999)).toBe('999 keys/min')
   expect(rateText('read_keys', 1_250_000)).toBe('1.25 M keys/min')

@@ -11,7 +11,7 @@ const wait = (start_ts: string, waits_for_ts: string, key: string, waited_ms = 1
 })
 
 describe('blockersOf', () => {
-  it('names the transaction at the end of each row of waits', () => {
+  it('finds the root blocker of each wait chain', () => {
     const waits = [
       wait('12', '11', 'b', 50),
       wait('11', '10', 'a', 70),
@@ -24,7 +24,7 @@ describe('blockersOf', () => {
     ])
   })
 
-  it('ends when transactions wait in a circle, and names the oldest', () => {
+  it('terminates on a cycle and picks its oldest transaction', () => {
     const waits = [wait('9', '10', 'a'), wait('10', '9', 'b'), wait('11', '10', 'c')]
     expect(blockersOf(waits).map(({ startTs, behindCount }) => [startTs, behindCount])).toEqual([['9', 3]])
   })
@@ -39,7 +39,7 @@ describe('expiredLocks', () => {
     age_ms: 5000,
   })
 
-  it('goes by the first lock of a transaction, whose time its client extends', () => {
+  it('uses the TTL of the primary lock, which the client extends', () => {
     const locks = [
       lock('10', 'a', 'a', 20_000),
       lock('10', 'b', 'a', 3000),
@@ -49,7 +49,7 @@ describe('expiredLocks', () => {
     expect([...expiredLocks(locks)].map(({ key }) => key)).toEqual(['c', 'd'])
   })
 
-  it('goes by the time of a lock itself when the first one is gone', () => {
+  it("uses a lock's own TTL when the primary is missing", () => {
     const locks = [lock('10', 'b', 'a', 3000), lock('11', 'c', 'a', 20_000)]
     expect([...expiredLocks(locks)].map(({ key }) => key)).toEqual(['b'])
   })

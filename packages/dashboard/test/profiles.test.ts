@@ -27,22 +27,22 @@ const viewOf = (query: string) => {
   return profileView((name) => values.get(name) ?? undefined)
 }
 
-describe('the view in the address', () => {
-  it('leaves out what makes no sense', () => {
+describe('the view in the URL', () => {
+  it('ignores invalid values', () => {
     const usual = viewOf('')
     expect(usual).toMatchObject({ span: undefined, kind: 'cpu', than: 'none', time: undefined, storeId: undefined })
     expect(viewOf('span=2h&kind=toString&than=store-x&from=5&to=4&node=one&kept=7')).toEqual(usual)
     expect(viewOf('than=kept').than).toBe('none')
   })
 
-  it('shows the newest ten minutes, a chosen time, or the profile that has a moment', () => {
+  it('selects the last ten minutes, a time range, or the profile that covers an instant', () => {
     const chosen = (query: string) => chosenProfiles(viewOf(query), now + 1)
     expect(chosen('')).toEqual({ fromMs: now - 9 * minute, toMs: now + minute, storeId: undefined })
     expect(chosen('from=5&to=9&node=3')).toEqual({ fromMs: 5, toMs: 9, storeId: 3 })
     expect(chosen('from=5&to=5')).toMatchObject({ fromMs: 5, toMs: 6 })
   })
 
-  it('names what is compared', () => {
+  it('determines the comparison target', () => {
     const chosen = { fromMs: now, toMs: now + minute, storeId: 2 }
     const compared = (query: string) => comparedProfiles(viewOf(query), chosen)
     expect(compared('')).toBeUndefined()
@@ -53,7 +53,7 @@ describe('the view in the address', () => {
     expect(compared(`than=kept&kept=${keptText(chosen)}`)).toEqual(chosen)
   })
 
-  it('always has the chosen time on the chart, which stands still when a near time is chosen', () => {
+  it('keeps the selection on the chart, which does not shift for a nearby selection', () => {
     const range = (query: string) => shownRange(viewOf(`span=1h&${query}`), now)
     expect(range('')).toEqual({ fromMs: now - hour, toMs: now })
     expect(range(`from=${now - 5 * minute}&to=${now}`)).toEqual(range(''))
@@ -67,17 +67,17 @@ describe('the view in the address', () => {
   })
 })
 
-it('the chart of a young cluster shows only its last hours', () => {
+it('the chart of a new cluster shows only its last hours', () => {
   const day = shownRange(viewOf(''), now)
   expect(day).toEqual({ fromMs: now - 24 * hour, toMs: now })
   const begins = [10 * minute, 11 * minute, 2 * hour, 7 * hour].map((age) => croppedRange(day, now - age).fromMs)
   expect(begins).toEqual([now - 10 * minute, now - hour, now - 6 * hour, now - 24 * hour])
 })
 
-describe('busy times', () => {
+describe('utilization bars', () => {
   const load = (utilization: number, delayP99Ms = 0) => ({ load: { utilization, delayP99Ms } })
 
-  it('have a bar for each profile, or for the busiest of several', () => {
+  it('show one profile each, or the busiest of several', () => {
     const entries = [entry(now, load(0.2)), entry(now + minute, load(0.9, 300))]
     expect(busyTimes(entries, { fromMs: now, toMs: now + hour }).map(({ busy }) => busy)).toEqual([0.2, 0.9])
     const [bar, ...others] = busyTimes(entries, { fromMs: now, toMs: now + 24 * hour })
@@ -87,7 +87,7 @@ describe('busy times', () => {
     ])
   })
 
-  it('begin with what needs a look', () => {
+  it('are sorted by severity', () => {
     const times = busyTimes(
       [
         entry(now, load(1)),
@@ -116,7 +116,7 @@ function profileOf(stacks: Readonly<Record<string, number>>, durationMs = 10_000
 }
 
 describe('an analysis', () => {
-  it('has the values of an average store, whatever the length of the times', async () => {
+  it('averages per store, independent of the time span', async () => {
     const busy = await profileOf({ 'main;read': 5e9 })
     const idle = await profileOf({ 'main;read': 1e9 })
     const busyForLonger = await profileOf({ 'main;read': 10e9 }, 20_000)
@@ -127,7 +127,7 @@ describe('an analysis', () => {
     expect(await total([[busy], [idle]])).toBeCloseTo(0.3)
   })
 
-  it('has no calls that are too small to be seen, but all functions', async () => {
+  it('prunes invisible nodes but lists all functions', async () => {
     const file = await profileOf({ 'main;read': 1e9, 'main;dust': 1000 })
     const { answer } = await analyseProfiles({ kind: 'cpu', stores: [[file]], before: undefined })
     const [main] = answer.root.callees.values()
@@ -135,7 +135,7 @@ describe('an analysis', () => {
     expect(answer.functions.map(({ name }) => name)).toEqual(['read', 'dust', 'main'])
   })
 
-  it('names what is new, and can be saved', async () => {
+  it('identifies new functions and can be exported', async () => {
     const slow = await profileOf({ 'main;read': 1e9, 'main;burn': 6e9 })
     const usual = await profileOf({ 'main;read': 1e9 })
     const { answer, merged } = await analyseProfiles({ kind: 'cpu', stores: [[slow]], before: [[usual], [usual]] })
@@ -165,7 +165,7 @@ describe('a flame graph', () => {
   const drawn = (boxes: ReturnType<typeof flameLayout>) =>
     boxes.map((box) => [box.node.name, box.depth, box.left, box.width])
 
-  it('has a box for each call that can be seen, the largest at the left', () => {
+  it('has a box for each visible call, largest on the left', () => {
     expect(drawn(flameLayout(root))).toEqual([
       ['', 0, 0, 1],
       ['large', 1, 0, 0.8],
@@ -175,14 +175,14 @@ describe('a flame graph', () => {
     ])
   })
 
-  it('gives the whole width to a call, below its callers', () => {
+  it('gives a zoomed call the full width, below its callers', () => {
     const { id } = flameLayout(root).find((box) => box.node.name === 'deep')!
     const expected = ['', 'large', 'deep', 'deepest'].map((name, depth) => [name, depth, 0, 1])
     expect(drawn(flameLayout(root, id))).toEqual(expected)
     expect(flameLayout(root, 'gone')).toEqual(flameLayout(root))
   })
 
-  it('can be walked through with arrows', () => {
+  it('can be navigated with the arrow keys', () => {
     const boxes = flameLayout(root)
     const way = ['callee', 'next', 'next', 'callee', 'previous', 'callee', 'caller', 'previous', 'first'] as const
     let at = 0
@@ -193,18 +193,18 @@ describe('a flame graph', () => {
     expect(names).toEqual(['large', 'small', 'small', 'small', 'large', 'deep', 'large', 'large', ''])
   })
 
-  it('tells how much a search has found, counting nested calls once', () => {
+  it('reports the share that matches a search, counting nested calls once', () => {
     expect(foundShare(root, 'DEEP')).toBe(0.4)
     expect(foundShare(root, '')).toBe(0)
   })
 
-  it('says in words what a box shows', () => {
+  it('describes each box in text', () => {
     expect(boxText('cpu', root.callees.get('large')!, root)).toBe(
-      'large: 80.0% of the profile, 800% of a processor, itself 400%',
+      'large: 80.0% of the profile, 800% of a core, self 400%',
     )
     const changed: FlameNode = { ...node('read', 0.5), totalBefore: 0.2, isNoise: false }
     expect(boxText('cpu', changed, changed)).toBe(
-      'read +30.0%: 100% of the profile, 50.0% of a processor, 20.0% in the other profile',
+      'read +30.0%: 100% of the profile, 50.0% of a core, 20.0% in the other profile',
     )
     expect(boxText('cpu', { ...node('(anonymous)', 5), file: 'node:events' }, root)).toMatch(
       /^function in node:events: /,

@@ -14,21 +14,21 @@ function reasonOf(parts: Partial<typeof waits> | null, name = 'raw_put'): string
 }
 
 describe('slowMoments', () => {
-  it('names what took the time, the longest first', () => {
+  it('lists the stages, longest first', () => {
     expect(reasonOf({ log_ms: 600, latches_ms: 380, snapshot_ms: 10 })).toBe(
-      '600 ms for the log and its replicas, 380 ms for other writes of the same keys',
+      '600 ms for Raft replication, 380 ms for latches',
     )
   })
 
-  it('charges the rest to the processor', () => {
-    expect(reasonOf({ log_ms: 20 })).toBe('980 ms for the processor')
-    expect(reasonOf(null)).toBe('reading, or waiting for the processor')
+  it('attributes the remainder to the CPU', () => {
+    expect(reasonOf({ log_ms: 20 })).toBe('980 ms for CPU')
+    expect(reasonOf(null)).toBe('reads, or waiting for the CPU')
   })
 
-  it('does not blame the store for a transaction that waits for another one', () => {
-    expect(reasonOf(null, 'kv_pessimistic_lock')).toBe('locks of other transactions')
+  it('attributes the remainder of a pessimistic lock request to lock waits', () => {
+    expect(reasonOf(null, 'kv_pessimistic_lock')).toBe('lock waits')
     expect(reasonOf({ log_ms: 100 }, 'kv_pessimistic_lock')).toBe(
-      '900 ms for locks of other transactions, 100 ms for the log and its replicas',
+      '900 ms for lock waits, 100 ms for Raft replication',
     )
   })
 })

@@ -13,7 +13,7 @@ const stored = (text: string, byte_count = Buffer.byteLength(text)) => ({
 })
 
 describe('the list of keys', () => {
-  it('asks for the keys that have the prefix and are within the bounds', () => {
+  it('requests the keys that match the prefix and the bounds', () => {
     expect(queryOf({})).toMatchObject({ mode: 'raw', start: '', end: '' })
     expect(queryOf({ prefix: 'ab' })).toMatchObject({ start: '6162', end: '6163' })
     expect(queryOf({ prefix: 'ab', start: 'abc', end: 'abd' })).toMatchObject({ start: '616263', end: '616264' })
@@ -21,31 +21,31 @@ describe('the list of keys', () => {
     expect(queryOf({ prefix: '\\xff' })).toMatchObject({ start: 'FF', end: '' })
   })
 
-  it('says when a text is no key', () => {
+  it('reports an invalid key', () => {
     expect(queryOf({ start: '\\q' })).toEqual({ error: expect.stringContaining('\\q') })
     expect(keyPath(view({}), '\\x0', 'key')).toEqual({ error: expect.any(String) })
   })
 })
 
 describe('a value', () => {
-  it('is text with its lines, and other bytes with escapes', () => {
+  it('is shown as text with line breaks and escaped binary bytes', () => {
     expect(valueText(stored('a\n\\x0a\0'), 'text')).toBe('a\n\\\\x0a\\x00')
   })
 
-  it('is JSON with one field a line, or says that it is none', () => {
+  it('is shown as indented JSON, or flagged as invalid', () => {
     expect(valueText(stored('{"a":[1]}'), 'json')).toBe('{\n  "a": [\n    1\n  ]\n}')
     expect(valueText(stored('{'), 'json')).toContain('no JSON')
-    expect(valueText(stored('{"a":1}', 99), 'json')).toContain('only the beginning')
+    expect(valueText(stored('{"a":1}', 99), 'json')).toContain('truncated')
   })
 
-  it('is hexadecimal with its text beside it', () => {
+  it('is shown as a hex dump', () => {
     expect(valueText(stored('0123456789abcdef!'), 'hex').split('\n')).toEqual([
       '000000  30 31 32 33 34 35 36 37 38 39 61 62 63 64 65 66  0123456789abcdef',
       `000010  21${' '.repeat(45)}  !`,
     ])
   })
 
-  it('shows that its end is missing', () => {
+  it('is marked when truncated', () => {
     expect(shortText(stored('abc', 9))).toBe('abc…')
   })
 })

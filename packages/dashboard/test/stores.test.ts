@@ -4,7 +4,7 @@ import { leftText, regionMove } from '../pages/stores/region-move.ts'
 import { topologyOf } from '../pages/stores/topology.ts'
 import type { StoreStatus } from '../src/cluster-status.ts'
 
-it('stores are found at their places, those without a label beside them', () => {
+it('stores are grouped by location label, with unlabeled stores alongside', () => {
   const store = (id: number, labels: Record<string, string>) => ({ id, labels }) as unknown as StoreStatus
   const [one, two, three, four] = [
     store(1, { zone: 'b', host: 'h1' }),
@@ -22,7 +22,7 @@ it('stores are found at their places, those without a label beside them', () => 
   })
 })
 
-it('moves are read from the texts of PD', () => {
+it("operators are parsed from PD's format", () => {
   const text =
     'balance-region {mv peer: store [1] to [4]} (kind:region, region:42(7, 3), createAt:2026-12-23 03:12:00, startAt:2026-12-23 03:12:01, currentStep:0)'
   expect(regionMove(text)).toEqual({ reason: 'balance-region', change: 'mv peer: store [1] to [4]', regionId: 42 })
@@ -30,7 +30,7 @@ it('moves are read from the texts of PD', () => {
   expect([40, 59 * 60, 3 * 3600 + 300].map(leftText)).toEqual(['40 s', '59 min', '3 h 5 min'])
 })
 
-it('a configuration is a list of keys that can be searched', () => {
+it('a configuration is flattened into a searchable list', () => {
   const config = { server: { addr: ':1', labels: {} }, raftstore: { 'raft-entry-max-size': '8MiB' }, list: ['a'] }
   expect(configList(config, '')).toEqual([
     { key: 'server.addr', value: ':1' },

@@ -1,9 +1,9 @@
 import { StrataError } from '@stratakv/core'
 
-/** There is no binary for this machine, or it cannot do what was asked for. */
+/** There is no binary for this platform, or it does not support the requested backend. */
 export class NativeUnavailableError extends StrataError {
   readonly code = 'NATIVE_IO_UNAVAILABLE'
-  /** The backend that was asked for. */
+  /** The requested backend. */
   readonly backend: string
   /** Explains why the backend is not available. */
   readonly reason: string
@@ -15,15 +15,15 @@ export class NativeUnavailableError extends StrataError {
 }
 
 /**
- * The Rust code panicked during this call, which is a bug in it. The process and other calls go on. It is not known what the call has done
- * to the file.
+ * The Rust code panicked during this call, which is a bug. The process and other calls continue. The effect of the call
+ * on the file is unknown.
  */
 export class NativePanicError extends StrataError {
   readonly code = 'NATIVE_IO_PANIC'
   readonly path: string
   readonly operation: string
   constructor(path: string, operation: string, words: string) {
-    super(`${operation} of ${path} ended in a panic: ${words}`)
+    super(`${operation} of ${path} panicked: ${words}`)
     this.path = path
     this.operation = operation
   }

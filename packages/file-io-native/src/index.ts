@@ -1,7 +1,7 @@
 /**
- * The disk of the machine, as the `FileSystem` interface of `@stratakv/core`, written in Rust. A write and its fdatasync are one call, on
- * threads that do nothing else, and `allocate` really reserves disk blocks. On Linux it can also use O_DIRECT or io_uring. This package is
- * optional: `@stratakv/file-io` does the same without a binary.
+ * A Rust implementation of the `FileSystem` interface of `@stratakv/core`. A write and its fdatasync are one call, on
+ * dedicated threads, and `allocate` really preallocates disk blocks. On Linux it can also use O_DIRECT or io_uring.
+ * This package is optional: `@stratakv/file-io` implements the same interface on `node:fs`.
  *
  * @packageDocumentation
  */

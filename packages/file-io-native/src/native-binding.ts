@@ -2,7 +2,10 @@ import { existsSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 
-/** The Rust class of `native/src/binding.rs`. Its calls return at once. `slot` is the number under which Rust reports the outcome later. */
+/**
+ * The Rust class of `native/src/binding.rs`. Its calls return immediately. `slot` is the number under which Rust
+ * reports the outcome later.
+ */
 export interface NativeDisk {
   readonly hasRing: boolean
   readonly ringRefusal: string | null
@@ -40,7 +43,7 @@ export interface NativeBinding {
 /** Must be increased here and in binding.rs with each change of {@link NativeDisk}, so that a binary of another version is not used. */
 export const interfaceVersion = 1
 
-/** The loaded binary, or the reason why there is none. */
+/** The loaded binary, or the reason why it is unavailable. */
 export type FoundBinding = { readonly binding: NativeBinding } | { readonly absence: string }
 
 /**
@@ -60,7 +63,7 @@ export function findBinding(packageDirectory = installedDirectory()): FoundBindi
     const isMissing = error instanceof Error && 'code' in error && error.code === 'MODULE_NOT_FOUND'
     return {
       absence: isMissing
-        ? `there is no binary for ${target}; in the repository, npm run build:native makes one`
+        ? `there is no binary for ${target}; in the repository, npm run build:native builds one`
         : `the binary for ${target} cannot be loaded: ${error instanceof Error ? error.message : String(error)}`,
     }
   }
@@ -78,11 +81,11 @@ function installedDirectory(): URL {
   }
 }
 
-/** Refuses a binary of another version. Exported for its test. */
+/** Rejects a binary with a different interface version. Exported for tests. */
 export function acceptBinding(binding: NativeBinding, target: string): FoundBinding {
   if (binding.INTERFACE_VERSION === interfaceVersion) return { binding }
   return {
-    absence: `the binary for ${target} is of another version; in the repository, npm run build:native makes it anew`,
+    absence: `the binary for ${target} has a different interface version; in the repository, npm run build:native rebuilds it`,
   }
 }
 
@@ -99,7 +102,7 @@ function isGlibc(): boolean {
   // Node's types do not have this option yet.
   const report = process.report as NodeJS.ProcessReport & { excludeNetwork: boolean }
   const { excludeNetwork } = report
-  // Otherwise the report looks up the names of all connected machines, which can take long.
+  // Otherwise the report does reverse DNS lookups for all open sockets, which can be slow.
   report.excludeNetwork = true
   try {
     const { header } = report.getReport() as { readonly header?: { readonly glibcVersionRuntime?: string } }

@@ -8,12 +8,12 @@ interface PendingCall {
   reject(error: Error): void
 }
 
-/** Most outcomes that are read from Rust at a time. */
+/** Maximum outcomes read from Rust at a time. */
 const maxDrainCount = 256
-/** Numbers in the array for each outcome: the slot, 1 for a failure or else 0, and the answer. */
+/** Array elements per outcome: the slot, a failure flag (0 or 1), and the result. */
 const outcomeNumbers = 3
 
-/** The calls that run in Rust. Each has a number, its slot, under which Rust reports the outcome. */
+/** The calls in flight in Rust. Each has a slot number, under which Rust reports the outcome. */
 export class NativeCalls {
   readonly disk: NativeDisk
   readonly #pending: (PendingCall | undefined)[] = []
@@ -32,13 +32,13 @@ export class NativeCalls {
   }
 
   /**
-   * Runs the call that `begin` starts under the given slot. Resolves to its answer: a number of bytes, an offset, a size, or the number of
-   * a file.
+   * Runs the call that `begin` starts under the given slot. Resolves to its result: a number of bytes, an offset, a
+   * size, or a file id.
    */
   run(path: string, operation: string, begin: (slot: number) => void): Promise<number> {
     return new Promise((resolve, reject) => {
       if (this.#stopping !== undefined) throw new ClosedError('native file system')
-      // Refused and not queued: a caller with thousands of running calls has a bug, which waiting here would hide.
+      // Reject rather than queue: a caller with thousands of calls in flight has a bug, which queueing would hide.
       if (this.#runningCount >= this.disk.maxPendingCount) throw new FileIoError(path, operation, 'EAGAIN')
       const slot = this.#freeSlots.pop() ?? this.#pending.length
       // Called before the slot is recorded: if it throws, no call has been started, and the caller gets the error.
@@ -48,7 +48,7 @@ export class NativeCalls {
     })
   }
 
-  /** Waits for the running calls, then ends the threads. */
+  /** Waits for in-flight calls, then stops the threads. */
   stop(): Promise<void> {
     this.#stopping ??= this.#stop()
     return this.#stopping
@@ -63,7 +63,7 @@ export class NativeCalls {
     this.disk.stop()
   }
 
-  /** Called from Rust when calls have ended. One call of this handles all of them. */
+  /** Called from Rust when calls have completed. Handles all of them. */
   #drain(): void {
     let count: number
     do {

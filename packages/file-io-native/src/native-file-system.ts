@@ -19,37 +19,37 @@ import { NativeCalls } from './native-calls.ts'
 import { NativeFile } from './native-file.ts'
 
 /**
- * How files are read and written. `native`: through the page cache, on threads of this package. `native-direct`: past the page cache, with
- * O_DIRECT (Linux only). `native-uring`: through the page cache, with io_uring (Linux only).
+ * How files are read and written. `native`: through the page cache, on threads of this package. `native-direct`:
+ * bypassing the page cache, with O_DIRECT (Linux only). `native-uring`: through the page cache, with io_uring (Linux
+ * only).
  */
 export type NativeBackend = 'native' | 'native-direct' | 'native-uring'
 
 export interface NativeFileSystemOptions {
   /** Default `native`. */
   readonly backend?: NativeBackend
-  /** Most threads, and so most calls that the disk works on at a time. Threads start when they are first needed. Default 4. */
+  /** Maximum number of threads, and so of concurrent disk operations. Threads start on demand. Default 4. */
   readonly threadCount?: number
   /**
-   * For `native-uring`: number of entries in the submission queue, default 256. If the kernel refuses io_uring or this number (more than
-   * 32,768), the backend `native` is used instead.
+   * For `native-uring`: number of entries in the submission queue, default 256. If the kernel rejects io_uring or this
+   * number (more than 32,768), the backend `native` is used instead.
    */
   readonly ringEntryCount?: number
 }
 
-/** The disk of the machine, accessed from Rust. */
+/** The local file system, accessed from Rust. */
 export interface NativeFileSystem extends FileSystem, AsyncDisposable {
   /** The backend in use. This is `native` if the kernel does not allow io_uring. */
   readonly backend: NativeBackend
-  /** Why another backend is in use than was asked for; undefined if it is the same. */
+  /** Why the backend in use differs from the requested one, or undefined if it does not. */
   readonly fallback: string | undefined
   /**
-   * Whether this file bypasses the page cache. A disk may refuse that, even with `native-direct`. @throws AssertionError for a file of
-   * another file system
+   * Whether this file bypasses the page cache. A file system may not support that, even with `native-direct`. @throws
+   * AssertionError for a file of another file system
    */
   isDirect(file: File): boolean
   /**
-   * Waits for running calls, closes files that are still open, and ends the threads. Later calls throw ClosedError. Closing again does
-   * nothing.
+   * Waits for in-flight calls, closes any open files, and stops the threads. Later calls throw ClosedError. Idempotent.
    */
   close(): Promise<void>
 }
@@ -62,7 +62,10 @@ const nativeFileSystemOptionsCheck = is.options<NativeFileSystemOptions>({
 })
 const fileCheck = is.implementing('File', 'sizeBytes', 'readAt')
 
-/** Opens the disk. @throws NativeUnavailableError when there is no binary, or when it cannot do what is asked for */
+/**
+ * Opens the native file system. @throws NativeUnavailableError if there is no binary, or it does not support the
+ * requested backend
+ */
 export function openNativeFileSystem(options: NativeFileSystemOptions = {}): NativeFileSystem {
   checkArgument('options', options, nativeFileSystemOptionsCheck)
   const found = findBinding()
@@ -70,7 +73,10 @@ export function openNativeFileSystem(options: NativeFileSystemOptions = {}): Nat
   return new RustFileSystem(found.binding, options)
 }
 
-/** Opens the disk, or returns undefined when there is no binary, or when it cannot do what is asked for. */
+/**
+ * Like {@link openNativeFileSystem}, but returns undefined if there is no binary, or it does not support the requested
+ * backend.
+ */
 export function findNativeFileSystem(options: NativeFileSystemOptions = {}): NativeFileSystem | undefined {
   checkArgument('options', options, nativeFileSystemOptionsCheck)
   try {
@@ -84,8 +90,8 @@ export function findNativeFileSystem(options: NativeFileSystemOptions = {}): Nat
 const modes: Readonly<Record<OpenMode, number>> = { read: 0, write: 1, create: 2, 'create-new': 3 }
 
 /**
- * Open files and the sync of a directory use Rust. All other calls go to `@stratakv/file-io`: they are rare, and a lock keeps two processes
- * apart only if both take it in the same way.
+ * File I/O and directory syncs use Rust. All other calls go to `@stratakv/file-io`: they are rare, and a lock excludes
+ * another process only if both acquire it the same way.
  */
 class RustFileSystem implements NativeFileSystem {
   readonly supports: FileSystemSupports = { link: true, allocate: process.platform === 'linux' }
@@ -97,8 +103,8 @@ class RustFileSystem implements NativeFileSystem {
 
   constructor(binding: NativeBinding, options: NativeFileSystemOptions) {
     const { backend = 'native', threadCount = 4, ringEntryCount = 256 } = options
-    assert(Number.isInteger(threadCount) && threadCount >= 1 && threadCount <= 1024, 'threadCount is from 1 to 1024')
-    assert(Number.isInteger(ringEntryCount) && ringEntryCount >= 1, 'ringEntryCount is a whole number from 1')
+    assert(Number.isInteger(threadCount) && threadCount >= 1 && threadCount <= 1024, 'threadCount must be from 1 to 1024')
+    assert(Number.isInteger(ringEntryCount) && ringEntryCount >= 1, 'ringEntryCount must be a positive integer')
     this.#calls = new NativeCalls(binding, {
       threadCount,
       direct: backend === 'native-direct',
@@ -111,7 +117,7 @@ class RustFileSystem implements NativeFileSystem {
     }
     const lacksRing = backend === 'native-uring' && !disk.hasRing
     this.backend = lacksRing ? 'native' : backend
-    this.fallback = lacksRing ? `the kernel grants no io_uring: ${disk.ringRefusal}` : undefined
+    this.fallback = lacksRing ? `io_uring is unavailable: ${disk.ringRefusal}` : undefined
   }
 
   async open(path: string, mode: OpenMode): Promise<File> {
@@ -126,7 +132,7 @@ class RustFileSystem implements NativeFileSystem {
   isDirect(file: File): boolean {
     checkArgument('file', file, fileCheck)
     const number = this.#numbers.get(file)
-    assert(number !== undefined, 'the file was opened by this file system')
+    assert(number !== undefined, 'the file must have been opened by this file system')
     return this.#calls.disk.isDirect(number)
   }
 

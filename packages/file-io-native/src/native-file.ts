@@ -10,7 +10,7 @@ const syncCheck = is.oneOf('data', 'all')
 export class NativeFile implements File {
   readonly path: string
   readonly #calls: NativeCalls
-  /** Number of the file in Rust. */
+  /** The file's id in Rust. */
   readonly #number: number
   readonly #writable: boolean
   #runningCount = 0
@@ -39,7 +39,7 @@ export class NativeFile implements File {
     checkArgument('offset', offset, is.unsigned)
     if (sync !== undefined) checkArgument('sync', sync, syncCheck)
     const kind = sync === undefined ? 0 : syncKinds[sync]
-    // A copy of the array, because Rust may use it until the call is over, and the caller may change its own.
+    // A copy of the array, because Rust may use it until the call completes, and the caller may change its own.
     await this.#change('write', (disk, slot) => disk.write(slot, this.#number, [...chunks], offset, kind))
   }
 
@@ -81,13 +81,13 @@ export class NativeFile implements File {
     await this.#calls.run(this.path, 'close', (slot) => this.#calls.disk.close(slot, this.#number))
   }
 
-  /** Runs a call that changes the file. Refuses it if the file was opened for reading. */
+  /** Runs a call that changes the file. Rejects it if the file was opened for reading. */
   async #change(operation: string, begin: (disk: NativeCalls['disk'], slot: number) => void): Promise<number> {
     if (this.#closing === undefined && !this.#writable) throw new FileIoError(this.path, operation, 'EBADF')
     return this.#run(operation, begin)
   }
 
-  /** Runs a call: refuses it after `close`, and counts it so that `close` can wait for it. */
+  /** Runs a call: rejects it after `close`, and counts it so that `close` can wait for it. */
   async #run(operation: string, begin: (disk: NativeCalls['disk'], slot: number) => void): Promise<number> {
     if (this.#closing !== undefined) throw new ClosedError(`file ${this.path}`)
     this.#runningCount++

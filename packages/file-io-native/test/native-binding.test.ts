@@ -9,14 +9,14 @@ import { acceptBinding, findBinding, interfaceVersion, platformTarget } from '..
 const packageDirectory = join(import.meta.dirname, '..')
 const readJson = async (path: string) => JSON.parse(await readFile(path, 'utf8'))
 
-it('is absent, with the command that makes it, where nothing was built and nothing installed', () => {
+it('is unavailable, with the build command in the reason, if it was neither built nor installed', () => {
   const found = findBinding(new URL('file:///nowhere/'))
   expect(found).toEqual({ absence: expect.stringMatching(/no binary for .*npm run build:native/) })
   const error = new NativeUnavailableError('native', 'absence' in found ? found.absence : '')
   expect(error).toMatchObject({ code: 'NATIVE_IO_UNAVAILABLE', backend: 'native' })
 })
 
-it('is absent, with the loader’s words, where the binary is broken', async () => {
+it('is unavailable, with the loader error, if the binary is broken', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-binding-'))
   try {
     await writeFile(join(directory, `stratakv-file-io.${platformTarget()}.node`), 'no binary')
@@ -28,15 +28,15 @@ it('is absent, with the loader’s words, where the binary is broken', async () 
   }
 })
 
-it('is absent, with the command that makes it anew, where it was built from other sources', async () => {
+it('is unavailable, with the rebuild command, if the interface version differs', async () => {
   const stale = { INTERFACE_VERSION: interfaceVersion + 1 } as unknown as Parameters<typeof acceptBinding>[0]
   expect(acceptBinding(stale, 'linux-x64-gnu')).toEqual({ absence: expect.stringMatching(/npm run build:native/) })
-  // Both versions must be equal. Otherwise the binary is refused, and all tests that need it are skipped.
+  // Both versions must be equal. Otherwise the binary is rejected, and all tests that need it are skipped.
   const rust = await readFile(join(packageDirectory, 'native', 'src', 'binding.rs'), 'utf8')
   expect(rust).toContain(`INTERFACE_VERSION: u32 = ${interfaceVersion};`)
 })
 
-it('is laid out for publishing: one package a platform, each with the name that is looked for', async () => {
+it('is laid out for publishing: one package per platform, with the name that the loader expects', async () => {
   const { version, license, engines, napi } = await readJson(join(packageDirectory, 'package.json'))
   const platforms = await readdir(join(packageDirectory, 'npm'))
   expect(platforms.length).toBe(napi.targets.length)

@@ -10,7 +10,7 @@ import {
 } from '@stratakv/file-io-native'
 import { describe } from 'vitest'
 
-/** Why there is no binary to test, as the package's error says it. Undefined if there is one. */
+/** Why there is no binary to test, or undefined if there is one. */
 export const absence = reasonOfAbsence()
 
 function reasonOfAbsence(): string | undefined {
@@ -41,8 +41,8 @@ const allConfigurations: readonly Configuration[] = [
   { name: 'native-direct', options: { backend: 'native-direct' } },
   { name: 'native-uring', options: { backend: 'native-uring' } },
   { name: 'native-uring with a ring of two entries', options: { backend: 'native-uring', ringEntryCount: 2 } },
-  // No kernel allows so many entries, so this tests what happens when io_uring is refused.
-  { name: 'native-uring, refused by the kernel', options: { backend: 'native-uring', ringEntryCount: 65_536 } },
+  // No kernel allows so many entries, so this tests what happens when io_uring is rejected.
+  { name: 'native-uring, rejected by the kernel', options: { backend: 'native-uring', ringEntryCount: 65_536 } },
 ]
 
 /** The configurations that work on this system. Without a binary these are all, so that their tests are listed as skipped. */
@@ -60,7 +60,7 @@ export interface NativeDiskUnderTest {
   dispose(): Promise<void>
 }
 
-/** Makes an empty temporary directory and opens a file system for it. */
+/** Creates an empty temporary directory and opens a file system for it. */
 export async function nativeDisk(options: NativeFileSystemOptions = {}): Promise<NativeDiskUnderTest> {
   const root = await mkdtemp(join(tmpdir(), 'stratakv-native-'))
   const fs = openNativeFileSystem(options)

@@ -46,7 +46,7 @@ describeNative('a panic', () => {
     return new NativeCalls(found.binding, { threadCount: 1, direct: false })
   }
 
-  it('on a thread is a typed error of that call alone, and the thread goes on', async () => {
+  it('on a thread fails only that call with a typed error, and the thread survives', async () => {
     const calls = callsOfTheirOwn()
     for (let round = 0; round < 3; round++) {
       const error = await calls.run('/a', 'write', (slot) => calls.disk.provokePanic(slot)).catch((caught) => caught)
@@ -57,7 +57,7 @@ describeNative('a panic', () => {
     await calls.stop()
   })
 
-  it('in a call is an exception, and takes no slot', async () => {
+  it('in a call throws, and uses no slot', async () => {
     const calls = callsOfTheirOwn()
     const call = calls.run('/a', 'write', () => calls.disk.provokePanic())
     await expect(call).rejects.toThrow(/provoked in a call/)
@@ -65,7 +65,7 @@ describeNative('a panic', () => {
     await calls.stop()
   })
 
-  it('is not what a wrong argument makes: that is an exception too', async () => {
+  it('is not caused by an invalid argument, which throws an ordinary error', async () => {
     const calls = callsOfTheirOwn()
     const wrong: ((slot: number) => void)[] = [
       (slot) => calls.disk.size(slot, 4711),
@@ -79,7 +79,7 @@ describeNative('a panic', () => {
 
 for (const { name, options } of configurations) {
   describeNative(`${name}: buffers`, () => {
-    it('outlive their caller’s interest in them while the kernel has them', async () => {
+    it('stay alive during a write even if the caller drops them', async () => {
       const { fs, root, dispose } = await nativeDisk({ ...options, threadCount: 1 })
       const file = await fs.open(`${root}/a`, 'create')
       // Too long to be copied when the write is called. The test keeps no reference to the chunks, and the syncs make later writes wait.
@@ -130,7 +130,7 @@ for (const { name, options } of configurations) {
       await dispose()
     })
 
-    it('travel in any number of calls at once', async () => {
+    it('can be used by any number of concurrent calls', async () => {
       const { fs, root, dispose } = await nativeDisk(options)
       const file = await fs.open(`${root}/a`, 'create')
       const count = 3_000
@@ -148,12 +148,12 @@ for (const { name, options } of configurations) {
       await dispose()
     })
 
-    it('that overlap no other call lose nothing to their neighbours in a block, through two handles', async () => {
+    it('written concurrently to disjoint ranges of one block, through two handles, are all preserved', async () => {
       const { fs, root, dispose } = await nativeDisk(options)
       const [first, second] = [await fs.open(`${root}/a`, 'create'), await fs.open(`${root}/a`, 'create')]
       await first.writeAt([new Uint8Array(32_768)], 0)
       const writes: Promise<void>[] = []
-      // The two handles write pieces in turn, and the pieces cross the borders of blocks.
+      // The two handles write alternating pieces, which cross block boundaries.
       for (let at = 0; at < 32_768; at += 331) {
         const piece = new Uint8Array(Math.min(331, 32_768 - at)).fill(1 + ((at / 331) % 250))
         writes.push((at % 2 === 0 ? first : second).writeAt([piece], at))
@@ -171,7 +171,7 @@ for (const { name, options } of configurations) {
 }
 
 describeNative('a native file system', () => {
-  it('refuses more calls at once than its limit, and goes on', async () => {
+  it('rejects calls beyond its in-flight limit, and remains usable', async () => {
     const { fs, root, dispose } = await nativeDisk({ threadCount: 1 })
     const file = await fs.open(`${root}/a`, 'create')
     const calls = Array.from({ length: 16_400 }, () => file.sizeBytes())
@@ -187,7 +187,7 @@ describeNative('a native file system', () => {
     await dispose()
   })
 
-  it.skipIf(!isLinux)('names a full disk as such, whichever way the bytes go', async () => {
+  it.skipIf(!isLinux)('reports a full disk as such with every backend', async () => {
     for (const { options } of configurations) {
       const fs = openNativeFileSystem(options)
       const file = await fs.open('/dev/full', 'write')
@@ -212,7 +212,7 @@ describeNative('a native file system', () => {
     }
   })
 
-  it('and the one of Node exclude each other', async () => {
+  it('shares its file locks with the Node file system', async () => {
     const { fs, root, dispose } = await nativeDisk()
     const node = createNodeFileSystem()
     const held = await fs.lock(`${root}/LOCK`)
@@ -224,7 +224,7 @@ describeNative('a native file system', () => {
     await dispose()
   })
 
-  it('ends, once: after its calls, with its files, and nothing is taken any more', async () => {
+  it('closes idempotently: waits for its calls, closes its files, and rejects further calls', async () => {
     for (const { options } of configurations) {
       const { fs, root, dispose } = await nativeDisk(options)
       const file = await fs.open(`${root}/a`, 'create')
@@ -239,7 +239,7 @@ describeNative('a native file system', () => {
     }
   })
 
-  it.skipIf(!isLinux)('begins threads when they are needed, no more than it may, and takes them along', async () => {
+  it.skipIf(!isLinux)('starts threads on demand up to the limit, and stops them on close', async () => {
     const before = ourThreads().length
     const { fs, root, dispose } = await nativeDisk({ threadCount: 3 })
     expect(ourThreads().length).toBe(before)
@@ -259,7 +259,7 @@ describeNative('a native file system', () => {
     await dispose()
   })
 
-  it('asserts that it is asked for what there is', () => {
+  it('validates its options', () => {
     for (const threadCount of [0, 1.5, 5_000])
       expect(() => openNativeFileSystem({ threadCount })).toThrow(AssertionError)
     expect(() => openNativeFileSystem({ ringEntryCount: 0 })).toThrow(AssertionError)
@@ -267,7 +267,7 @@ describeNative('a native file system', () => {
 })
 
 describeNative('io_uring', () => {
-  it.skipIf(!isLinux)('that the kernel refuses is said, in its words, and the threads do the work', async () => {
+  it.skipIf(!isLinux)('falls back to threads if the kernel rejects it, and reports the kernel error', async () => {
     const { fs, root, dispose } = await nativeDisk({ backend: 'native-uring', ringEntryCount: 65_536 })
     expect(fs.backend).toBe('native')
     expect(fs.fallback).toMatch(/EINVAL/)
@@ -278,7 +278,7 @@ describeNative('io_uring', () => {
     await dispose()
   })
 
-  it.skipIf(!isLinux)('is in use where nothing is said', async () => {
+  it.skipIf(!isLinux)('is in use if no fallback is reported', async () => {
     const { fs, root, dispose } = await nativeDisk({ backend: 'native-uring' })
     // A thread gets its name when it begins to run. After a write has ended, the thread must have its name.
     const file = await fs.open(`${root}/a`, 'create')
@@ -298,7 +298,7 @@ describeNative('io_uring', () => {
 })
 
 describeNative('O_DIRECT', () => {
-  it.skipIf(!isLinux)('is set on the descriptor that says so, and another backend does not say so', async () => {
+  it.skipIf(!isLinux)('is set on the descriptor when isDirect reports it, and not with other backends', async () => {
     const { fs, root, dispose } = await nativeDisk({ backend: 'native-direct' })
     const file = await fs.open(`${root}/a`, 'create')
     const flags = readdirSync('/proc/self/fdinfo').flatMap((id) => {

@@ -5,7 +5,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { configurations, describeNative, nativeDisk } from './native-disks.ts'
 
-/** Offsets and lengths, many of them at the border of a block or within two bytes of it. */
+/** Offsets and lengths, many of them at a block boundary or within two bytes of it. */
 const edge = fc.oneof(
   fc.nat(20_000),
   fc
@@ -33,7 +33,7 @@ const step = fc.oneof(
 
 for (const { name, options } of configurations) {
   describeNative(`${name}: any history of one file`, () => {
-    it('leaves the bytes that a plain array would have, also in the eyes of node:fs', async () => {
+    it('matches a plain array model, also when read through node:fs', async () => {
       const { fs, root, dispose } = await nativeDisk(options)
       const node = createNodeFileSystem()
       let run = 0
@@ -55,7 +55,7 @@ for (const { name, options } of configurations) {
       await dispose()
     })
 
-    it('holds over writes longer than any buffer of ours, aligned or not', async () => {
+    it('holds for writes larger than any internal buffer, aligned or not', async () => {
       const { fs, root, dispose } = await nativeDisk(options)
       const file = await fs.open(`${root}/a`, 'create')
       const sizeBytes = 3 * 2 ** 20 + 777

@@ -19,19 +19,19 @@ beforeEach(async () => {
 })
 afterEach(() => rm(directory, { recursive: true, force: true }))
 
-/** Runs a command and returns its output. @throws with the output if the command does not end with 0 */
+/** Runs a command and returns its output. @throws with the output if the command does not exit with code 0 */
 async function run(command: readonly string[]): Promise<string> {
   return (await promisify(execFile)(command[0]!, command.slice(1))).stdout
 }
 
 describeNative('a process', () => {
   for (const backend of backends) {
-    it(`ends by itself with a ${backend} file system that nobody closed`, async () => {
+    it(`exits even if a ${backend} file system is left open`, async () => {
       const said = await run([...node, program('synced-writer'), backend, join(directory, 'a'), '3'])
       expect(said).toMatch(/acknowledged 2\n$/)
     })
 
-    it(`survives the end of workers whose ${backend} writes run, and its own`, async () => {
+    it(`survives worker termination and process exit with ${backend} writes in flight`, async () => {
       expect(await run([...node, program('writing-worker'), backend, directory, 'worker'])).toBe('two workers ended\n')
       expect(await run([...node, program('writing-worker'), backend, directory, 'process'])).toBe('')
     })
@@ -40,10 +40,10 @@ describeNative('a process', () => {
 
 const strace = spawnSync('strace', ['-f', '-o', '/dev/null', 'true'])
 const whyNot =
-  strace.error !== undefined ? 'strace is not installed' : strace.status !== 0 ? 'strace may not trace here' : undefined
+  strace.error !== undefined ? 'strace is not installed' : strace.status !== 0 ? 'strace is not permitted here' : undefined
 const skipped = whyNot === undefined ? '' : ` (skipped: ${whyNot})`
 
-describeNative('by the system calls', () => {
+describeNative('checked with strace', () => {
   /** The process's system calls for its file, and the lines that it printed, in the order in which they ended. */
   async function trace(backend: string): Promise<string[]> {
     const output = join(directory, 'trace')
@@ -76,7 +76,7 @@ describeNative('by the system calls', () => {
     })
   }
 
-  it.skipIf(whyNot)(`native-uring hands over write and sync together${skipped}`, async () => {
+  it.skipIf(whyNot)(`native-uring submits write and sync together${skipped}`, async () => {
     const [said, ...ends] = await trace('native-uring')
     // Without io_uring the threads do the work, which is tested above.
     if (said !== 'backend native-uring') return

@@ -1,6 +1,9 @@
 import { FileIoError, fileError, StrataError } from '@stratakv/core'
 
-/** Turns an error of `node:fs` during `operation` on `path` into the fitting error class of core. The original becomes the `cause`. */
+/**
+ * Converts a `node:fs` error during `operation` on `path` to the matching `@stratakv/core` error. The original becomes
+ * the `cause`.
+ */
 export function typedError(error: unknown, path: string, operation: string): Error {
   if (error instanceof StrataError) return error
   const errno = errnoOf(error)

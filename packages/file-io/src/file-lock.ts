@@ -37,7 +37,9 @@ export async function lockFile(path: string): Promise<FileLock> {
   return { release: () => (releasing ??= descriptor.truncate(fd, 0).finally(() => descriptor.close(fd))) }
 }
 
-/** Loads the addon on first use, so that bundlers leave it out and programs that never lock a file run without it. */
+/**
+ * Loads the addon on first use, so that bundlers leave it out and applications that never lock a file run without it.
+ */
 function loadAddon(path: string): { tryLock(fd: number): boolean } {
   try {
     // The version is pinned because 1.6.0 crashes on Node 20.

@@ -1,6 +1,6 @@
 /**
- * The disk of the machine, as the `FileSystem` interface of `@stratakv/core`, on `node:fs`. It has file locks that the system releases when
- * their holder dies. It has no cache, and syncs only when it is asked to.
+ * An implementation of the `FileSystem` interface of `@stratakv/core` on `node:fs`. Its file locks are released by the
+ * OS when the holder dies. It has no cache, and syncs only on request.
  *
  * @packageDocumentation
  */

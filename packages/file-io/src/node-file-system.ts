@@ -28,8 +28,9 @@ const openFlags: Readonly<Record<OpenMode, number>> = {
 }
 
 /**
- * Opens the disk of the machine. Calls run on libuv's thread pool, which has four threads unless `UV_THREADPOOL_SIZE` is set. zlib, dns and
- * native add-ons use the same threads, so an fsync may have to wait for their work.
+ * Creates a `FileSystem` for the local disk. Calls run on libuv's thread pool, which has four threads unless
+ * `UV_THREADPOOL_SIZE` is set. zlib, dns and native add-ons use the same threads, so an fsync may have to wait for
+ * their work.
  */
 export function createNodeFileSystem(): FileSystem {
   return new NodeFileSystem()
@@ -94,7 +95,10 @@ class NodeFileSystem implements FileSystem {
     return typed(existing, 'link', () => this.#blaming('link', existing, path, () => link(existing, path)))
   }
 
-  /** Runs a call with two paths. If it fails, finds out which path the error is about, because the system does not say. */
+  /**
+   * Runs a call with two paths. On failure, determines which path the error refers to, because the OS does not report
+   * it.
+   */
   async #blaming(operation: string, existing: string, path: string, body: () => Promise<void>): Promise<void> {
     try {
       await body()
@@ -124,7 +128,7 @@ class NodeFileSystem implements FileSystem {
   async syncDirectory(path: string): Promise<void> {
     checkArgument('path', path, is.string)
     return typed(path, 'syncDirectory', async () => {
-      // Windows has no such call. NTFS stores changes of names in its own journal.
+      // Windows has no such call. NTFS journals directory changes.
       if (process.platform === 'win32') return
       const handle = await open(path, constants.O_RDONLY | constants.O_DIRECTORY)
       try {
@@ -171,8 +175,8 @@ async function describe(parent: string, entry: Dirent): Promise<DirectoryEntry> 
 }
 
 /**
- * Creates a directory and its missing parents. It does not use the option `recursive` of `mkdir`, because Node 20 would then try for ever
- * where the system allows no directories, as in /proc.
+ * Creates a directory and its missing parents. Avoids the `recursive` option of `mkdir`, with which Node 20 loops
+ * forever where directories cannot be created, as in /proc.
  */
 async function makeDirectories(path: string): Promise<void> {
   try {

@@ -4,12 +4,12 @@ import { typedError } from './errno.ts'
 import { SizeGate } from './size-gate.ts'
 import { type FileWrites, systemWrites, writeFully } from './write-fully.ts'
 
-/** Most bytes in one read. Node allows less than 2^31, and Linux transfers at most 2^31 - 4096. */
+/** Maximum bytes in one read. Node allows less than 2^31, and Linux transfers at most 2^31 - 4096. */
 const maxReadBytes = 2 ** 30
 
 const syncCheck = is.oneOf('data', 'all')
 
-/** An open file of the machine's disk. */
+/** An open file on the local disk. */
 export class NodeFile implements File {
   readonly path: string
   readonly #handle: FileHandle
@@ -64,7 +64,8 @@ export class NodeFile implements File {
       if (durable !== undefined) return
       this.#changeCount++
       if (sync === undefined) return
-      // `close` waits for the sync, because it is part of this call. A resize does not, because the sync is outside the gate.
+      // `close` waits for the sync, because it is part of this call. A resize does not, because the sync is outside
+      // the resize lock.
       try {
         await this.#sync(sync)
       } catch (error) {
@@ -131,7 +132,7 @@ export class NodeFile implements File {
     }
   }
 
-  /** Runs a call: refuses it after `close`, counts it so that `close` can wait for it, and converts its errors. */
+  /** Runs a call: rejects it after `close`, counts it so that `close` can wait for it, and converts its errors. */
   async #run<T>(operation: string, body: () => Promise<T>): Promise<T> {
     if (this.#closing !== undefined) throw new ClosedError(`file ${this.path}`)
     this.#runningCount++

@@ -1,8 +1,8 @@
 /**
- * Keeps writes and changes of the size of an open file apart. Making a file longer takes two system calls: one reads the size, one sets it.
- * A write between them that goes beyond the new size would be cut off.
+ * A readers-writer lock that excludes writes during a resize. Extending a file takes two system calls, one to read the
+ * size and one to set it. A write past the new size between them would be truncated.
  *
- * Writes may run at the same time. A resize waits until running writes have ended, and new writes wait for the resize.
+ * Writes may run concurrently. A resize waits for in-flight writes, and new writes wait for the resize.
  */
 export class SizeGate {
   #writeCount = 0

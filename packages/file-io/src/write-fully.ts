@@ -4,7 +4,7 @@ import { FileIoError } from '@stratakv/core'
 
 type Written = (error: Error | null, byteCount: number) => void
 
-/** Writes to an open file, as `node:fs` does. A call may take only a part of what it is given. */
+/** Low-level writes to an open file, as in `node:fs`. A call may be a short write. */
 export interface FileWrites {
   write(fd: number, chunk: Uint8Array, start: number, length: number, offset: number, written: Written): void
   writev(fd: number, chunks: readonly Uint8Array[], offset: number, written: Written): void
@@ -16,19 +16,19 @@ export const systemWrites: FileWrites = {
   write,
   writev,
   /**
-   * The file is opened by its descriptor, because its name may belong to another file by now. Only Linux can do that. On macOS, O_DSYNC
-   * would also promise less than fdatasync does there.
+   * The file is opened by its descriptor, because its name may belong to another file by now. Only Linux can do that.
+   * On macOS, O_DSYNC would also guarantee less than fdatasync does there.
    */
   async openDurable(fd) {
     if (process.platform !== 'linux') return undefined
-    // A system without /proc refuses this. Then writes are synced by a second call.
+    // This fails without /proc. Writes are then synced by a second call.
     return open(`/proc/self/fd/${fd}`, constants.O_WRONLY | constants.O_DSYNC).catch(() => undefined)
   },
 }
 
-/** Most buffers in one writev: IOV_MAX of Linux and macOS. */
+/** Maximum buffers in one writev: IOV_MAX of Linux and macOS. */
 const maxVectorCount = 1024
-/** Most bytes in one write. Node allows less than 2^31, and Linux transfers at most 2^31 - 4096. */
+/** Maximum bytes in one write. Node allows less than 2^31, and Linux transfers at most 2^31 - 4096. */
 const maxWriteBytes = 2 ** 30
 
 export interface FileWrite {
@@ -40,9 +40,10 @@ export interface FileWrite {
 }
 
 /**
- * Writes all chunks, beginning at `offset`. The system may take only a part in one call, for example because of a signal.
+ * Writes all chunks starting at `offset`, retrying after short writes (caused by a signal, for example).
  *
- * These are callbacks and not `node:fs/promises`: for a small write, the promises and checks of a FileHandle cost as much as the write.
+ * Uses callbacks rather than `node:fs/promises`: for a small write, the promises and checks of a FileHandle cost as
+ * much as the write.
  */
 export function writeFully(writes: FileWrites, { fd, path, chunks, offset }: FileWrite): Promise<void> {
   return new Promise((resolve, reject) => {
@@ -50,7 +51,7 @@ export function writeFully(writes: FileWrites, { fd, path, chunks, offset }: Fil
     let at = offset
     const written: Written = (error, byteCount) => {
       if (error !== null) reject(error)
-      // The system wrote nothing and reported no error. Trying again might never end.
+      // The system wrote nothing and reported no error. Retrying could loop forever.
       else if (byteCount === 0) reject(new FileIoError(path, 'write', 'EIO'))
       else {
         at += byteCount

@@ -40,7 +40,7 @@ async function untilLocked(child: ChildProcess): Promise<void> {
 }
 
 describe('the lock between processes', () => {
-  it('is refused with the holder’s process id, and given back when the holder is killed', async () => {
+  it('is denied with the holder’s process id, and released when the holder is killed', async () => {
     const path = join(directory, 'LOCK')
     const fs = createNodeFileSystem()
     const child = startHolder(path, 'stay')
@@ -71,7 +71,7 @@ describe('the lock between processes', () => {
     expect(await gone).toEqual([0, null])
   })
 
-  it('is one lock by whatever path the file is reached', async () => {
+  it('is the same lock through any path to the file', async () => {
     const fs = createNodeFileSystem()
     await mkdir(join(directory, 'data'))
     const lock = await fs.lock(join(directory, 'data', 'LOCK'))

@@ -16,7 +16,7 @@ beforeEach(async () => {
 afterEach(() => rm(directory, { recursive: true, force: true }))
 
 describe('errors', () => {
-  it('keep what the system said as their cause', async () => {
+  it('keep the system error as their cause', async () => {
     const error = await createNodeFileSystem()
       .open(join(directory, 'missing'), 'read')
       .catch((caught: unknown) => caught)
@@ -33,7 +33,7 @@ describe('errors', () => {
     expect(['EISDIR', 'EPERM']).toContain((error as FileIoError).errno)
   })
 
-  it('name the argument where the caller passes what no file has', async () => {
+  it('name the argument if the caller passes an invalid one', async () => {
     const file = await createNodeFileSystem().open(join(directory, 'a'), 'create')
     const calls = [
       () => file.readAt(new Uint8Array(1), -1),
@@ -46,13 +46,13 @@ describe('errors', () => {
   })
 })
 
-it.runIf(process.platform === 'linux')('a folder that the system refuses to make is an error, at once', async () => {
+it.runIf(process.platform === 'a directory that cannot be created fails immediately')('a folder that the system refuses to make is an error, at once', async () => {
   const made = createNodeFileSystem().createDirectory('/proc/stratakv/data')
   await expect(made).rejects.toBeInstanceOf(FileNotFoundError)
 })
 
 describe('list', () => {
-  it('counts a link as what it leads to, and anything else that is no folder as a file', async () => {
+  it('reports a symlink as its target, and any other non-directory as a file', async () => {
     const fs = createNodeFileSystem()
     await fs.createDirectory(join(directory, 'real'))
     await symlink(join(directory, 'real'), join(directory, 'to-folder'))
@@ -69,8 +69,8 @@ describe('list', () => {
   })
 })
 
-describe('the seam’s own counters', () => {
-  it('show one fdatasync before each acknowledgement, and the folder synced for a new name', async () => {
+describe('instrumented call counts', () => {
+  it('show one fdatasync before each acknowledgement, and a directory sync for a new file', async () => {
     const fs = countingFileSystem(createNodeFileSystem())
     const file = await fs.open(join(directory, 'log'), 'create-new')
     await fs.syncDirectory(directory)
@@ -91,7 +91,7 @@ describe('the seam’s own counters', () => {
 })
 
 describe('large transfers', () => {
-  it('go through in many partial steps without a gap', async () => {
+  it('complete in many partial steps without a gap', async () => {
     const fs = createNodeFileSystem()
     const file = await fs.open(join(directory, 'big'), 'create')
     // 12 MiB in chunks of different lengths, which take several system calls.

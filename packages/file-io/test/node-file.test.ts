@@ -57,8 +57,8 @@ function reluctantFile(stepBytes: number, capacityBytes = Number.POSITIVE_INFINI
   return { file: new NodeFile('a', handle as unknown as FileHandle, true, writes), calls, content: () => content }
 }
 
-describe('a system that moves less than it is asked to', () => {
-  it('is asked again for the rest of a write, whole chunks or parts of them', async () => {
+describe('short reads and writes', () => {
+  it('are retried for the rest of a write, in whole or partial chunks', async () => {
     for (const stepBytes of [1, 2, 3, 5, 7, 100]) {
       const { file, content } = reluctantFile(stepBytes)
       const chunks = [Uint8Array.of(1, 2, 3), new Uint8Array(0), Uint8Array.of(4), Uint8Array.of(5, 6, 7, 8)]
@@ -70,7 +70,7 @@ describe('a system that moves less than it is asked to', () => {
     }
   })
 
-  it('is given at most IOV_MAX buffers a call', async () => {
+  it('pass at most IOV_MAX buffers per call', async () => {
     const { file, calls, content } = reluctantFile(1_000_000)
     await file.writeAt(
       Array.from({ length: 2_049 }, (_, index) => Uint8Array.of(index)),
@@ -84,14 +84,14 @@ describe('a system that moves less than it is asked to', () => {
     expect(content().every((byte, index) => byte === (index & 0xff))).toBe(true)
   })
 
-  it('fails when it takes nothing, instead of being asked for ever', async () => {
+  it('fail if no bytes are written, instead of retrying forever', async () => {
     const { file } = reluctantFile(0)
     const error = await file.writeAt([Uint8Array.of(1)], 0).catch((caught: unknown) => caught)
     expect(error).toBeInstanceOf(FileIoError)
     expect(error).toMatchObject({ operation: 'write', errno: 'EIO' })
   })
 
-  it('fails by its own name half-way', async () => {
+  it('report the errno of a failure part-way through', async () => {
     const { file, content } = reluctantFile(2, 5)
     const error = await file.append([new Uint8Array(9).fill(1)]).catch((caught: unknown) => caught)
     expect(error).toBeInstanceOf(NoSpaceError)
@@ -106,7 +106,7 @@ describe('a synced write', () => {
     expect(calls.map(({ name }) => name)).toEqual(['write', 'write', 'datasync'])
   })
 
-  it('is one call while nothing else of the file waits for a sync', async () => {
+  it('is one system call if the file has no other unsynced changes', async () => {
     const { file, calls } = reluctantFile(9)
     const made = async (body: () => Promise<unknown>) => {
       const before = calls.length
@@ -126,7 +126,7 @@ describe('a synced write', () => {
   })
 
   it.runIf(process.platform === 'linux')(
-    'goes to the open file, also when its name belongs to another one',
+    'goes to the open file even if its path now refers to another one',
     async () => {
       const directory = await mkdtemp(join(tmpdir(), 'stratakv-file-io-'))
       const fs = createNodeFileSystem()
@@ -142,7 +142,7 @@ describe('a synced write', () => {
     },
   )
 
-  it('says which of its two steps failed, and syncs no half write', async () => {
+  it('reports which of its two steps failed, and does not sync a partial write', async () => {
     const broken = await reluctantFile(9)
       .file.writeAt([Uint8Array.of(1)], 0, 'all')
       .catch((caught: unknown) => caught)

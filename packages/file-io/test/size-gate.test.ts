@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { SizeGate } from '../src/size-gate.ts'
 
-/** A piece of work that adds its name to `begun` when it begins, and ends when the test calls its `end`. */
+/** A task that adds its name to `started` when it starts, and finishes when the test calls its `end`. */
 function work(name: string, begun: string[]) {
   let end = () => {}
   const ended = new Promise<void>((resolve) => {
@@ -20,8 +20,8 @@ const turns = async () => {
   for (let hop = 0; hop < 20; hop++) await undefined
 }
 
-describe('the size gate', () => {
-  it('lets writes run together, and a resize alone', async () => {
+describe('ResizeLock', () => {
+  it('runs writes concurrently, and a resize exclusively', async () => {
     const gate = new SizeGate()
     const begun: string[] = []
     const [first, second, resize, third] = ['first', 'second', 'resize', 'third'].map((name) => work(name, begun))
@@ -46,7 +46,7 @@ describe('the size gate', () => {
     await Promise.all(calls)
   })
 
-  it('takes resizes one at a time, and goes on after one that failed', async () => {
+  it('serializes resizes, and continues after a failed one', async () => {
     const gate = new SizeGate()
     const begun: string[] = []
     const second = work('second', begun)
@@ -63,7 +63,7 @@ describe('the size gate', () => {
     expect(begun).toEqual(['first', 'second', 'write'])
   })
 
-  it('opens again after a write that failed', async () => {
+  it('is released after a failed write', async () => {
     const gate = new SizeGate()
     await expect(gate.write(() => Promise.reject(new RangeError('no')))).rejects.toBeInstanceOf(RangeError)
     expect(await gate.resize(async () => 'resized')).toBe('resized')

@@ -1,6 +1,6 @@
 import { type Instant, is, type TreeDebt, treeDebtCheck } from '@stratakv/core'
 
-/** What has happened since the observation before. */
+/** What has happened since the previous observation. */
 export interface FlowObservation {
   readonly now: Instant
   /** See `FlowSignals.debts`. */
@@ -9,23 +9,23 @@ export interface FlowObservation {
   readonly isDeletingRange: boolean
   /** Bytes of the writes that were charged, less those that were refunded. Only writes of clients count. */
   readonly chargedBytes: number
-  /** True if a write had to wait or was refused because of the limits. Without it, the clients did not want to write more. */
+  /** True if a write was delayed or rejected because of the limits. If false, client demand was fully met. */
   readonly wasLimitReached: boolean
 }
 
-/** What clients may write. */
+/** Limits on client writes. */
 export interface FlowLimits {
   /** `Infinity`: no limit. */
   readonly bytesPerSecond: number
-  /** Share of the commands that are refused at random before they begin, from 0 to 1. */
+  /** Fraction of commands rejected at random before they start, from 0 to 1. */
   readonly refusedShare: number
 }
 
 export const noLimits: FlowLimits = { bytesPerSecond: Number.POSITIVE_INFINITY, refusedShare: 0 }
 
-/** One change of the limits, or another step of a policy, with its cause in words that an operator understands. */
+/** A change of the limits, or another action of a policy, with a human-readable cause. */
 export interface FlowStep {
-  /** One word or two with an underscore, for a metric: TiKV's names where it has the step, e.g. `init`. */
+  /** A snake_case metric label. TiKV's name where it has the same action, e.g. `init`. */
   readonly action: string
   /** E.g. `7 files at level 0, more than 6`. */
   readonly cause: string
@@ -39,8 +39,8 @@ export interface FlowDecision {
 }
 
 /**
- * Decides from the engine's debt how much clients may write. A policy has no clock and no random numbers, and does no I/O. It is told about
- * {@link observationIntervalMs} between two observations, but must cope with longer pauses.
+ * Derives write limits from the engine's compaction backlog. A policy has no clock or RNG and does no I/O. It is called
+ * about every {@link observationIntervalMs}, but must tolerate longer gaps.
  */
 export interface FlowPolicy {
   readonly name: string

@@ -1,5 +1,6 @@
 /**
- * Slows clients down before the storage engine has to slow down every write: debt of the engine in, verdicts on writes out.
+ * Write throttling that prevents LSM write stalls: it monitors the engine's compaction backlog and admits, delays or
+ * rejects client writes.
  *
  * @packageDocumentation
  */

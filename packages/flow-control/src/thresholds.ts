@@ -1,15 +1,15 @@
 import { checkArgument, type EngineBrakes, engineBrakesCheck, GiB, is, StrataError, withDefaults } from '@stratakv/core'
 import { byteText } from './byte-text.ts'
 
-/** How much debt one tree may have before clients are slowed down. TiKV's section `storage.flow-control`, in camel case. */
+/** The backlog of one LSM tree at which throttling starts: TiKV's `storage.flow-control` section, in camel case. */
 export interface FlowThresholds {
-  /** Full memtables that are not written to a table yet. Default 5. */
+  /** Immutable memtables that are not flushed yet. Default 5. */
   readonly memtablesThreshold: number
-  /** Tables at level 0. Default 20. */
+  /** SST files at level 0. Default 20. */
   readonly l0FilesThreshold: number
-  /** Bytes that compaction has to rewrite. From here on a share of the commands is refused. Default 192 GiB. */
+  /** Pending compaction bytes above which a fraction of commands is rejected. Default 192 GiB. */
   readonly softPendingCompactionBytesLimit: number
-  /** From here on every command is refused. Default 1024 GiB, at least the soft limit. */
+  /** Pending compaction bytes above which every command is rejected. At least the soft limit. Default 1024 GiB. */
   readonly hardPendingCompactionBytesLimit: number
 }
 
@@ -34,7 +34,7 @@ const descriptions: Readonly<Record<keyof FlowThresholds, { readonly key: string
   },
 }
 
-/** A threshold has a value that is not possible, or contradicts another one. */
+/** A threshold is invalid or inconsistent with another. */
 export class FlowThresholdError extends StrataError {
   readonly code = 'FLOW_CONTROL_THRESHOLD'
   /** Name of the threshold in TiKV's configuration file, e.g. `storage.flow-control.l0-files-threshold`. */
@@ -43,7 +43,7 @@ export class FlowThresholdError extends StrataError {
   /** Description of the values that the key allows. */
   readonly takes: string
   constructor(key: string, value: unknown, takes: string) {
-    super(`${key} takes ${takes}, but is ${String(value)}`)
+    super(`${key} must be ${takes}, but is ${String(value)}`)
     this.key = key
     this.value = value
     this.takes = takes
@@ -64,7 +64,7 @@ export function flowThresholds(given: Partial<FlowThresholds> = {}): FlowThresho
   for (const name of Object.keys(defaultFlowThresholds) as (keyof FlowThresholds)[]) {
     const value = thresholds[name]
     if (Number.isSafeInteger(value) && value >= 1) continue
-    throw new FlowThresholdError(descriptions[name].key, value, 'a whole number of 1 or more')
+    throw new FlowThresholdError(descriptions[name].key, value, 'an integer of at least 1')
   }
   const { softPendingCompactionBytesLimit: soft, hardPendingCompactionBytesLimit: hard } = thresholds
   if (soft > hard) {
@@ -80,12 +80,16 @@ export interface LoweredThresholds {
   readonly notes: readonly string[]
 }
 
-/** Debt goes on growing for a while after clients are slowed down, so that has to begin well below the engine's own line. */
+/**
+ * The backlog keeps growing for a while after throttling starts, so that must start well below the engine's stall
+ * threshold.
+ */
 const shareOfBrake = 3 / 4
 
 /**
- * Lowers the thresholds below the lines where the engine slows down or stops every write by itself. Otherwise the engine would always be
- * first, and flow control would never act. The defaults are meant for the RocksDB in TiKV, which does not brake.
+ * Lowers the thresholds below those at which the engine itself slows or stops writes. Otherwise the engine would always
+ * stall first and flow control would never act. The defaults are meant for TiKV's RocksDB, which has write stalls
+ * disabled.
  *
  * @throws FlowThresholdError
  */
@@ -101,13 +105,13 @@ export function thresholdsBelowBrakes(wanted: Partial<FlowThresholds>, brakes: E
     const { key, text } = descriptions[name]
     if (after < before) {
       notes.push(
-        `${key} is ${text(after)} instead of ${text(before)}, because the engine ${effect} from ${text(brake)} on`,
+        `${key} lowered from ${text(before)} to ${text(after)}, because the engine ${effect} at ${text(brake)}`,
       )
     }
     return after
   }
   const { waitingMemtables, level0Files, pendingCompactionBytes } = brakes
-  const [slows, stops] = ['slows down every write', 'stops every write']
+  const [slows, stops] = ['slows down writes', 'stops writes']
   return {
     thresholds: {
       memtablesThreshold: lower('memtablesThreshold', waitingMemtables?.slow, slows),

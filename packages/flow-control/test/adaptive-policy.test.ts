@@ -25,7 +25,7 @@ const disks = [
 ]
 
 describe('adaptive policy', () => {
-  it.each(disks)('keeps a tree from stopping its writers when clients want twice what it can take: %o', (disk) => {
+  it.each(disks)('prevents write stalls when clients offer twice the sustainable rate: %o', (disk) => {
     const sustained = meanBytes(
       runLoad(grownTree(disk), { seconds: 900, policy: undefined, offeredBytes: () => MiB(30) }).seconds.slice(120),
     )
@@ -40,7 +40,7 @@ describe('adaptive policy', () => {
     expect(meanBytes(adaptive)).toBeGreaterThan(0.8 * meanBytes(off))
   })
 
-  it('does not slow clients down who write less than the tree can take', () => {
+  it('does not throttle clients below the sustainable rate', () => {
     const run = runLoad(grownTree(disks[1]!), {
       seconds: 900,
       policy: new AdaptivePolicy(thresholds),
@@ -59,7 +59,7 @@ describe('adaptive policy', () => {
     expect(run.seconds.slice(120).some(({ wasStopped }) => wasStopped)).toBe(false)
   })
 
-  it('neither throttles for ever nor stops clients when the disk gets slower, stands still and recovers', async () => {
+  it('neither throttles forever nor blocks clients when the disk slows down, stalls and recovers', async () => {
     await forSeeds(20, (_seed, random) => {
       const tree = grownTree(disks[1]!)
       const slowMiB = 1 + (random.uint32() % 8)
@@ -82,7 +82,7 @@ describe('adaptive policy', () => {
     })
   })
 
-  it('finds its speed when a store starts with a debt, and does not stop clients meanwhile', () => {
+  it('finds its rate when a store starts with a backlog, without blocking clients', () => {
     const tree = grownTree(disks[1]!)
     while (tree.debts()[0]!.level0Files < thresholds.maxLevel0Files) {
       for (let bytes = 0; bytes < MiB(1) && tree.write(4096); bytes += 4096);
@@ -94,7 +94,7 @@ describe('adaptive policy', () => {
     expect(run.seconds.slice(300).every(({ writtenBytes }) => writtenBytes > 0)).toBe(true)
   })
 
-  it('takes no steps at a store that only follows', () => {
+  it('takes no action on a store that has only followers', () => {
     const policy = new AdaptivePolicy(thresholds)
     const debts = [{ columnFamilies, waitingMemtables: 0, level0Files: 11, pendingCompactionBytes: MiB(500) }]
     for (let now = 0; now < 60_000; now += 100) {
@@ -136,7 +136,7 @@ describe('adaptive policy', () => {
     expect(peakOf(900, 1200)).toBeLessThanOrEqual(7)
   })
 
-  it('says when it begins and ends, and why', () => {
+  it('reports when throttling starts and ends, and why', () => {
     const tree = grownTree(disks[1]!)
     const run = runLoad(tree, {
       seconds: 300,
@@ -144,7 +144,7 @@ describe('adaptive policy', () => {
       offeredBytes: (second) => (second < 60 ? MiB(4) : 0),
     })
     expect(run.steps[0]).toMatchObject({ action: 'begin', cf: 'default' })
-    expect(run.steps[0]!.cause).toMatch(/^\d files at level 0, and compaction is behind by the work of \d+ files$/)
+    expect(run.steps[0]!.cause).toMatch(/^\d files at level 0, compaction backlog equivalent to \d+ files$/)
     expect(run.steps.at(-1)).toMatchObject({ action: 'end' })
     expect(run.seconds.at(-1)!.bytesPerSecond).toBe(unlimited)
   })

@@ -21,7 +21,7 @@ writeAdmissionCompliance(
           async raise() {
             limits = { bytesPerSecond: 100_000, refusedShare: 0 }
             await clock.advance(100)
-            // What this write owes takes half a second to pay.
+            // This write overdraws the limiter by half a second.
             await admission.charge(50_000, clock.now() + 1_000, 'normal')
           },
           async overload() {

@@ -30,7 +30,7 @@ async function limitTo(bytesPerSecond: number, refusedShare = 0): Promise<void> 
 }
 
 describe('flow controller', () => {
-  it('lets writes pass at the speed that the policy gives', async () => {
+  it('admits writes at the rate set by the policy', async () => {
     await limitTo(10_000)
     let passed = 0
     for (let write = 0; write < 9; write++) {
@@ -42,13 +42,13 @@ describe('flow controller', () => {
     expect(passed).toBe(9)
   })
 
-  it('refuses a write that would have to wait for more than a second, and says for how long it would', async () => {
+  it('rejects a write that would wait more than a second, and reports the expected wait', async () => {
     await limitTo(10_000)
     expect(await controller.charge(20_000, far, 'normal')).toBe('charged')
     expect(await controller.charge(1, far, 'normal')).toEqual({ retryAfterMs: 2_000 })
   })
 
-  it('does not send clients away for minutes after a large write', async () => {
+  it('caps the retry delay after a large write', async () => {
     await limitTo(16_384)
     expect(await controller.charge(8_000_000, far, 'normal')).toBe('charged')
     expect(await controller.charge(1, far, 'normal')).toEqual({ retryAfterMs: 5_000 })
@@ -66,7 +66,7 @@ describe('flow controller', () => {
     expect(observed.reduce((sum, { chargedBytes }) => sum + chargedBytes, 0)).toBe(9_000)
   })
 
-  it('lets commits pass at once, and charges them to those who come later', async () => {
+  it('admits commits immediately and charges them to later writes', async () => {
     await limitTo(10_000)
     await controller.charge(5_000, far, 'normal')
     expect(controller.charge(2_000, far, 'release')).toBe('charged')
@@ -78,7 +78,7 @@ describe('flow controller', () => {
     expect(isCharged).toBe(true)
   })
 
-  it('takes bursts of a second, but refuses commands early when the overload stays', async () => {
+  it('absorbs bursts of a second, but rejects commands early under sustained overload', async () => {
     await limitTo(10_000)
     await controller.charge(5_000, far, 'normal')
     expect(controller.admit()).toBe('go')
@@ -91,7 +91,7 @@ describe('flow controller', () => {
     expect(controller.admit()).toBe('go')
   })
 
-  it('does not keep what a failed write was charged', async () => {
+  it('refunds a failed write', async () => {
     await limitTo(1_000)
     for (let write = 0; write < 1_000; write++) {
       expect(controller.charge(500, far, 'normal')).toBe('charged')
@@ -99,7 +99,7 @@ describe('flow controller', () => {
     }
   })
 
-  it('tells the policy what clients wrote, and whether they wanted more', async () => {
+  it('reports client bytes and unmet demand to the policy', async () => {
     await limitTo(10_000)
     observed = []
     await controller.charge(3_000, far, 'normal')
@@ -112,7 +112,7 @@ describe('flow controller', () => {
     expect(observed.reduce((sum, { chargedBytes }) => sum + chargedBytes, 0)).toBe(4_000)
   })
 
-  it('lets everybody through when it is switched off or closed', async () => {
+  it('releases all writes when it is disabled or closed', async () => {
     await limitTo(1_000, 1)
     await controller.charge(900, far, 'normal')
     const waiting = controller.charge(1_000, far, 'normal')

@@ -18,9 +18,9 @@ describe('flow thresholds', () => {
   })
 
   it.each([
-    [{ memtablesThreshold: 0 }, 'memtables-threshold', 'a whole number of 1 or more'],
-    [{ l0FilesThreshold: -1 }, 'l0-files-threshold', 'a whole number of 1 or more'],
-    [{ softPendingCompactionBytesLimit: 0 }, 'soft-pending-compaction-bytes-limit', 'a whole number of 1 or more'],
+    [{ memtablesThreshold: 0 }, 'memtables-threshold', 'an integer of at least 1'],
+    [{ l0FilesThreshold: -1 }, 'l0-files-threshold', 'an integer of at least 1'],
+    [{ softPendingCompactionBytesLimit: 0 }, 'soft-pending-compaction-bytes-limit', 'an integer of at least 1'],
     [{ hardPendingCompactionBytesLimit: Number.NaN }, 'hard-pending-compaction-bytes-limit', 'a whole number'],
     [
       { softPendingCompactionBytesLimit: 11, hardPendingCompactionBytesLimit: 10 },
@@ -36,22 +36,22 @@ describe('flow thresholds', () => {
     refused.toThrow(`${key} takes ${takes}`)
   })
 
-  it('stay as they are where the engine does not brake', () => {
+  it('are unchanged if the engine has no write stalls', () => {
     expect(thresholdsBelowBrakes({}, {})).toEqual({ thresholds: defaultFlowThresholds, notes: [] })
     const later = { level0Files: { slow: 40, stop: 50 } }
     expect(thresholdsBelowBrakes({}, later)).toEqual({ thresholds: defaultFlowThresholds, notes: [] })
   })
 
-  it('go below the brake of LevelDB, and say so', () => {
+  it("are lowered below LevelDB's stall threshold, with a note", () => {
     expect(thresholdsBelowBrakes({}, { level0Files: { slow: 8, stop: 12 } })).toEqual({
       thresholds: { ...defaultFlowThresholds, l0FilesThreshold: 6 },
       notes: [
-        'storage.flow-control.l0-files-threshold is 6 instead of 20, because the engine slows down every write from 8 on',
+        'storage.flow-control.l0-files-threshold lowered from 20 to 6, because the engine slows down writes at 8',
       ],
     })
   })
 
-  it('go below the brakes of RocksDB: soft limit by its slow line, hard limit by its stop line', () => {
+  it("are lowered below RocksDB's thresholds: the soft limit by its slowdown trigger, the hard limit by its stop trigger", () => {
     const { thresholds, notes } = thresholdsBelowBrakes(
       {},
       { waitingMemtables: { slow: 1, stop: 2 }, pendingCompactionBytes: { slow: GiB(64), stop: GiB(256) } },
@@ -64,7 +64,7 @@ describe('flow thresholds', () => {
     })
     expect(notes).toHaveLength(3)
     expect(notes[2]).toBe(
-      'storage.flow-control.hard-pending-compaction-bytes-limit is 192 GiB instead of 1 TiB, because the engine stops every write from 256 GiB on',
+      'storage.flow-control.hard-pending-compaction-bytes-limit lowered from 1 TiB to 192 GiB, because the engine stops writes at 256 GiB',
     )
   })
 })

@@ -2,8 +2,8 @@ import { RpcStatusError, type RpcStream, rpcStatus } from '@stratakv/core'
 import { shutDownText } from './shut-down.ts'
 
 /**
- * Tracks what a graceful shutdown waits for. Clients keep streams such as BatchCommands and Tso open for as long as they live, so an open
- * stream does not count; a request without a response does.
+ * Tracks what a graceful shutdown waits for. Clients keep streams such as BatchCommands and Tso open indefinitely, so
+ * an open stream does not count; a request without a response does.
  */
 export class ActiveCalls {
   readonly streams = new Set<Pick<RpcStream<never, never>, 'fail'>>()

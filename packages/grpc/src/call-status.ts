@@ -1,12 +1,11 @@
 import { constants, type IncomingHttpHeaders, type OutgoingHttpHeaders } from 'node:http2'
 import { type RpcStatusCode, RpcStatusError, rpcStatus } from '@stratakv/core'
 
-/** How a call ended: OK, or an error. */
 export type Outcome = 'ok' | RpcStatusError
 
 const maxCode = 16
 
-/** The outcome in the trailers, or `undefined` when they carry none. */
+/** Parses the outcome from the trailers, or returns `undefined` if they have no status. */
 export function outcomeOf(trailers: IncomingHttpHeaders): Outcome | undefined {
   const text = trailers['grpc-status']
   if (typeof text !== 'string') return undefined
@@ -20,11 +19,11 @@ export function outcomeOf(trailers: IncomingHttpHeaders): Outcome | undefined {
   )
 }
 
-/** The outcome of an HTTP answer that is not gRPC. A proxy sent it, or the port serves something else. */
+/** Maps a non-gRPC HTTP response, from a proxy or another service on the port, to an error. */
 export function outcomeOfHttp(httpStatus: number): RpcStatusError {
   return new RpcStatusError(
     httpCodes[httpStatus] ?? rpcStatus.unknown,
-    `HTTP status ${httpStatus} instead of an answer`,
+    `unexpected HTTP status ${httpStatus}`,
   )
 }
 
@@ -58,7 +57,7 @@ function percentDecoded(text: string): string {
   try {
     return decodeURIComponent(text)
   } catch {
-    // The text is not percent-encoded as it should be, so it is shown as it came.
+    // Show an invalid percent-encoding unchanged.
     return text
   }
 }
@@ -72,8 +71,8 @@ export function trailersOf(outcome: Outcome): OutgoingHttpHeaders {
 const okTrailers: OutgoingHttpHeaders = { 'grpc-status': '0' }
 
 /**
- * Text as `grpc-message` carries it: UTF-8, percent-encoded where it is not printable ASCII. Spaces are encoded too, because HTTP/2 allows
- * none at the ends of a header.
+ * Encodes a `grpc-message` value: UTF-8, percent-encoded except for printable ASCII. Spaces are encoded too, because
+ * HTTP/2 forbids them at either end of a header value.
  */
 function percentEncoded(text: string): string {
   return text.replace(/[^!-$&-~]+/g, (run) =>

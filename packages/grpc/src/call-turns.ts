@@ -1,30 +1,30 @@
 /** A unary call whose request is complete. */
 export interface WaitingCall {
-  /** False when the client has given up the call. */
+  /** False once the client has canceled the call. */
   readonly isWanted: boolean
   /** Runs the handler. Must not throw. */
   run(): void
 }
 
-/** Most calls that run in one turn of the event loop. A busy server gets fewer in a turn, because so many take it several milliseconds. */
+/** Maximum number of calls run per event loop iteration. This many take several milliseconds. */
 const maxTurnCalls = 64
 
 /**
- * Runs the handlers of unary calls, a limited number in each turn of the event loop. Further calls wait until the server has read what has
- * arrived meanwhile. Calls that their clients have given up by then do not run.
+ * Runs unary handlers, a limited number per event loop iteration. Further calls wait until the server has read its
+ * pending input, and are dropped if their clients have canceled them by then.
  *
- * Otherwise an overloaded server might never recover. Clients give up after a few seconds and ask again. The server would answer all the old
- * calls first, for which nobody waits, and would come to the new ones only when these are given up, too.
+ * Without this, an overloaded server might never recover: clients time out and retry, and the server would work through
+ * the abandoned calls first, reaching the new ones only after those had timed out too.
  *
- * The queue has no limit of its own. The number of open calls of a connection is limited, and so is the number of connections.
+ * The queue needs no limit of its own, because both the number of connections and the calls per connection are limited.
  */
 export class CallTurns {
   readonly #schedule: (run: () => void) => void
   #waiting: WaitingCall[] = []
-  /** Calls that have run in this turn. */
+  /** Calls run in the current iteration. */
   #runCount = 0
 
-  /** @param schedule calls `run` in the next turn, after everything that has arrived is read */
+  /** @param schedule calls `run` in the next iteration, after pending input has been read */
   constructor(schedule: (run: () => void) => void) {
     this.#schedule = schedule
   }

@@ -24,7 +24,7 @@ const userAgent = 'grpc-node-stratakv'
 /** Longest `grpc-timeout`: the protocol allows 8 digits, which is about 27 hours in milliseconds. */
 const maxTimeoutMs = 99_999_999
 
-/** One call, from its request headers to its status. Subclasses say how messages are sent and received. */
+/** One call, from its request headers to its status. Subclasses define how messages are sent and received. */
 export abstract class ChannelCall<Req, Res> implements SessionTaker {
   protected readonly method: MethodDefinition<Req, Res>
   protected readonly context: ChannelContext
@@ -42,11 +42,11 @@ export abstract class ChannelCall<Req, Res> implements SessionTaker {
     this.#options = options
   }
 
-  /** Called when bytes have arrived: takes the complete messages from `reader`. */
+  /** Called when bytes have arrived, to consume the complete messages in `reader`. */
   protected abstract received(): void
   /** Called once, when there is an HTTP/2 stream to write to. */
   protected abstract opened(stream: ClientHttp2Stream): void
-  /** Called when nothing more will arrive and the outcome is known. Calls `over` once the caller has had all messages. */
+  /** Called when the outcome is known and no more data will arrive. Calls `finish` once all messages are delivered. */
   protected abstract ended(outcome: Outcome): void
   /** Reports the outcome to the caller. Called once. */
   protected abstract tell(outcome: Outcome): void
@@ -64,7 +64,7 @@ export abstract class ChannelCall<Req, Res> implements SessionTaker {
     }
     if (timeoutMs !== undefined) {
       const exceeded = () =>
-        this.giveUp(new RpcStatusError(rpcStatus.deadlineExceeded, `no answer within ${timeoutMs} ms`))
+        this.giveUp(new RpcStatusError(rpcStatus.deadlineExceeded, `no response within ${timeoutMs} ms`))
       if (timeoutMs <= 0) {
         exceeded()
         return false
@@ -91,7 +91,7 @@ export abstract class ChannelCall<Req, Res> implements SessionTaker {
     stream.on('response', (headers) => {
       const httpStatus = headers[':status']
       if (httpStatus !== 200) this.#outcome ??= outcomeOfHttp(Number(httpStatus))
-      // An answer without messages may have its status in the first headers ("Trailers-Only").
+      // A response without messages may have its status in the first headers ("Trailers-Only").
       else this.#outcome ??= outcomeOf(headers)
     })
     stream.on('data', (chunk: Buffer) => {
@@ -131,7 +131,7 @@ export abstract class ChannelCall<Req, Res> implements SessionTaker {
     this.guarded(() => this.opened(stream))
   }
 
-  /** Runs `run`. When a message cannot be encoded or decoded, this call ends and no other. */
+  /** Runs `run`. An encoding or decoding error fails only this call. */
   protected guarded(run: () => void): void {
     try {
       run()
@@ -180,5 +180,5 @@ export abstract class ChannelCall<Req, Res> implements SessionTaker {
 }
 
 export function cancelledByCaller(cause: unknown): RpcStatusError {
-  return new RpcStatusError(rpcStatus.cancelled, 'the caller gave the call up', { cause })
+  return new RpcStatusError(rpcStatus.cancelled, 'the call was canceled by the caller', { cause })
 }

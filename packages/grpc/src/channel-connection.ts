@@ -16,7 +16,7 @@ import { connectionWindowBytes, streamWindowBytes } from './receive-windows.ts'
 import { endAfterReading } from './session-end.ts'
 import { watchShutDown } from './shut-down.ts'
 
-/** Each wait between attempts to connect is this many times the one before. */
+/** Multiplier of the exponential reconnect backoff. */
 const backoffFactor = 1.6
 
 export interface ConnectionDeps {
@@ -33,13 +33,15 @@ export interface ConnectionOptions {
   readonly maxReconnectMs: number
 }
 
-/** Gets either a session to send on, or the reason why there is none. */
+/** Receives either a session to send on or the connection error. */
 export interface SessionTaker {
   take(session: ClientHttp2Session): void
   refuse(error: RpcStatusError): void
 }
 
-/** One connection to one address. It is made when first needed, checked with pings, and made again after a failure, with growing waits. */
+/**
+ * One connection to one address. It connects lazily, sends keepalive pings, and reconnects with exponential backoff.
+ */
 export class ChannelConnection {
   readonly #deps: ConnectionDeps
   readonly #options: ConnectionOptions
@@ -59,8 +61,8 @@ export class ChannelConnection {
   }
 
   /**
-   * Gives `taker` the session, at once or when the connection has been made. During the wait after a failure `taker` is refused at once,
-   * unless the caller skips that wait.
+   * Passes the session to `waiter`, immediately or once connected. During the reconnect backoff, `waiter` fails
+   * immediately unless the caller skips the backoff.
    */
   ask(taker: SessionTaker, { skipsBackoff = false }: Pick<RpcCallOptions, 'skipsBackoff'> = {}): void {
     if (this.#session !== undefined) taker.take(this.#session)
@@ -90,7 +92,7 @@ export class ChannelConnection {
 
   async #connect(taker: SessionTaker): Promise<void> {
     const timer = this.#deps.clock.after(this.#options.connectMs, () => {
-      fail(new RpcStatusError(rpcStatus.deadlineExceeded, `no connection within ${this.#options.connectMs} ms`))
+      fail(new RpcStatusError(rpcStatus.deadlineExceeded, `connection timed out after ${this.#options.connectMs} ms`))
     })
     const attempt = { socket: undefined as Socket | undefined, takers: [taker], timer }
     this.#connecting = attempt
@@ -103,7 +105,7 @@ export class ChannelConnection {
       const waitMs = Math.min(maxReconnectMs, minReconnectMs * backoffFactor ** this.#failureCount)
       this.#failureCount++
       this.#lastFailure = error
-      // Up to a fifth of the wait is random, so that the clients of a restarted store do not all come back at the same moment.
+      // Add up to 20% jitter, so that the clients of a restarted store do not all reconnect at once.
       this.#retryAt = this.#deps.clock.now() + waitMs * (0.8 + fraction(this.#deps.random) / 5)
       for (const each of attempt.takers) each.refuse(this.#unreachable())
     }
@@ -125,8 +127,8 @@ export class ChannelConnection {
     const session = connectHttp2(url, {
       createConnection: () => socket,
       settings: { enablePush: false, initialWindowSize: streamWindowBytes },
-      // Memory is already limited by the receive windows and by the callers that write. Node's
-      // default of 10 MB would refuse a single large message.
+      // Memory is already limited by the receive windows and by the callers that write. Node's default of 10 MB would
+      // reject a single large message.
       maxSessionMemory: Number.MAX_SAFE_INTEGER,
     })
     endAfterReading(session)
@@ -135,8 +137,8 @@ export class ChannelConnection {
     session.on('error', (error) => {
       failure = error
     })
-    // The connection counts as made when the server's settings arrive. Until then the server may still refuse our
-    // certificate, although the handshake has ended on our side.
+    // The connection is only established once the server's settings arrive. Until then the server may still reject our
+    // certificate, even though our side of the handshake is complete.
     session.once('remoteSettings', () => {
       if (this.#connecting !== attempt) return
       this.#connecting = undefined
@@ -153,7 +155,7 @@ export class ChannelConnection {
       this.#keepalive?.cancel()
     }
     session.on('goaway', leave)
-    // An alert after the handshake, for example because our certificate was refused, reaches only the socket: the
+    // An alert after the handshake, for example because our certificate was rejected, reaches only the socket: the
     // session neither reports it nor closes (Node 20).
     socket.on('error', (error) => {
       leave()
@@ -176,13 +178,17 @@ export class ChannelConnection {
     return socket
   }
 
-  /** Pings a connection that has been silent, and breaks it when no answer comes. A server that vanished does not close its connections. */
+  /**
+   * Pings an idle connection and destroys it if the ping times out, because a server that vanished does not close its
+   * connections.
+   */
   #keepAlive(session: ClientHttp2Session, socket: Socket): void {
     const { clock } = this.#deps
     const { keepaliveMs, keepaliveTimeoutMs } = this.#options
     let bytesRead = socket.bytesRead
     const check = () => {
-      // A busy event loop can run this between the end of the session and its event `close`. A ping would throw then.
+      // On a busy event loop this can run between the session's destruction and its `close` event, when a ping would
+      // throw.
       if (session.destroyed) return
       if (socket.bytesRead !== bytesRead) {
         bytesRead = socket.bytesRead
@@ -190,7 +196,7 @@ export class ChannelConnection {
         return
       }
       this.#keepalive = clock.after(keepaliveTimeoutMs, () => {
-        session.destroy(new RpcStatusError(rpcStatus.unavailable, `${this.#address} does not answer`))
+        session.destroy(new RpcStatusError(rpcStatus.unavailable, `keepalive ping to ${this.#address} timed out`))
       })
       session.ping(() => {
         if (this.#session !== session) return

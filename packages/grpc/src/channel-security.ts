@@ -2,14 +2,14 @@ import { readFile } from 'node:fs/promises'
 import type { ConnectionOptions } from 'node:tls'
 import { type Check, is } from '@stratakv/core'
 
-/** Files for the client side of TLS. They are read for each new connection, so replaced files count from the next one on. */
+/** Client-side TLS files. They are read for each new connection, so replaced files take effect on the next one. */
 export interface ChannelSecurityOptions {
-  /** Certificates of the authorities that may have signed the server's certificate. Absent: those that come with Node. */
+  /** CA certificates for verifying the server. Default: Node's bundled CAs. */
   readonly caPath?: string
-  /** Our own certificate and its key, for servers that ask for one. */
+  /** Client certificate and key, for mutual TLS. */
   readonly certPath?: string
   readonly keyPath?: string
-  /** Name that the server's certificate must contain. Absent: the host of the address. */
+  /** The name that the server's certificate must match. Default: the host of the address. */
   readonly serverName?: string
 }
 
@@ -30,7 +30,7 @@ export const validChannelSecurity: Check = (value) => {
   )
 }
 
-/** Makes the TLS options of new connections. */
+/** Creates the TLS options of new connections. */
 export interface ChannelSecurity {
   /** @throws when a file cannot be read */
   connectOptions(host: string): Promise<ConnectionOptions>

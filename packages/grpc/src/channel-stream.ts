@@ -10,7 +10,9 @@ import type { Outcome } from './call-status.ts'
 import { ChannelCall, type ChannelContext, cancelledByCaller } from './channel-call.ts'
 import { frameMessage } from './message-frames.ts'
 
-/** Bytes that may be written before there is a connection. From here on `write` answers false, as it does for a full connection. */
+/**
+ * High-water mark for writes before the connection is ready. Above it, `write` returns false to signal backpressure.
+ */
 const earlyBytesMark = 16 * 1024
 
 /** A streaming call: it may send and receive more than one message. */
@@ -23,7 +25,7 @@ export class ChannelStream<Req, Res> extends ChannelCall<Req, Res> implements Rp
   #receive: ((message: Res) => void) | undefined
   #notifyDrain: (() => void) | undefined
   #notifyEnd: ((error: RpcStatusError | undefined) => void) | undefined
-  /** The outcome, while messages that came before it have not been handed over yet. */
+  /** The outcome, held back until the preceding messages have been delivered. */
   #pendingOutcome: Outcome | undefined
   #outcome: Outcome | undefined
   #isTold = false
@@ -98,7 +100,7 @@ export class ChannelStream<Req, Res> extends ChannelCall<Req, Res> implements Rp
     this.#early = []
     this.#earlyByteCount = 0
     if (this.#isHalfClosed) stream.end()
-    // `write` answered false while there was no stream. Now there is room again, so the writer is told.
+    // `write` returned false before the stream existed, so notify the writer that it can continue.
     else if (wasOverMark && hasRoom) queueMicrotask(() => this.#notifyDrain?.())
   }
 
@@ -111,7 +113,8 @@ export class ChannelStream<Req, Res> extends ChannelCall<Req, Res> implements Rp
       const bytes = this.reader.next()
       if (bytes === undefined) break
       const message = this.method.response.decode(bytes)
-      // An error in the caller's own callback must not look like a broken answer, so it is thrown outside this call.
+      // An error in the caller's own callback must not look like an invalid response, so it is thrown outside this
+      // call.
       try {
         this.#receive?.(message)
       } catch (error) {

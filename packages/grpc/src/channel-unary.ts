@@ -4,7 +4,7 @@ import type { Outcome } from './call-status.ts'
 import { ChannelCall, type ChannelContext } from './channel-call.ts'
 import { frameMessage } from './message-frames.ts'
 
-/** A unary call: one request, one answer. */
+/** A unary call: one request, one response. */
 export class ChannelUnary<Req, Res> extends ChannelCall<Req, Res> {
   readonly #request: Req
   readonly #resolve: (answer: Res) => void
@@ -34,13 +34,13 @@ export class ChannelUnary<Req, Res> extends ChannelCall<Req, Res> {
   protected received(): void {
     const bytes = this.reader.next()
     if (bytes === undefined) return
-    if (this.#answer !== undefined) throw new RpcStatusError(rpcStatus.internal, 'more than one answer came')
+    if (this.#answer !== undefined) throw new RpcStatusError(rpcStatus.internal, 'received more than one response to a unary call')
     this.#answer = { message: this.method.response.decode(bytes) }
   }
 
   protected ended(outcome: Outcome): void {
     const isMissing = outcome === 'ok' && this.#answer === undefined
-    this.over(isMissing ? new RpcStatusError(rpcStatus.internal, 'the call ended without an answer') : outcome)
+    this.over(isMissing ? new RpcStatusError(rpcStatus.internal, 'the call ended without a response') : outcome)
   }
 
   protected tell(outcome: Outcome): void {

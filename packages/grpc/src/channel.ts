@@ -1,11 +1,11 @@
 /**
- * The client side of gRPC. It implements core's `Rpc`, which calls stores and placement drivers by `host:port`. The server side is not
- * loaded.
+ * The gRPC client. It implements core's `Rpc`, which calls stores and PD by `host:port`. Importing it does not load
+ * the server.
  *
  * @packageDocumentation
  * @example
  * const rpc = grpcRpc({ clock: systemClock(), random: systemRandom() })
- * const answer = await rpc.unary('127.0.0.1:20160', tikvMethods.rawGet, request, { timeoutMs: 1000 })
+ * const response = await rpc.unary('127.0.0.1:20160', tikvMethods.rawGet, request, { timeoutMs: 1000 })
  * await rpc.close()
  */
 import {
@@ -38,26 +38,30 @@ export interface GrpcRpcDeps {
 }
 
 export interface GrpcRpcOptions {
-  /** Connections to each address, 1 to 1024, used in turn. Default 1: the event loop reaches its limit before one connection does. */
+  /**
+   * Connections per address, 1 to 1024, used round-robin. Default: 1, because the event loop saturates before one
+   * connection does.
+   */
   readonly connectionsPerAddress?: number
   /**
-   * Longest answer in bytes. A longer one ends its call with RESOURCE_EXHAUSTED. Default 256 MiB, because PD's lists of regions are long.
+   * Maximum response size. A larger one fails its call with RESOURCE_EXHAUSTED. Default: 256 MiB, because PD's region
+   * lists are large.
    */
   readonly maxMessageBytes?: number
-  /** Longest wait for a connection, including the TLS handshake. Default 5 s. */
+  /** Connection timeout, including the TLS handshake. Default: 5 s. */
   readonly connectMs?: number
-  /** A connection that has been silent for this long is pinged. Default 10 s, as in client-go. */
+  /** A connection is pinged after being idle for this long. Default: 10 s, as in client-go. */
   readonly keepaliveMs?: number
-  /** Longest wait for the answer to a ping. After that the connection is closed and its calls end with UNAVAILABLE. Default 3 s. */
+  /** Ping timeout, after which the connection is closed and its calls fail with UNAVAILABLE. Default: 3 s. */
   readonly keepaliveTimeoutMs?: number
   /**
-   * Wait after the first failed attempt to connect. Each further wait is 1.6 times longer. Calls made meanwhile fail at once. Default 100
-   * ms.
+   * Backoff after the first failed connection attempt; it grows by a factor of 1.6. Calls during the backoff fail
+   * immediately. Default: 100 ms.
    */
   readonly minReconnectMs?: number
-  /** Longest wait between two attempts to connect. Default 3 s: a store that restarts is back within seconds. */
+  /** Maximum reconnect backoff. Default: 3 s, because a restarted store is back within seconds. */
   readonly maxReconnectMs?: number
-  /** Encrypts all connections. Absent: cleartext. */
+  /** Enables TLS for all connections. Default: plaintext. */
   readonly security?: ChannelSecurityOptions
 }
 
@@ -92,7 +96,7 @@ const defaults: Required<Omit<GrpcRpcOptions, 'security'>> = {
   maxReconnectMs: 3000,
 }
 
-/** Makes an `Rpc` over gRPC. Connections are made when first needed and kept until `close`. */
+/** Creates an `Rpc` over gRPC. Connections are opened lazily and kept until `close`. */
 export function grpcRpc(deps: GrpcRpcDeps, options: GrpcRpcOptions = {}): Rpc {
   checkArgument('deps', deps, validDeps)
   checkArgument('options', options, validGrpcRpcOptions)

@@ -3,9 +3,9 @@ import { healthMethods } from '@stratakv/proto'
 import { HealthCheckResponse_ServingStatus as Status } from '@stratakv/proto/health'
 
 /**
- * The service grpc.health.v1.Health, for the server as a whole (the service named `""`). client-go and client-java
- * probe every address with it, and client-java never follows a leader that does not answer. The answer is always
- * SERVING: when the server is gone, the connection breaks.
+ * The grpc.health.v1.Health service for the server as a whole (service name `""`). client-go and client-java probe
+ * every address with it, and client-java never follows a leader that does not respond. The status is always SERVING: if
+ * the server is gone, the connection breaks.
  */
 export function healthService(): MethodBinding[] {
   return [

@@ -1,10 +1,10 @@
 /**
- * A gRPC server that shares its port with HTTP/1.1. It serves the `MethodBinding`s of `@stratakv/core`. The only service it brings itself
- * is the health check. The client side is in `@stratakv/grpc/channel`.
+ * A gRPC server that shares its port with HTTP/1.1 and serves the `MethodBinding`s of `@stratakv/core`. Its only
+ * built-in service is the health check. The client is in `@stratakv/grpc/channel`.
  *
  * @packageDocumentation
  * @example
- * const methods = [unary(method, (request) => answer), ...healthService()]
+ * const methods = [unary(method, (request) => response), ...healthService()]
  * const server = await startRpcServer({ clock, methods, onUnexpectedError: console.error }, { host, port: 0, maxReceiveBytes, maxConcurrentStreams })
  * await server.close(500)
  */

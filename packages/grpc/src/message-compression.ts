@@ -2,12 +2,12 @@ import { gunzipSync, inflateSync, type ZlibOptions } from 'node:zlib'
 import { RpcStatusError, rpcStatus } from '@stratakv/core'
 import type { Decompress } from './message-frames.ts'
 
-/** Value of `grpc-accept-encoding`: the compressions that {@link decompressorOf} knows. */
+/** Value of `grpc-accept-encoding`: the encodings that {@link decompressorOf} supports. */
 export const acceptedEncodings = 'identity,deflate,gzip'
 
 /**
- * What undoes a compression, by its name in `grpc-encoding`. It works at once and not on another thread, so that messages keep their order;
- * this takes about as long as decoding the message.
+ * Returns the decompressor for a `grpc-encoding`. It runs synchronously to preserve message order, and takes about as
+ * long as decoding the message.
  */
 export function decompressorOf(encoding: string | undefined): Decompress {
   switch (encoding) {
@@ -20,14 +20,14 @@ export function decompressorOf(encoding: string | undefined): Decompress {
       return unzipWith(inflateSync)
     default:
       return () => {
-        throw new RpcStatusError(rpcStatus.unimplemented, `messages compressed with ${encoding} cannot be read`)
+        throw new RpcStatusError(rpcStatus.unimplemented, `unsupported grpc-encoding: ${encoding}`)
       }
   }
 }
 
-/** For messages that must not be compressed, because no `grpc-encoding` was agreed on. */
+/** For calls that did not negotiate a `grpc-encoding`. */
 export const refuseCompressed: Decompress = () => {
-  throw new RpcStatusError(rpcStatus.internal, 'a compressed message came, and no compression was agreed on')
+  throw new RpcStatusError(rpcStatus.internal, 'received a compressed message without a grpc-encoding')
 }
 
 function unzipWith(unzip: (bytes: Uint8Array, options: ZlibOptions) => Buffer): Decompress {
@@ -38,8 +38,8 @@ function unzipWith(unzip: (bytes: Uint8Array, options: ZlibOptions) => Buffer): 
     } catch (cause) {
       const { code, message: detail } = cause as NodeJS.ErrnoException
       throw code === 'ERR_BUFFER_TOO_LARGE'
-        ? new RpcStatusError(rpcStatus.resourceExhausted, `a message has more than the ${maxBytes} bytes allowed`)
-        : new RpcStatusError(rpcStatus.internal, `a message cannot be decompressed: ${detail}`, { cause })
+        ? new RpcStatusError(rpcStatus.resourceExhausted, `decompressed message exceeds the limit of ${maxBytes} bytes`)
+        : new RpcStatusError(rpcStatus.internal, `failed to decompress message: ${detail}`, { cause })
     }
   }
 }

@@ -3,14 +3,17 @@ import { objectBytes } from './request-memory.ts'
 
 /** Prefix of each message: one byte for compression, four for the length (gRPC over HTTP/2, "Length-Prefixed-Message"). */
 const prefixBytes = 5
-/** Up to this size, copying a message behind its prefix is cheaper than a second write. */
+/** Up to this size, copying a message after its prefix is cheaper than a second write. */
 const maxCopyBytes = 64 * 1024
 const noBytes = Buffer.alloc(0)
 
-/** Undoes the compression of one message. @throws RpcStatusError if it cannot, or if the result has more than `maxBytes` bytes */
+/** Decompresses one message. @throws RpcStatusError on failure, or if the result exceeds `maxBytes` */
 export type Decompress = (message: Uint8Array, maxBytes: number) => Uint8Array
 
-/** A message with its prefix, as gRPC sends it. A large message is not copied: the prefix and the message are then two parts. */
+/**
+ * Adds the gRPC length prefix to a message. A large message is not copied; the prefix and the message are then separate
+ * buffers.
+ */
 export function frameMessage(message: Uint8Array): readonly Buffer[] {
   const isCopied = message.length <= maxCopyBytes
   const head = Buffer.allocUnsafe(isCopied ? prefixBytes + message.length : prefixBytes)
@@ -21,13 +24,15 @@ export function frameMessage(message: Uint8Array): readonly Buffer[] {
   return [head]
 }
 
-/** Cuts a byte stream into messages. */
+/** Splits a byte stream into messages. */
 export class FrameReader {
   readonly #maxMessageBytes: number
   readonly #decompress: Decompress
-  /** The first bytes that are held. */
+  /** The first buffered bytes. */
   #bytes: Buffer = noBytes
-  /** The bytes that came after `#bytes`. They are joined only when they are needed: a large message comes in thousands of pieces. */
+  /**
+   * The chunks after `#bytes`. They are concatenated lazily, because a large message arrives in thousands of chunks.
+   */
   #more: Buffer[] = []
   #byteCount = 0
   /** Length of the message that is being received, including its prefix. 0 until the prefix has arrived. */
@@ -39,7 +44,7 @@ export class FrameReader {
     this.#decompress = decompress
   }
 
-  /** True when bytes of an unfinished message are held. */
+  /** Whether a partial message is buffered. */
   get isInMessage(): boolean {
     return this.#byteCount > 0
   }
@@ -64,8 +69,9 @@ export class FrameReader {
   }
 
   /**
-   * The next whole message, or `undefined` while there is none. A message that came in one piece is a view of the pushed bytes.
-   * @throws RpcStatusError RESOURCE_EXHAUSTED for a message over the limit, before it is received; whatever `decompress` throws
+   * Returns the next complete message, or `undefined` if there is none. A message that arrived in one chunk is a view
+   * of the pushed bytes.
+   * @throws RpcStatusError RESOURCE_EXHAUSTED as soon as the prefix exceeds the limit; any error from `decompress`
    */
   next(): Uint8Array | undefined {
     if (this.#wantedBytes === 0) {
@@ -88,11 +94,11 @@ export class FrameReader {
     if (messageBytes <= this.#maxMessageBytes) return messageBytes
     throw new RpcStatusError(
       rpcStatus.resourceExhausted,
-      `a message of ${messageBytes} bytes came, and ${this.#maxMessageBytes} are allowed`,
+      `message of ${messageBytes} bytes exceeds the limit of ${this.#maxMessageBytes} bytes`,
     )
   }
 
-  /** The first held bytes in one piece, at least `byteCount` of them. */
+  /** Returns a contiguous buffer with at least the first `byteCount` buffered bytes. */
   #joined(byteCount: number): Buffer {
     if (this.#bytes.length < byteCount) {
       this.#bytes = Buffer.concat([this.#bytes, ...this.#more])

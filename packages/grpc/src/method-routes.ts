@@ -6,7 +6,7 @@ import { ServerUnary } from './server-unary.ts'
 
 type Route = (call: IncomingCall) => void
 
-/** Leads each call to the handler of its method. Requests that are not gRPC, and calls of unknown methods, are answered here. */
+/** Routes each call to its method handler. Rejects non-gRPC requests and unknown methods. */
 export function methodRoutes(methods: readonly MethodBinding[], context: ServerContext): Route {
   const routes = new Map<string | undefined, Route>()
   for (const binding of methods) {
@@ -16,9 +16,9 @@ export function methodRoutes(methods: readonly MethodBinding[], context: ServerC
   }
   return (call) => {
     const { stream, headers } = call
-    // 'close' always follows and tells the call. Without a listener an error would end the process.
+    // The call handles the 'close' event that always follows. Without a listener, an error would crash the process.
     stream.on('error', () => {})
-    // A client may reset a call together with starting it. Such a stream takes no answer.
+    // A client may reset a stream right after opening it, and such a stream accepts no response.
     if (stream.closed || stream.destroyed) return
     if (headers[':method'] !== 'POST') stream.respond({ ':status': 405 }, { endStream: true })
     else if (!isGrpc(headers['content-type'])) stream.respond({ ':status': 415 }, { endStream: true })
@@ -41,6 +41,6 @@ function isGrpc(contentType: string | undefined): boolean {
 }
 
 function refuseUnknown({ stream, headers }: IncomingCall): void {
-  const error = new RpcStatusError(rpcStatus.unimplemented, `there is no method ${headers[':path']}`)
+  const error = new RpcStatusError(rpcStatus.unimplemented, `unknown method ${headers[':path']}`)
   stream.respond({ ':status': 200, 'content-type': 'application/grpc', ...trailersOf(error) }, { endStream: true })
 }

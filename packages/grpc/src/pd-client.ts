@@ -1,5 +1,5 @@
 /**
- * A client of any placement driver: StrataKV's own or a PD cluster. It finds the leader and follows it. It can use any `Rpc`.
+ * A PD client for both StrataKV's PD and upstream PD. It discovers and follows the leader, over any `Rpc`.
  *
  * @packageDocumentation
  * @example
@@ -76,22 +76,25 @@ export interface PdClientDeps {
   readonly rpc: Rpc
   readonly clock: Clock
   readonly random: Random
-  /** Called whenever a call is about to fail because its budget is spent. While this returns true, the call is retried instead. */
+  /**
+   * Called whenever a call is about to fail because its retry budget is exhausted. While this returns true, the call is
+   * retried instead.
+   */
   readonly keepRetrying?: (error: PdUnavailableError) => boolean
   /** Called once for each endpoint that is skipped because it belongs to another cluster. */
   readonly onForeignEndpoint?: (error: PdClusterMismatchError) => void
 }
 
 export interface PdClientOptions {
-  /** `host:port` or URL of some members. The client learns the others from them. */
+  /** `host:port` or URL of some PD members. The client discovers the others. */
   readonly endpoints: readonly string[]
   /** The only cluster to use. Default: that of a majority of the endpoints, or else the one on which all that respond agree. */
   readonly clusterId?: ClusterId | undefined
-  /** Longest wait for one answer. Default 3 s, as in client-go. */
+  /** Timeout per request. Default: 3 s, as in client-go. */
   readonly timeoutMs?: number
   /**
-   * Longest time for a call with all its retries. After that it fails with PdUnavailableError. Default 10 s, because
-   * an election among PD members takes a few seconds.
+   * Retry budget: the total time for a call including retries, after which it fails with PdUnavailableError. Default:
+   * 10 s, because a PD election takes a few seconds.
    */
   readonly budgetMs?: number
 }
@@ -138,15 +141,15 @@ const validHeartbeat = is.having({ region: validRegion, leader: is.record })
 
 const timeoutMsDefault = 3000
 const budgetMsDefault = 10_000
-/** Regions asked for in one request when all are wanted. Keeps the answer below 4 MiB, which every gRPC client accepts. */
+/** Regions per request in an unlimited scan. Keeps the response below 4 MiB, which every gRPC client accepts. */
 const maxScanCount = 4096
-/** Most ids that one call may ask for: the protocol's field has 32 bits. */
+/** Maximum number of IDs per call; the protocol field has 32 bits. */
 const maxIdCount = 2 ** 32 - 1
-/** Most regions that one split may make: the protocol's field has 32 bits. The placement driver may set a lower limit. */
+/** Maximum number of regions per split; the protocol field has 32 bits. PD may impose a lower limit. */
 const maxSplitCount = 2 ** 32 - 1
-/** PD 6.1 gives one id per call. `allocateIds` fails when this many calls have not given enough consecutive ids. */
+/** PD 6.1 allocates one ID per call. `allocateIds` fails if this many calls do not yield enough consecutive IDs. */
 const maxSingleIdCalls = 10_000
-/** Key in PD's etcd under which TiDB and TiKV clients keep the transaction safe point, as decimal text. */
+/** Key in PD's etcd under which TiDB and TiKV clients keep the transaction safe point, as a decimal string. */
 const savedSafePointKey = '/tidb/store/gcworker/saved_safe_point'
 /** Time to live that means "never expires" in the protocol. */
 const ttlNever = 2n ** 63n - 1n
@@ -170,14 +173,14 @@ interface LeaderFields {
 }
 
 /**
- * A placement driver that is called over the network. Calls that fail for a passing reason (server unreachable, leader changed) are
- * repeated within the budget. A change may therefore be carried out twice, which does no harm for any of these calls.
+ * A network client for PD. Calls that fail with a transient error (server unreachable, leader changed) are retried
+ * within the budget. A mutation may therefore be applied twice, which is harmless for all of these calls.
  *
- * Rejects with InvalidArgumentError, PdUnavailableError, PdClusterMismatchError, PdRefusedError, PdProtocolError; with RpcStatusError when the placement driver
- * refuses by status; with ClosedError after `close`.
+ * Rejects with InvalidArgumentError, PdUnavailableError, PdClusterMismatchError, PdRefusedError or PdProtocolError;
+ * with RpcStatusError if PD returns a gRPC error status; and with ClosedError after `close`.
  */
 export class PdClient implements PlacementDriver {
-  /** Records that the placement driver keeps for the cluster. */
+  /** Cluster-wide records stored in PD's etcd. */
   readonly records: ClusterRecords = pdRecords((method, request) => this.#callEtcd(method, request))
   readonly #deps: PdClientDeps
   readonly #timeoutMs: number
@@ -200,7 +203,10 @@ export class PdClient implements PlacementDriver {
     this.#reports = new PdRegionReports({ ...deps, members: this.#members })
   }
 
-  /** Calls that wait for a timestamp or a retry end with ClosedError. A request that has been sent may still be answered. Idempotent. */
+  /**
+   * Fails calls that are waiting for a timestamp or a retry with ClosedError. Requests already sent may still complete.
+   * Idempotent.
+   */
   close(): void {
     this.#isClosed = true
     this.#members.close()
@@ -209,7 +215,7 @@ export class PdClient implements PlacementDriver {
     for (const reports of this.#heartbeats) reports.close()
   }
 
-  /** The current members of the placement driver. Each call asks for them anew. */
+  /** Fetches the current PD members. Not cached. */
   members(options?: PdCallOptions): Promise<readonly PdMember[]> {
     return this.#retried(options, () => this.#members.list())
   }
@@ -223,8 +229,8 @@ export class PdClient implements PlacementDriver {
   }
 
   /**
-   * When an answer is lost, the call is repeated, and `already-bootstrapped` may be the result of the first
-   * attempt. The caller can tell by looking at the region.
+   * If a response is lost, the call is retried, so `already-bootstrapped` may be the result of the first attempt. The
+   * caller can check the region to find out.
    */
   async bootstrap(store: StoreMeta, region: Region): Promise<BootstrapOutcome> {
     checkArgument('store', store, validStore)
@@ -245,11 +251,11 @@ export class PdClient implements PlacementDriver {
     let runCount = 0
     for (let calls = 0; calls < maxSingleIdCalls; calls++) {
       const reply = await this.#call(pdMethods.allocID, { count: count - runCount })
-      // PD versions whose protocol has no `count` give one id and answer 0. If somebody else has taken ids in between, the run starts
-      // again.
+      // PD versions without the `count` field allocate one ID and return a count of 0. If another client allocated IDs
+      // in between, the run starts over.
       const given = Math.max(1, reply.count)
       const firstGiven = reply.id - given + 1
-      if (firstGiven < 1) throw new PdProtocolError(`PD allocated the invalid id ${firstGiven}`)
+      if (firstGiven < 1) throw new PdProtocolError(`PD allocated invalid ID ${firstGiven}`)
       if (firstGiven !== first + runCount || runCount === 0) {
         first = firstGiven
         runCount = 0
@@ -257,7 +263,7 @@ export class PdClient implements PlacementDriver {
       runCount += given
       if (runCount >= count) return first
     }
-    throw new PdProtocolError(`the placement driver gave no ${count} consecutive ids`)
+    throw new PdProtocolError(`PD did not allocate ${count} consecutive IDs`)
   }
 
   async putStore(store: StoreMeta): Promise<void> {
@@ -271,8 +277,8 @@ export class PdClient implements PlacementDriver {
       const { store } = await this.#call(pdMethods.getStore, { storeId: id }, options)
       return store && storeFromMessage(store)
     } catch (error) {
-      // PD answers UNKNOWN for an unknown store, but also for other errors. The list of stores tells which it was.
-      // Since PD 6.1.7 the error is in the response header instead of the status.
+      // PD returns UNKNOWN for an unknown store, but also for other errors, so check the store list. Since PD 6.1.7
+      // the error is in the response header instead of the status.
       const isUnknown =
         (error instanceof RpcStatusError && error.status === rpcStatus.unknown) ||
         (error instanceof PdRefusedError && error.type === ErrorType.UNKNOWN)
@@ -306,15 +312,15 @@ export class PdClient implements PlacementDriver {
     await this.#call(pdMethods.reportMinResolvedTS, { storeId, minResolvedTs: timestamp })
   }
 
-  /** Resolves when the report has been sent. The placement driver does not confirm it. */
+  /** Resolves when the heartbeat has been sent. PD does not acknowledge it. */
   async regionHeartbeat(heartbeat: RegionHeartbeat): Promise<void> {
     checkArgument('heartbeat', heartbeat, validHeartbeat)
     return this.#retried(undefined, () => this.#reports.send(heartbeat))
   }
 
   /**
-   * Each report resolves when it has been sent. The store's id is not sent: the placement driver takes it from the leader in the first
-   * report.
+   * Each heartbeat resolves when it has been sent. The store ID is not sent: PD takes it from the leader in the first
+   * heartbeat.
    */
   openRegionHeartbeats(
     _storeId: StoreId,
@@ -323,7 +329,7 @@ export class PdClient implements PlacementDriver {
   ): RegionHeartbeats {
     checkArgument('onOperator', onOperator, is.function)
     checkArgument('onRenewed', onRenewed, is.function)
-    if (this.#isClosed) throw new ClosedError('placement driver client')
+    if (this.#isClosed) throw new ClosedError('PD client')
     const reports = new PdRegionReports({ ...this.#deps, members: this.#members }, { onOperator, onRenewed })
     this.#heartbeats.add(reports)
     return {
@@ -397,7 +403,7 @@ export class PdClient implements PlacementDriver {
 
   async advanceTxnSafePoint(target: Timestamp): Promise<Timestamp> {
     checkArgument('target', target, is.uint64)
-    // All versions of PD and its clients know the safe point by this etcd key. PD's method for it is newer than most of them.
+    // Every version of PD and its clients uses this etcd key. PD's dedicated RPC is newer than most of them.
     for (;;) {
       const record = (await this.records.read(savedSafePointKey)).find(({ name }) => name === savedSafePointKey)
       const present = record !== undefined && /^\d{1,20}$/.test(record.text) ? BigInt(record.text) : 0n
@@ -428,7 +434,7 @@ export class PdClient implements PlacementDriver {
     return {
       serviceId: new TextDecoder().decode(reply.serviceId),
       safePoint: reply.minSafePoint,
-      // PD answers with the time that is left, so "never" has lost some seconds of its 292 billion years.
+      // PD returns the remaining TTL, so "never" comes back slightly smaller than it was sent.
       ttlSeconds: reply.ttl > ttlNever / 2n ? Number.POSITIVE_INFINITY : Number(reply.ttl),
     }
   }
@@ -438,7 +444,7 @@ export class PdClient implements PlacementDriver {
     try {
       const { keyspace } = await this.#call(keyspaceMethods.loadKeyspace, LoadKeyspaceRequest.create({ name }), options)
       if (keyspace?.keyspace?.case === 'keyspaceIdentity') {
-        throw new PdProtocolError(`keyspace ${name} has no number, which this client needs`)
+        throw new PdProtocolError(`keyspace ${name} has no numeric ID, which this client requires`)
       }
       return keyspace && { id: keyspace.keyspace?.value ?? 0, name: keyspace.name, state: stateNames[keyspace.state] }
     } catch (error) {
@@ -468,12 +474,13 @@ export class PdClient implements PlacementDriver {
     })
   }
 
-  /** Calls a method of the etcd in the placement driver that leads. */
+  /** Calls an etcd method on the PD leader. */
   #callEtcd<Req, Res>(method: MethodDefinition<Req, Res>, request: Req): Promise<Res> {
     const { rpc } = this.#deps
     const options = { timeoutMs: this.#timeoutMs, skipsBackoff: true }
     return this.#onLeader(undefined, async ({ address, clusterId }) => {
-      // etcd requests carry no cluster id, so a node of another cluster would serve them. It rejects this request.
+      // etcd requests carry no cluster ID, so a node of another cluster would serve them. This request makes such a
+      // node fail first.
       await rpc.unary(address, pdMethods.isBootstrapped, { header: RequestHeader.create({ clusterId }) }, options)
       return rpc.unary(address, method, request, options)
     })
@@ -491,12 +498,12 @@ export class PdClient implements PlacementDriver {
     })
   }
 
-  /** Calls `work` until it succeeds, fails for good, or the budget is spent. */
+  /** Calls `work` until it succeeds, fails permanently, or exhausts the retry budget. */
   async #retried<T>(options: PdCallOptions | undefined, work: () => Promise<T>): Promise<T> {
     checkArgument('options', options, validCallOptions)
     const budget = new RetryBudget(this.#deps.clock, this.#deps.random, this.#budgetMs, this.#deps.keepRetrying)
     for (;;) {
-      if (this.#isClosed) throw new ClosedError('placement driver client')
+      if (this.#isClosed) throw new ClosedError('PD client')
       try {
         return await work()
       } catch (error) {

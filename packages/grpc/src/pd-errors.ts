@@ -1,27 +1,27 @@
 import { type ClusterId, RpcStatusError, rpcStatus, StrataError } from '@stratakv/core'
 import type { ErrorType } from '@stratakv/proto/pdpb'
 
-/** No placement driver could answer within the budget. */
+/** No PD member handled the call within the retry budget. */
 export class PdUnavailableError extends StrataError {
   readonly code = 'PD_CLIENT_UNAVAILABLE'
   readonly endpoints: readonly string[]
   /** @param cause error of the last attempt */
   constructor(endpoints: readonly string[], cause: unknown) {
     const detail = cause instanceof Error ? `: ${cause.message}` : ''
-    super(`no placement driver among ${endpoints.join(', ')} answered${detail}`, { cause })
+    super(`PD is unavailable at ${endpoints.join(', ')}${detail}`, { cause })
     this.endpoints = endpoints
   }
 }
 
-/** No member knows a leader. An election is probably going on. */
+/** No PD member reported a leader: an election is in progress, or no member is reachable. */
 export class NoPdLeaderError extends RpcStatusError {
   constructor(options?: ErrorOptions) {
     const detail = options?.cause instanceof Error ? ` (last error: ${options.cause.message})` : ''
-    super(rpcStatus.unavailable, `no placement driver knows a leader${detail}`, options)
+    super(rpcStatus.unavailable, `no PD leader found${detail}`, options)
   }
 }
 
-/** The answer came from a placement driver of another cluster: the address was given to another machine, or the data was wiped. */
+/** The response came from another cluster's PD: the address was reassigned, or the data was wiped. */
 export class PdClusterMismatchError extends StrataError {
   readonly code = 'PD_CLIENT_CLUSTER_MISMATCH'
   readonly endpoint: string
@@ -35,7 +35,7 @@ export class PdClusterMismatchError extends StrataError {
   }
 }
 
-/** The placement driver refused the request: the cluster is not bootstrapped yet, the store was removed, and so on. */
+/** PD rejected the request, for example because the cluster is not bootstrapped or the store was removed. */
 export class PdRefusedError extends StrataError {
   readonly code = 'PD_CLIENT_REFUSED'
   readonly type: ErrorType
@@ -45,25 +45,25 @@ export class PdRefusedError extends StrataError {
   }
 }
 
-/** The answer breaks the protocol: acting on it could lose data. */
+/** The response violates the protocol; acting on it could lose data. */
 export class PdProtocolError extends StrataError {
   readonly code = 'PD_CLIENT_PROTOCOL'
 }
 
-/** The number of ids, splits or timestamps asked for is out of range. */
+/** The requested number of IDs, splits or timestamps is out of range. */
 export class PdCountError extends StrataError {
   readonly code = 'PD_CLIENT_COUNT'
   readonly count: number
   constructor(what: string, count: number, maxCount: number) {
-    super(`${what}: ${count} is not a whole number from 1 to ${maxCount}`)
+    super(`${what}: ${count} is not an integer from 1 to ${maxCount}`)
     this.count = count
   }
 }
 
-/** Too many callers already wait for timestamps. */
+/** Too many callers are already waiting for timestamps. */
 export class PdBusyError extends StrataError {
   readonly code = 'PD_CLIENT_BUSY'
   constructor(maxWaiting: number) {
-    super(`${maxWaiting} callers wait for timestamps`)
+    super(`too many pending timestamp requests (limit ${maxWaiting})`)
   }
 }

@@ -12,16 +12,16 @@ import { type GetMembersResponse, type Member, RequestHeader } from '@stratakv/p
 import { identifyCluster } from './pd-cluster-id.ts'
 import { NoPdLeaderError, PdClusterMismatchError, PdRefusedError } from './pd-errors.ts'
 
-/** One placement driver of the cluster. */
+/** A member of the PD cluster. */
 export interface PdMember {
   readonly name: string
   readonly memberId: bigint
-  /** Addresses for clients as the member announces them, with scheme. */
+  /** The member's advertised client URLs, including the scheme. */
   readonly clientUrls: readonly string[]
   readonly isLeader: boolean
 }
 
-/** The placement driver that leads, and its cluster. */
+/** The PD leader and its cluster ID. */
 export interface PdLeader {
   readonly address: string
   readonly clusterId: ClusterId
@@ -34,19 +34,19 @@ export interface PdMembersDeps {
   readonly onForeignEndpoint?: (error: PdClusterMismatchError) => void
 }
 
-/** A member that has not answered for this long is not waited for: the next one is asked too. */
+/** If a member has not responded within this time, the next one is queried concurrently. */
 const patienceMs = 100
 /**
- * When no member knew a leader, they are not asked again for this long, however many callers there are. So a client asks at most 20 times
- * a second while an election goes on.
+ * After a failed leader search, no new one starts for this long, however many callers there are. This limits a client
+ * to 20 searches per second during an election.
  */
 const askAgainMs = 50
 /** Interval of member list refreshes. Waiting for a failure is too late: by then all known members may have been replaced. */
 const refreshIntervalMs = 5000
 
 /**
- * Knows the leader, and finds the new one by asking the members. The given endpoints are only a start: the addresses that members announce
- * are tried first.
+ * Tracks the PD leader and rediscovers it by querying the members. The configured endpoints are only seeds: advertised
+ * member addresses are tried first.
  */
 export class PdMembers {
   readonly #deps: PdMembersDeps
@@ -57,10 +57,10 @@ export class PdMembers {
   readonly #foreign = new Set<string>()
   #clusterId: ClusterId | undefined
   #leader: PdLeader | undefined
-  /** Address of the leader that has failed. For some time the other members still name it, because they have not noticed yet. */
+  /** Address of the failed leader. Other members keep reporting it until they notice the failure. */
   #failed: string | undefined
   #members: readonly PdMember[] = []
-  /** The member that has answered last. It is asked first. */
+  /** The member that responded last. It is queried first. */
   #answering: string | undefined
   #asking: Promise<PdLeader> | undefined
   #lastSearch: { readonly endedAt: Instant; readonly error: unknown } | undefined
@@ -74,14 +74,14 @@ export class PdMembers {
     this.#timeoutMs = timeoutMs
   }
 
-  /** All addresses to ask: those that the members announce, in their order, then the given endpoints. */
+  /** All addresses to query: the advertised member addresses, then the configured endpoints. */
   get addresses(): readonly string[] {
     const known = this.#members.flatMap(({ clientUrls }) => clientUrls.map(addressOf))
     return [...new Set([...known, ...this.#seeds])]
   }
 
   /**
-   * The last known leader. If there is none, the members are asked.
+   * The last known leader. If there is none, queries the members.
    * @throws NoPdLeaderError when no member knows a leader
    * @throws PdClusterMismatchError when all addresses belong to other clusters, or the endpoints do not agree on one
    */
@@ -92,23 +92,23 @@ export class PdMembers {
     return this.#ask()
   }
 
-  /** Drops a leader that failed to answer as one. The next call then looks for the leader anew. */
+  /** Invalidates a leader after a failed request. The next call searches for the leader again. */
   forget(leader: PdLeader): void {
     if (this.#leader !== leader) return
     this.#leader = undefined
     this.#failed = leader.address
   }
 
-  /** Calls `notify` when another member has taken over. Returns a function that ends this. */
+  /** Calls `notify` when the leader changes. Returns a function that unsubscribes. */
   follow(notify: (leader: PdLeader) => void): () => void {
     this.#followers.add(notify)
     return () => this.#followers.delete(notify)
   }
 
-  /** Asks whether `leader`, which has become silent, still leads. If another member does, the followers are told. */
+  /** Checks whether an unresponsive `leader` is still the leader, and notifies the listeners if it has changed. */
   doubt(leader: PdLeader): void {
     if (this.#leader !== leader || this.#asking !== undefined) return
-    // Without an answer nothing has changed: the caller goes on waiting for the leader.
+    // If the check fails, the caller keeps waiting for the current leader.
     this.#ask(leader.address).catch(() => {})
   }
 
@@ -134,7 +134,7 @@ export class PdMembers {
     })
   }
 
-  /** @param failed a leader that is believed only when it says itself that it leads */
+  /** @param failed a suspect leader, accepted only if it reports itself as the leader */
   #ask(failed = this.#failed): Promise<PdLeader> {
     this.#asking ??= this.#search(failed)
       .then(
@@ -164,7 +164,7 @@ export class PdMembers {
     })
   }
 
-  /** Asks one member after the other until one names a leader. A silent member holds up nobody. */
+  /** Queries the members in order until one reports a leader. An unresponsive member does not block the search. */
   async #search(failed: string | undefined): Promise<PdLeader> {
     if (this.#seeds.length > 1) this.#clusterId ??= await this.#identify()
     return new Promise((resolve, reject) => {
@@ -210,7 +210,7 @@ export class PdMembers {
     })
   }
 
-  /** The member that answered last comes first, and a leader that has failed last. */
+  /** Orders the addresses: the last responder first, and the failed leader last. */
   #inOrder(failed: string | undefined): readonly string[] {
     const rank = (address: string) => (address === failed ? 2 : address === this.#answering ? 0 : 1)
     return this.addresses.toSorted((left, right) => rank(left) - rank(right))
@@ -224,7 +224,7 @@ export class PdMembers {
 
   async #askMember(address: string, failed: string | undefined, isOver: () => boolean): Promise<PdLeader | undefined> {
     const reply = await this.#getMembers(address)
-    // A late answer may name a former leader.
+    // A late response may name a former leader.
     if (isOver()) return undefined
     return this.#learn(address, reply, failed)
   }
@@ -260,7 +260,7 @@ export class PdMembers {
 
   #adopt(address: string, clusterId: ClusterId): PdLeader {
     this.#failed = undefined
-    // The same object as long as the same member leads, because callers tell by it which leader has failed.
+    // Keep the same object while the leader is unchanged, because callers use its identity to invalidate it.
     if (this.#leader?.address === address) return this.#leader
     const leader = { address, clusterId }
     this.#leader = leader

@@ -9,13 +9,13 @@ import {
   TxnRequest,
 } from '@stratakv/proto/etcdserverpb'
 
-/** Calls a method of the placement driver that leads, with retries. */
+/** Calls a method on the PD leader, with retries. */
 export type CallLeader = <Req, Res>(method: MethodDefinition<Req, Res>, request: Req) => Promise<Res>
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
-/** {@link ClusterRecords} in the etcd of a placement driver: of PD, or the part of etcd that StrataKV's has. */
+/** {@link ClusterRecords} stored in PD's etcd, or in the etcd subset that StrataKV's PD implements. */
 export function pdRecords(call: CallLeader): ClusterRecords {
   return {
     async read(prefix) {
@@ -58,13 +58,13 @@ function change(key: Uint8Array, text: string | undefined): RequestOp {
   return { request: { case: 'requestPut', value: put } }
 }
 
-/** All keys that begin with `prefix`, as etcd names a range. */
+/** Returns the etcd range of all keys with `prefix`. */
 function prefixRange(prefix: string): { readonly key: Uint8Array; readonly rangeEnd: Uint8Array } {
   // A key must not be empty in etcd, and a single zero byte means "all keys" as an end.
   if (prefix === '') return { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) }
   const key = encoder.encode(prefix)
   const rangeEnd = new Uint8Array(key)
-  // No byte of a UTF-8 text is 255, so the last one can grow.
+  // UTF-8 never contains the byte 255, so the last byte can be incremented.
   rangeEnd[rangeEnd.length - 1]!++
   return { key, rangeEnd }
 }

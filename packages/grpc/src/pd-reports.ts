@@ -15,7 +15,7 @@ import type { PdLeader, PdMembers } from './pd-members.ts'
 interface ReportStream {
   readonly call: RpcCallStream<RegionHeartbeatRequest, RegionHeartbeatResponse>
   readonly leader: PdLeader
-  /** Set while the transport's buffer is full. Settles when there is room again or the stream has ended. */
+  /** Set while the transport's buffer is full. Settles when it has drained or the stream has ended. */
   full: Promise<void> | undefined
   release: () => void
 }
@@ -26,21 +26,23 @@ export interface PdRegionReportsDeps {
   readonly members: PdMembers
 }
 
-/** What a store does with what it hears. Nothing is called after `close`. */
+/** A store's callbacks for the heartbeat stream. None is called after `close`. */
 export interface PdReportsListener {
-  /** Gets each order of the placement driver. */
+  /** Receives each operator step from PD. */
   onOperator(operator: RegionOperator): void
-  /** The stream was lost, and a member leads again. It may be another one, which does not know who leads the regions. */
+  /**
+   * The stream was lost and PD has a leader again. It may be a new leader that does not know the region leaders yet.
+   */
   onRenewed(): void
 }
 
-/** Shortest time between two calls of `onRenewed`, and between two attempts to find a leader for it. */
+/** Minimum time between `onRenewed` calls, and between attempts to find a leader for them. */
 const renewMs = 250
 const maxRenewMs = 2000
 
 /**
- * Sends region reports over one stream, as PD expects them. PD does not confirm them, so a report counts as made once it has been sent.
- * When a report is lost with its stream, the region's next report replaces it.
+ * Sends region heartbeats over one stream. PD does not acknowledge them, so a heartbeat is complete once it is sent. A
+ * heartbeat that is lost with its stream is superseded by the region's next one.
  */
 export class PdRegionReports {
   readonly #rpc: Rpc
@@ -54,25 +56,25 @@ export class PdRegionReports {
   #openedAt: Instant = 0
   #isClosed = false
 
-  /** @param listener absent for callers who only report */
+  /** @param listener omitted by callers that only send heartbeats */
   constructor({ rpc, clock, members }: PdRegionReportsDeps, listener?: PdReportsListener) {
     this.#rpc = rpc
     this.#clock = clock
     this.#members = members
     this.#listener = listener
     this.#unfollow = members.follow((leader) => {
-      // A leader that was cut off or paused may keep its stream open for long, and would get the reports.
+      // A partitioned or paused leader may keep its stream open for a long time, and would swallow the heartbeats.
       if (this.#stream !== undefined && this.#stream.leader !== leader) this.#stream.call.cancel()
     })
   }
 
-  /** Resolves when the transport has taken the report. @throws RpcStatusError UNAVAILABLE, ClosedError */
+  /** Resolves when the transport has accepted the heartbeat. @throws RpcStatusError UNAVAILABLE, ClosedError */
   async send(heartbeat: RegionHeartbeat): Promise<void> {
     const leader = await this.#members.leader()
-    if (this.#isClosed) throw new ClosedError('placement driver client')
+    if (this.#isClosed) throw new ClosedError('PD client')
     const stream = this.#stream ?? this.#open(leader)
     if (stream.full !== undefined) await stream.full
-    if (this.#isClosed) throw new ClosedError('placement driver client')
+    if (this.#isClosed) throw new ClosedError('PD client')
     if (!stream.call.write(toMessage(heartbeat, stream.leader))) {
       stream.full ??= new Promise((resolve) => {
         stream.release = resolve
@@ -95,7 +97,8 @@ export class PdRegionReports {
       stream.release()
     }
     call.onMessage((message) => {
-      // An error reply names a region too, but orders nothing. It can be ignored: newer reports of the region follow anyway.
+      // An error response names a region but has no operator. It can be ignored, because newer heartbeats follow
+      // anyway.
       const operator = this.#isClosed || message.header?.error !== undefined ? undefined : operatorFromMessage(message)
       if (operator !== undefined) this.#listener?.onOperator(operator)
     })
@@ -112,12 +115,12 @@ export class PdRegionReports {
   }
 
   /**
-   * Tells the listener when a member leads again. Otherwise the placement driver would not know the leaders of quiet regions, and could send
-   * this store no orders, until the next regular reports.
+   * Notifies the listener when PD has a leader again. Otherwise PD would not know the leaders of idle regions, and
+   * could send this store no operators, until their next regular heartbeats.
    */
   #renewLater(): void {
     if (this.#listener === undefined || this.#isClosed || this.#renewal !== undefined) return
-    // A placement driver that ends every stream soon, for example because its cluster is not bootstrapped, is asked less and less often.
+    // Back off if PD keeps closing the stream, for example because the cluster is not bootstrapped.
     const wasStable = this.#clock.now() - this.#openedAt >= maxRenewMs
     this.#renewWaitMs = wasStable ? renewMs : Math.min(maxRenewMs, this.#renewWaitMs * 2)
     this.#renewal = this.#clock.after(this.#renewWaitMs, async () => {
@@ -125,7 +128,7 @@ export class PdRegionReports {
       try {
         await this.#members.leader()
       } catch {
-        // Nobody leads yet. Regular reports tell the store's operator about a long outage.
+        // No leader yet. A long outage is reported by the regular heartbeats.
         isLed = false
       }
       this.#renewal = undefined

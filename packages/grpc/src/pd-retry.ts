@@ -3,23 +3,29 @@ import { NoPdLeaderError, PdUnavailableError } from './pd-errors.ts'
 
 const minWaitMs = 50
 const maxWaitMs = 1000
-/** While there is no leader, callers look for one this often, so that they find a new one within tens of milliseconds. */
+/** Maximum backoff while there is no leader, so that a new one is found within tens of milliseconds. */
 const maxElectionWaitMs = 100
 
-/** True when another attempt, perhaps at another member, may succeed: nobody answered, or not in time, or it was not the leader. */
+/**
+ * Whether a retry, possibly on another member, may succeed: the member was unreachable, timed out, or is not the
+ * leader.
+ */
 export function isPassing(error: unknown): boolean {
   if (!(error instanceof RpcStatusError)) return false
   const { status } = error
-  // PD's status for a wrong cluster id: a node of another cluster has taken over the leader's address.
+  // PD's status for a wrong cluster ID: a node of another cluster has taken over the leader's address.
   if (status === rpcStatus.failedPrecondition) return true
   return status === rpcStatus.unavailable || status === rpcStatus.deadlineExceeded || status === rpcStatus.cancelled
 }
 
 export function callerGaveUp(signal: AbortSignal | undefined): RpcStatusError {
-  return new RpcStatusError(rpcStatus.cancelled, 'the caller gave the call up', { cause: signal?.reason })
+  return new RpcStatusError(rpcStatus.cancelled, 'the call was canceled by the caller', { cause: signal?.reason })
 }
 
-/** Waits between the attempts of one call. The first retry is immediate, because mostly it only has to find the new leader. */
+/**
+ * Backoff between the attempts of one call. The first retry is immediate, because it usually only has to find the new
+ * leader.
+ */
 export class RetryBudget {
   readonly #clock: Clock
   readonly #random: Random
@@ -34,11 +40,14 @@ export class RetryBudget {
     this.#endsAt = clock.now() + budgetMs
   }
 
-  /** Waits before the next attempt. @throws PdUnavailableError when no time is left, RpcStatusError CANCELLED when the caller gives up */
+  /**
+   * Waits before the next attempt. @throws PdUnavailableError if the budget is exhausted, RpcStatusError CANCELLED if
+   * the caller aborts
+   */
   async wait(endpoints: readonly string[], cause: unknown, signal?: AbortSignal): Promise<void> {
     const longestMs = cause instanceof NoPdLeaderError ? maxElectionWaitMs : maxWaitMs
     const growing = Math.min(longestMs, minWaitMs * 2 ** Math.max(0, this.#retryCount - 1))
-    // Half of the wait is random, so that the clients of a cluster do not all come back at the same moment.
+    // Jitter half of the wait, so that a cluster's clients do not all retry at once.
     const waitMs = this.#retryCount === 0 ? 0 : growing * (0.5 + fraction(this.#random) / 2)
     this.#retryCount++
     if (this.#clock.now() + waitMs >= this.#endsAt) {

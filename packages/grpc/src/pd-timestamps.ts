@@ -18,15 +18,18 @@ import { PdBusyError, PdCountError, PdProtocolError, PdUnavailableError } from '
 import type { PdLeader, PdMembers } from './pd-members.ts'
 import { callerGaveUp, isPassing, RetryBudget } from './pd-retry.ts'
 
-/** Callers that may wait at the same time. Further ones are refused with PdBusyError. */
+/** Maximum number of waiting callers. Further ones are rejected with PdBusyError. */
 const maxWaiting = 100_000
-/** Callers are combined into one request up to this many timestamps, as PD's own proxies do. A single caller may ask for more. */
+/**
+ * Callers are batched into one request up to this many timestamps, as in PD's own proxies. A single caller may request
+ * more.
+ */
 const maxBatchTimestamps = 10_000
-/** Requests under way at the same time: enough to hide a round trip, few enough for batches to form behind them. */
+/** Maximum requests in flight: enough to hide a round trip, few enough for batches to form behind them. */
 const maxInFlight = 4
-/** Most timestamps that one caller may ask for. They all have to fit into one millisecond of the placement driver's clock. */
+/** Maximum timestamps per caller. They must all fit in one physical millisecond. */
 const maxCount = logicalCount - 1
-/** Requests are looked at this often. One that is older makes the client ask whether its leader still leads. */
+/** How often pending requests are checked. A request older than this triggers a leader check. */
 const watchMs = 250
 
 interface Waiter {
@@ -34,9 +37,9 @@ interface Waiter {
   readonly expiresAt: Instant
   readonly resolve: (last: Timestamp) => void
   readonly reject: (error: unknown) => void
-  /** Removes the listener from the caller's signal, which may live long and see many calls. */
+  /** Removes the listener from the caller's signal, which may be long-lived and shared by many calls. */
   readonly leave: (() => void) | undefined
-  /** True when the caller has its answer or has given up. */
+  /** Whether the caller has a result or has aborted. */
   isSettled: boolean
 }
 
@@ -55,15 +58,16 @@ export interface PdTimestampsDeps {
 }
 
 export interface PdTimestampsOptions {
-  /** A request that is not answered within this time breaks the stream. */
+  /** A request without a response within this time fails the stream. */
   readonly timeoutMs: number
-  /** Longest wait of one caller, whatever happens to streams. */
+  /** Maximum wait per caller, across stream failures. */
   readonly budgetMs: number
 }
 
 /**
- * Gets timestamps over one Tso stream. Callers that ask at the same moment, or while requests are under way, share one request. When the
- * stream breaks, a new one is opened and the open requests are made again: a lost timestamp does no harm.
+ * The TSO client: fetches timestamps over one Tso stream. Concurrent callers, and those that arrive while requests are
+ * in flight, share one request. If the stream breaks, pending requests are resent on a new one; a lost timestamp is
+ * harmless.
  */
 export class PdTimestamps {
   readonly #deps: PdTimestampsDeps
@@ -75,7 +79,7 @@ export class PdTimestamps {
   #isConnecting = false
   #isFlushScheduled = false
   #watch: Timer | undefined
-  /** Waits between attempts to open a stream. Reset by every answer. */
+  /** Backoff between attempts to open a stream. Reset by every response. */
   #retries: RetryBudget | undefined
   #lastError: unknown
   #greatest: Timestamp = 0n
@@ -85,14 +89,14 @@ export class PdTimestamps {
     this.#deps = deps
     this.#options = options
     this.#unfollow = deps.members.follow((leader) => {
-      // A leader that was cut off or paused may keep its stream open for long.
+      // A partitioned or paused leader may keep its stream open for a long time.
       if (this.#stream !== undefined && this.#stream.leader !== leader) this.#failed(replaced(this.#stream.leader))
     })
   }
 
   /** Resolves to the last of `count` consecutive timestamps. Callers are served in the order of their calls. */
   take(count: number, signal?: AbortSignal): Promise<Timestamp> {
-    if (this.#isClosed) return Promise.reject(new ClosedError('placement driver client'))
+    if (this.#isClosed) return Promise.reject(new ClosedError('PD client'))
     if (!Number.isInteger(count) || count < 1 || count > maxCount) {
       return Promise.reject(new PdCountError('timestamps', count, maxCount))
     }
@@ -117,7 +121,7 @@ export class PdTimestamps {
   close(): void {
     this.#isClosed = true
     this.#unfollow()
-    this.#rejectAll(new ClosedError('placement driver client'))
+    this.#rejectAll(new ClosedError('PD client'))
     this.#watch?.cancel()
     this.#watch = undefined
     this.#stream?.call.cancel()
@@ -194,7 +198,7 @@ export class PdTimestamps {
       if (isCurrent()) this.#answer(reply)
     })
     call.onEnd((error) => {
-      if (isCurrent()) this.#failed(error ?? new PdProtocolError('the stream of timestamps was ended'), leader)
+      if (isCurrent()) this.#failed(error ?? new PdProtocolError('PD closed the TSO stream'), leader)
     })
   }
 
@@ -202,14 +206,14 @@ export class PdTimestamps {
     const batch = this.#inFlight.shift()
     if (batch === undefined || header?.error !== undefined || timestamp === undefined || count !== batch.count) {
       if (batch !== undefined) this.#inFlight.unshift(batch)
-      this.#failed(new PdProtocolError(header?.error?.message ?? 'a reply with timestamps does not fit its request'))
+      this.#failed(new PdProtocolError(header?.error?.message ?? 'TSO response does not match its request'))
       return
     }
     const last = composeTimestamp(timestamp.physical, timestamp.logical)
     let next = last - BigInt(count)
     if (next < this.#greatest) {
-      // A timestamp from the past could undo what has been committed since, so the callers get an error instead.
-      const error = new PdProtocolError(`timestamps went back: ${last} for ${count} after ${this.#greatest}`)
+      // A timestamp from the past could undo later commits, so the callers get an error instead.
+      const error = new PdProtocolError(`timestamps went backward: received ${count} ending at ${last} after ${this.#greatest}`)
       for (const waiter of batch.waiters) settle(waiter, () => waiter.reject(error))
       this.#failed(error)
       return
@@ -225,13 +229,16 @@ export class PdTimestamps {
     this.#flush()
   }
 
-  /** Gives up the stream, or the attempt to open one. Waiting callers are kept for the next stream unless the error is final. */
+  /**
+   * Abandons the stream or the attempt to open one. Waiting callers are kept for the next stream unless the error is
+   * permanent.
+   */
   #failed(error: unknown, leader: PdLeader | undefined = this.#stream?.leader): void {
     this.#stream?.call.cancel()
     this.#stream = undefined
     this.#lastError = error
     if (leader !== undefined) this.#deps.members.forget(leader)
-    // Callers whose requests were under way go back to the front, in their old order.
+    // Requeue the in-flight callers at the front, in their original order.
     this.#waiting = [...this.#inFlight.flatMap(({ waiters }) => waiters), ...this.#waiting]
     this.#inFlight = []
     if (!isPassing(error) && !isOfThisStream(error)) this.#rejectAll(error)
@@ -245,7 +252,7 @@ export class PdTimestamps {
     for (const waiter of waiters) settle(waiter, () => waiter.reject(error))
   }
 
-  /** One timer for all waiting callers: one for each would cost more than the timestamp. */
+  /** Uses one timer for all waiting callers, because a timer each would cost more than the timestamp. */
   #startWatch(): void {
     this.#watch ??= this.#deps.clock.after(watchMs, () => {
       this.#watch = undefined
@@ -258,7 +265,7 @@ export class PdTimestamps {
     const now = this.#deps.clock.now()
     const oldest = this.#inFlight[0]
     if (oldest !== undefined && now - oldest.sentAt >= this.#options.timeoutMs) {
-      this.#failed(new PdProtocolError(`no timestamps came within ${this.#options.timeoutMs} ms`))
+      this.#failed(new PdProtocolError(`TSO request timed out after ${this.#options.timeoutMs} ms`))
     } else if (oldest !== undefined && now - oldest.sentAt >= watchMs && this.#stream !== undefined) {
       this.#deps.members.doubt(this.#stream.leader)
     }
@@ -272,7 +279,7 @@ export class PdTimestamps {
 }
 
 function replaced({ address }: PdLeader): RpcStatusError {
-  return new RpcStatusError(rpcStatus.unavailable, `another placement driver leads, and not ${address} any more`)
+  return new RpcStatusError(rpcStatus.unavailable, `PD leader changed: ${address} is no longer the leader`)
 }
 
 const passingStatuses: ReadonlySet<number> = new Set([

@@ -3,7 +3,10 @@ import { type Clock, type Instant, KiB, maxMessageFields, RpcStatusError, rpcSta
 /** Estimated heap for one decoded field or one received chunk: an object or a typed array, and its slot in a list. */
 export const objectBytes = 128
 
-/** Requests up to this size are always admitted, so that heartbeats and point reads go on. Limits on streams and commands bound their number. */
+/**
+ * Requests up to this size are always admitted, so that heartbeats and point reads continue. Limits on streams and
+ * commands bound their number.
+ */
 const maxSmallBytes = KiB(16)
 /**
  * A request may take this many times the memory that it leaves free, so the largest are rejected first (Choudhury and Hahne, "Dynamic queue
@@ -28,7 +31,7 @@ export interface Upload {
 export class RequestMemory {
   readonly #clock: Clock
   readonly #limitBytes: number
-  /** When each incomplete request began, the oldest first. */
+  /** When each incomplete request started, oldest first. */
   readonly #uploads = new Map<Upload, Instant>()
   #usedBytes = 0
 
@@ -42,8 +45,9 @@ export class RequestMemory {
   }
 
   /**
-   * Changes what one request of `call` holds.
-   * @throws RpcStatusError UNAVAILABLE, which clients retry, when it may not grow that much. It then still holds `fromBytes`.
+   * Changes the memory held by one request of `call`.
+   * @throws RpcStatusError UNAVAILABLE, which clients retry, if it cannot grow that much; it then still holds
+   * `fromBytes`
    */
   resize(call: Upload, fromBytes: number, toBytes: number): void {
     if (toBytes > maxSmallBytes && toBytes > fromBytes && !this.#fits(fromBytes, toBytes)) {

@@ -15,13 +15,14 @@ import { UnreadReplies, type UnreadRepliesOptions } from './unread-replies.ts'
 export interface RpcServerDeps {
   readonly clock: Clock
   readonly methods: readonly MethodBinding[]
-  /** Serves HTTP/1.1 on the same port; absent: such connections are closed at once. */
+  /** Serves HTTP/1.1 on the same port. If omitted, such connections are closed immediately. */
   readonly http1?: RequestListener
-  /** Encrypts the port, both protocols. Absent: cleartext. */
+  /** Enables TLS for both protocols. Default: plaintext. */
   readonly security?: ServerSecurity | undefined
   /**
-   * True: where `security` asks for certificates, `http1` also gets requests of clients that have shown none, and decides what they may do:
-   * see `ServerSecurity.commonNames`. gRPC always needs a certificate then. Default false: such clients are refused in the handshake.
+   * If true and `security` requires client certificates, `http1` also receives requests from clients without one and
+   * must authorize them itself; see `ServerSecurity.commonNames`. gRPC always requires a certificate. Default: false,
+   * which rejects such clients during the handshake.
    */
   readonly http1AdmitsStrangers?: boolean | undefined
   /** Called when a handler throws anything but RpcStatusError, which is a bug. The caller gets INTERNAL. */
@@ -32,20 +33,22 @@ export interface RpcServerOptions {
   readonly host: string
   /** 0 = any free port. */
   readonly port: number
-  /** A larger request is refused with RESOURCE_EXHAUSTED before it is decoded. */
+  /** A larger request is rejected with RESOURCE_EXHAUSTED before it is decoded. */
   readonly maxReceiveBytes: number
   /**
-   * Memory for the requests of all connections, in bytes: buffered, decompressed and decoded. When it runs short, the largest requests are
-   * rejected with UNAVAILABLE. Default: just enough for the largest request that is allowed.
+   * Memory for the requests of all connections, in bytes: buffered, decompressed and decoded. Under memory pressure,
+   * the largest requests are rejected with UNAVAILABLE. Default: just enough for the largest request that is allowed.
    */
   readonly maxRequestBytes?: number
   /** Calls in flight on one connection; more wait in the client (HTTP/2 SETTINGS_MAX_CONCURRENT_STREAMS). */
   readonly maxConcurrentStreams: number
-  /** Most open connections. A further one replaces the connection that has sent the least. Absent: only the system's limit. */
+  /**
+   * Maximum open connections. A new one beyond it evicts the connection that has sent the least. Default: unlimited.
+   */
   readonly maxConnectionCount?: number
   /**
-   * Limits for replies that clients ask for and do not read. Over a limit, unary calls of the connection are refused with UNAVAILABLE and
-   * its streams are told to hold back. Default: 256 MiB in all, 64 MiB per connection.
+   * Limits on replies that clients have not read yet. Above a limit, the connection's unary calls are rejected with
+   * UNAVAILABLE and its streams get backpressure. Default: 256 MiB in total, 64 MiB per connection.
    */
   readonly unreadReplies?: UnreadRepliesOptions
 }
@@ -93,13 +96,13 @@ const maxUnreadBytes = MiB(256)
 const maxUnreadConnectionBytes = MiB(64)
 
 /**
- * An HTTP/1.1 connection is closed when it carries nothing for this long in the middle of a request or an answer. A profile of a minute is
- * recorded before the first byte of its answer.
+ * Idle timeout of an HTTP/1.1 connection during a request or response. It allows for a one-minute profile, which is
+ * recorded before the first response byte.
  */
 const http1IdleMs = 90_000
 
 /**
- * Serves the methods over gRPC, and HTTP/1.1 beside them, on one port.
+ * Serves gRPC methods and HTTP/1.1 on one port.
  *
  * @throws AddressInUseError, ListenError
  */
@@ -122,7 +125,8 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
     active.begin()
     response.once('close', active.end)
   })
-  // Node looks for overdue requests only in servers that listen themselves. This one does not, so a socket timeout has to end them.
+  // Node only enforces request timeouts in servers that listen themselves. This one does not, so it needs a socket
+  // timeout.
   http1.timeout = http1IdleMs
   const at = { ...options, maxConnectionCount: options.maxConnectionCount ?? Number.POSITIVE_INFINITY }
   const port = await listenShared(deps, at, {

@@ -2,28 +2,30 @@ import type { Socket } from 'node:net'
 import { createServer, type SecureContextOptions, type TLSSocket } from 'node:tls'
 import type { ServerSecurity } from './server-security.ts'
 
-/** Longest time for a TLS handshake. */
 const handshakeMs = 10_000
 
 /** Encrypts incoming connections. */
 export interface SecurePort {
   /** Takes over a connection from which nothing has been read. The connection is then passed to `ready`, or destroyed. */
   accept(socket: Socket): Promise<void>
-  /** Destroys an encrypted connection whose client may not speak gRPC. @returns false then */
+  /** Checks that the client may use gRPC. If not, destroys the connection and returns false. */
   admitsGrpc(socket: Socket): boolean
 }
 
 export interface SecurePortOptions {
   /**
-   * True: a client that offers both protocols gets HTTP/1.1. gRPC clients offer only HTTP/2; clients that
-   * offer both, such as curl and browsers, come for HTTP.
+   * If true, a client that offers both protocols gets HTTP/1.1. gRPC clients offer only HTTP/2, while curl and browsers
+   * offer both.
    */
   readonly servesHttp1: boolean
-  /** True: clients without an accepted certificate are passed to `ready` too. Ask `admitsGrpc` before one of them gets further. */
+  /**
+   * If true, clients without an accepted certificate are also passed to `ready`. Check `admitsGrpc` before serving them
+   * gRPC.
+   */
   readonly admitsStrangers: boolean
 }
 
-/** @param ready gets each encrypted connection: those of clients that are let in, or all with `admitsStrangers` */
+/** @param ready receives each TLS connection of an authenticated client, or of any client with `admitsStrangers` */
 export function securePort(
   security: ServerSecurity,
   { servesHttp1, admitsStrangers }: SecurePortOptions,
@@ -59,7 +61,7 @@ export function securePort(
     const { reason } = error as { reason?: string }
     refuse(
       socket,
-      authorizationError ? `its certificate is not accepted: ${authorizationError}` : (reason ?? error.message),
+      authorizationError ? `client certificate rejected: ${authorizationError}` : (reason ?? error.message),
     )
   })
   return {

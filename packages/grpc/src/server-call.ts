@@ -18,7 +18,7 @@ import { FrameReader, frameMessage } from './message-frames.ts'
 import { objectBytes, type RequestMemory, type Upload } from './request-memory.ts'
 import type { UnreadReplies } from './unread-replies.ts'
 
-/** Called with an error that no handler should let out: it is a bug, not an answer. */
+/** Called with an unexpected handler error, which indicates a bug. */
 export type ReportUnexpected = (path: string, error: unknown) => void
 
 /** What all calls of one server share. */
@@ -33,7 +33,7 @@ export interface ServerContext {
   readonly report: ReportUnexpected
 }
 
-/** A call as it came in. */
+/** An incoming call. */
 export interface IncomingCall {
   readonly stream: ServerHttp2Stream
   readonly headers: IncomingHttpHeaders
@@ -47,7 +47,10 @@ const answerHeaders: OutgoingHttpHeaders = {
   'grpc-accept-encoding': acceptedEncodings,
 }
 
-/** One call, from its headers to its status. Subclasses say how many messages it has, and give them to the handler. */
+/**
+ * One call, from its headers to its status. Subclasses define its message cardinality and pass the messages to the
+ * handler.
+ */
 export abstract class ServerCall implements RpcCall, Upload {
   readonly peer: string
   protected readonly method: MethodDefinition<unknown, unknown>
@@ -57,12 +60,12 @@ export abstract class ServerCall implements RpcCall, Upload {
   readonly #headers: IncomingHttpHeaders
   #deadline: Timer | undefined
   #outcome: Outcome | undefined
-  /** Made only when a handler asks for its signal, which is rare in unary calls. */
+  /** Created lazily, because unary handlers rarely use the signal. */
   #abort: AbortController | undefined
   #isAborted = false
   #isClosed = false
   #isBusy = false
-  /** Bytes of replies that the client has not taken yet. */
+  /** Bytes of replies that the client has not read yet. */
   #heldBytes = 0
   /** Request memory that is held for the bytes in `reader`. */
   #bufferedBytes = 0
@@ -85,9 +88,9 @@ export abstract class ServerCall implements RpcCall, Upload {
     this.#headers = headers
   }
 
-  /** Called when bytes have arrived: takes the complete messages from `reader`. */
+  /** Called when bytes have arrived, to consume the complete messages in `reader`. */
   protected abstract received(): void
-  /** Called once, when the client sends nothing more. */
+  /** Called once, when the client has finished sending. */
   protected abstract halfClosed(): void
   /** Called once, after the call has ended in any way. */
   protected abstract closed(): void
@@ -103,7 +106,7 @@ export abstract class ServerCall implements RpcCall, Upload {
     })
     stream.on('end', () => this.guard(() => this.halfClosed()))
     stream.on('wantTrailers', () => {
-      // The client has taken all messages.
+      // The client has read all messages.
       this.#setHeld(0)
       stream.sendTrailers(trailersOf(this.#outcome ?? 'ok'))
     })
@@ -134,17 +137,17 @@ export abstract class ServerCall implements RpcCall, Upload {
     return this.#abort.signal
   }
 
-  /** True when the outcome is decided. Messages that still arrive are dropped. */
+  /** Whether the outcome is final. Later messages are dropped. */
   protected get isOver(): boolean {
     return this.#outcome !== undefined
   }
 
-  /** False as soon as the client has left. The stream closes a little later. */
+  /** False as soon as the client has disconnected. The stream closes a little later. */
   protected get canSend(): boolean {
     return !this.stream.closed && !this.stream.destroyed
   }
 
-  /** True when the client must take replies before it may have more. */
+  /** Whether the client must read pending replies before it gets more. */
   protected get isOverLimit(): boolean {
     return this.context.unread.isOver(this.peer)
   }
@@ -191,7 +194,10 @@ export abstract class ServerCall implements RpcCall, Upload {
     this.#bufferedBytes = sizeBytes
   }
 
-  /** Frees what no handler has got. A client can keep its HTTP/2 stream open long after the call has ended. */
+  /**
+   * Frees the requests that no handler has received. A client can keep its HTTP/2 stream open long after the call has
+   * ended.
+   */
   protected dropRequests(): void {
     this.reader.clear()
     this.#setBuffered(0)
@@ -218,7 +224,7 @@ export abstract class ServerCall implements RpcCall, Upload {
     }
   }
 
-  /** Runs code of the handler or of the decoder. An error that it throws ends this call and no other. */
+  /** Runs handler or decoder code. An error that it throws fails only this call. */
   protected guard(run: () => void): void {
     try {
       if (this.#outcome === undefined) run()
@@ -237,14 +243,14 @@ export abstract class ServerCall implements RpcCall, Upload {
     this.conclude(new RpcStatusError(rpcStatus.internal, detail, { cause: error }))
   }
 
-  /** Sends a message. `taken` is called when the client has taken it. */
+  /** Sends a message. `onConsumed` is called when the client has read it. */
   protected send(message: unknown, taken?: () => void): void {
     if (!this.canSend) return
     if (this.context.unread.isFlooded(this.peer)) {
       this.conclude(
         new RpcStatusError(
           rpcStatus.unavailable,
-          'too many responses wait to be read on this connection; retry with fewer requests in flight',
+          'too many unread responses on this connection; retry with fewer requests in flight',
         ),
       )
       return
@@ -279,11 +285,11 @@ export abstract class ServerCall implements RpcCall, Upload {
     const { stream } = this
     if (stream.headersSent) stream.end()
     else stream.respond({ ...answerHeaders, ...trailersOf(outcome) }, { endStream: true })
-    // Drops what the client still sends.
+    // Discard anything that the client still sends.
     stream.resume()
   }
 
-  /** Tells `unread` how many bytes of replies have gone since the last time. */
+  /** Reports to `unread` how many reply bytes were read since the last call. */
   protected settle(): void {
     if (!this.#isClosed) this.#setHeld(this.stream.writableLength)
   }
@@ -300,7 +306,7 @@ export abstract class ServerCall implements RpcCall, Upload {
     this.context.unread.sent(this.peer, byteCount)
   }
 
-  /** The client has taken all bytes of replies but the last `byteCount`. */
+  /** Records that the client has read all but the last `byteCount` reply bytes. */
   #setHeld(byteCount: number): void {
     const goneBytes = this.#heldBytes - byteCount
     if (goneBytes <= 0) return
@@ -308,7 +314,7 @@ export abstract class ServerCall implements RpcCall, Upload {
     this.context.unread.gone(this.peer, goneBytes)
   }
 
-  /** The HTTP/2 stream has closed: the call has ended, or the client has left. */
+  /** The HTTP/2 stream has closed: the call has ended, or the client has disconnected. */
   #leave(): void {
     this.setBusy(false)
     this.#isClosed = true
@@ -326,23 +332,23 @@ export abstract class ServerCall implements RpcCall, Upload {
   #startDeadline(timeout: string): void {
     const timeoutMs = timeoutMsOf(timeout)
     if (timeoutMs === undefined) {
-      this.conclude(new RpcStatusError(rpcStatus.internal, `${timeout} is no grpc-timeout`))
+      this.conclude(new RpcStatusError(rpcStatus.internal, `invalid grpc-timeout: ${timeout}`))
       return
     }
     this.#deadline = this.context.clock.after(timeoutMs, () => {
-      this.conclude(new RpcStatusError(rpcStatus.deadlineExceeded, `no answer within ${timeoutMs} ms`))
+      this.conclude(new RpcStatusError(rpcStatus.deadlineExceeded, `no response within ${timeoutMs} ms`))
       this.#abortHandler()
     })
   }
 }
 
-/** For a method that takes exactly one request. The gRPC protocol names this status. */
+/** The error for a request cardinality violation. The gRPC protocol specifies this status. */
 export function notOneRequest(): RpcStatusError {
-  return new RpcStatusError(rpcStatus.unimplemented, 'the method takes one request, and another number came')
+  return new RpcStatusError(rpcStatus.unimplemented, 'the method expects exactly one request message')
 }
 
-/** Outcome of a call whose client has left. Nobody will see it. */
-const gone = new RpcStatusError(rpcStatus.cancelled, 'the client has left')
+/** The outcome of a call whose client has disconnected. It is never sent. */
+const gone = new RpcStatusError(rpcStatus.cancelled, 'the client disconnected')
 
 const unitMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 }
 

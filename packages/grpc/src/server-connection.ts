@@ -6,15 +6,15 @@ import type { IncomingCall } from './server-call.ts'
 import { endAfterReading } from './session-end.ts'
 
 /**
- * Every connection is pinged at this interval, and closed when no answer comes. Node's HTTP/2 does not notice when a client leaves after a
- * malformed frame (Node 20 and 22), and would keep the connection for ever.
+ * Every connection is pinged at this interval and closed if the ping times out. Node's HTTP/2 (Node 20 and 22) does not
+ * notice a client that disconnects after a malformed frame, and would keep the connection forever.
  */
 const pingIntervalMs = 5000
 const pingTimeoutMs = 3000
 
 export interface ServerConnectionDeps {
   readonly clock: Clock
-  /** Gets each call of the client. */
+  /** Receives each call of the client. */
   readonly serve: (call: IncomingCall) => void
 }
 
@@ -41,9 +41,10 @@ export class ServerConnection {
     const peer = `${socket.remoteAddress}:${socket.remotePort}`
     const session = performServerHandshake(socket, {
       settings: { maxConcurrentStreams, initialWindowSize: streamWindowBytes },
-      // Memory is already limited by the receive windows and by `UnreadReplies`. Node's default of 10 MB would refuse a single large reply.
+      // Memory is already limited by the receive windows and by `UnreadReplies`. Node's default of 10 MB would reject
+      // a single large reply.
       maxSessionMemory: Number.MAX_SAFE_INTEGER,
-      // Error texts are sent in headers.
+      // Error messages are sent in headers.
       maxSendHeaderBlockLength: Number.MAX_SAFE_INTEGER,
     })
     endAfterReading(session)
@@ -56,7 +57,7 @@ export class ServerConnection {
     this.#pingLater()
   }
 
-  /** Tells the client to leave (GOAWAY). Running calls go on, and the socket closes after the last one. Resolves then. */
+  /** Sends GOAWAY. Calls in flight continue. Resolves when the socket closes after the last one. */
   leave(): Promise<void> {
     this.#session.close()
     return new Promise((resolve) => this.#socket.once('close', () => resolve()))
@@ -67,9 +68,9 @@ export class ServerConnection {
   }
 
   #ping(): void {
-    // The socket is destroyed and not the session, which would first wait until the client has taken all that was sent.
+    // Destroy the socket rather than the session, which would first wait for the client to read all pending data.
     this.#keepalive = this.#clock.after(pingTimeoutMs, () => this.#socket.destroy())
-    // A session that has ended may still wait for its client. It gets the same time.
+    // A destroyed session may still be waiting for its client, so the same timeout applies.
     if (this.#session.destroyed) return
     this.#session.ping((error) => {
       if (error !== null) return

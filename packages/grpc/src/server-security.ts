@@ -4,21 +4,22 @@ import { createSecureContext } from 'node:tls'
 import { checkArgument, InvalidArgumentError, is, StrataError } from '@stratakv/core'
 
 export interface ServerSecurityOptions {
-  /** PEM files: our certificate, followed by the intermediate ones up to the authority, and its key. */
+  /** PEM files: the server certificate followed by any intermediates, and its private key. */
   readonly certPath: string
   readonly keyPath: string
-  /** Certificates of the authorities that sign clients' certificates. If given, every client must show one. Absent: no client is asked. */
+  /** CA certificates for verifying clients. If set, every client must present a certificate. */
   readonly caPath?: string
   /**
-   * Only clients whose certificate has one of these common names are let in. Empty: every client whose certificate an authority has signed.
+   * Only clients whose certificate has one of these common names are accepted. If empty, any certificate signed by the
+   * CA is.
    */
   readonly allowedCommonNames: readonly string[]
 }
 
 export interface ServerSecurityDeps {
-  /** Called when replaced files cannot be used; the old ones stay in force. Called once for each state of the files. */
+  /** Called once per change when replaced files are unusable. The old certificates remain in use. */
   readonly onUnusableFiles: (error: SecurityFilesError) => void
-  /** Called when a client was turned away: its certificate is missing or wrong, or it offers no protocol that the port has. */
+  /** Called when a client is rejected: its certificate is missing or invalid, or it offers no supported protocol. */
   readonly onRefused: (peer: string, reason: string) => void
 }
 
@@ -30,7 +31,7 @@ const validOptions = is.object<ServerSecurityOptions>({
   allowedCommonNames: is.arrayOf(is.string),
 })
 
-/** Certificate, key or authorities cannot be read, or do not belong together. */
+/** The certificate, key or CA file is unreadable, or the files do not match. */
 export class SecurityFilesError extends StrataError {
   readonly code = 'GRPC_SECURITY_FILES'
   readonly paths: readonly string[]
@@ -43,7 +44,7 @@ export class SecurityFilesError extends StrataError {
 /** Certificates for the server side of TLS. The files may be replaced at any time. Several ports may share one instance. */
 export class ServerSecurity {
   readonly asksForCertificates: boolean
-  /** True when only some of the signed certificates are accepted. */
+  /** Whether only certificates with certain common names are accepted. */
   readonly isSelective: boolean
   readonly #options: ServerSecurityOptions
   readonly #deps: ServerSecurityDeps
@@ -79,8 +80,9 @@ export class ServerSecurity {
   }
 
   /**
-   * Certificates for a new connection. The same object as before unless the files have changed. As in TiKV, the files are checked with each
-   * connection: connections are rare, and nobody has to tell the server about new files. Open connections keep the old certificates.
+   * Returns the certificates for a new connection: the same object as before unless the files have changed. As in TiKV,
+   * the files are checked on every connection, which is cheap because connections are rare, and needs no reload signal.
+   * Open connections keep the old certificates.
    */
   async material(): Promise<SecureContextOptions> {
     this.#looking ??= this.#look().finally(() => {
@@ -90,26 +92,29 @@ export class ServerSecurity {
     return this.#material
   }
 
-  /** The reason to refuse a client after its handshake, or `undefined` if it may stay. */
+  /** Returns the reason to reject a client after its handshake, or `undefined` if it is accepted. */
   objection(socket: TLSSocket): string | undefined {
     if (!this.asksForCertificates) return undefined
     const names = this.commonNames(socket)
     if (names === undefined) {
       const { authorizationError } = socket
-      return `its certificate is missing or not accepted${authorizationError ? `: ${authorizationError}` : ''}`
+      return `client certificate missing or rejected${authorizationError ? `: ${authorizationError}` : ''}`
     }
     if (this.isAllowed(names)) return undefined
-    return `the common name ${JSON.stringify(names.join(', '))} is not among those allowed`
+    return `common name ${JSON.stringify(names.join(', '))} is not allowed`
   }
 
-  /** Common names of a client's certificate. `undefined`: it has shown none that is valid and signed by an authority of `caPath`. */
+  /**
+   * Returns the common names of a client's certificate, or `undefined` if it presented no valid certificate signed by a
+   * CA in `caPath`.
+   */
   commonNames(socket: TLSSocket): readonly string[] | undefined {
     if (!this.asksForCertificates || !socket.authorized) return undefined
-    // Node gives null for a client that has gone since its handshake, although its types do not say so.
+    // Despite its types, Node returns null for a client that has disconnected since the handshake.
     const certificate = socket.getPeerCertificate() as Partial<PeerCertificate> | null
-    // With TLS 1.3, Node takes a client for authorized that resumes a session, even if it never had a certificate.
+    // With TLS 1.3, Node reports a resumed session as authorized even if it never had a certificate.
     if (certificate?.raw === undefined) return undefined
-    // A certificate may have several common names. Node then gives a list.
+    // A certificate may have several common names. Node then returns a list.
     return [certificate.subject?.CN ?? []].flat()
   }
 

@@ -1,7 +1,7 @@
 import { type MethodDefinition, RpcStatusError, type RpcStream, rpcStatus, type StreamHandler } from '@stratakv/core'
 import { type IncomingCall, notOneRequest, ServerCall, type ServerContext } from './server-call.ts'
 
-/** With this many messages that the client has not taken, `write` returns false. In-process streams have the same limit. */
+/** `write` returns false once this many messages are unread. In-process streams have the same limit. */
 const untakenMessagesMark = 16
 
 /** A call that streams requests, responses or both, as its handler sees it. */
@@ -11,14 +11,14 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
   #notifyHalfClose = () => {}
   #notifyDrain = () => {}
   #isPaused = false
-  /** True when the client has ended its messages and the handler has not been told yet. */
+  /** True when the client has half-closed and the handler has not been notified yet. */
   #isEndPending = false
   #hasRequest = false
-  /** Messages that the client has not taken yet. */
+  /** Messages that the client has not read yet. */
   #untakenCount = 0
   /** True when `write` has returned false and `onDrain` was not called since. */
   #isBlocked = false
-  /** Set while the connection has too many unread replies. Ends the wait. */
+  /** Set while the connection has too many unread replies. Cancels the wait. */
   #stopWaiting: (() => void) | undefined
 
   constructor(
@@ -56,7 +56,7 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
 
   write(message: unknown): boolean {
     if (this.isOver) return true
-    // A client-stream call has one answer, which is the first message.
+    // A client-stream call has one response, which is the first message.
     if (this.method.kind === 'client-stream') {
       this.answer(message)
       return true
@@ -74,7 +74,7 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
   }
 
   pause(): void {
-    // After the end of the call, what still arrives must be read and dropped: otherwise the stream would never close.
+    // After the call has ended, incoming data must still be read and discarded, or the stream would never close.
     if (this.#isPaused || this.isOver) return
     this.#isPaused = true
     this.stream.pause()
@@ -83,7 +83,7 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
   resume(): void {
     if (!this.#isPaused) return
     this.#isPaused = false
-    // Messages may be left that came before the pause. They are handed over first, and not inside this call.
+    // Messages that arrived before the pause are delivered first, and asynchronously.
     queueMicrotask(() => {
       if (this.#isPaused) return
       this.read()
@@ -92,7 +92,7 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
   }
 
   end(): void {
-    if (this.method.kind === 'client-stream') this.fail(new RpcStatusError(rpcStatus.internal, 'no answer was given'))
+    if (this.method.kind === 'client-stream') this.fail(new RpcStatusError(rpcStatus.internal, 'the handler sent no response'))
     else this.conclude('ok')
   }
 
@@ -111,7 +111,7 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
     }
     if (!this.#isEndPending || this.#isPaused || this.isOver) return
     this.#isEndPending = false
-    if (this.reader.isInMessage) throw new RpcStatusError(rpcStatus.internal, 'the requests end in the middle of one')
+    if (this.reader.isInMessage) throw new RpcStatusError(rpcStatus.internal, 'the request stream ended in the middle of a message')
     if (!this.#hasRequest && this.method.kind === 'server-stream') throw notOneRequest()
     this.#notifyHalfClose()
   }
@@ -133,7 +133,7 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
     this.#drained()
   }
 
-  /** Calls the handler's `onDrain` once there is room in both: this stream and the connection's share of unread replies. */
+  /** Calls the handler's `onDrain` once both this stream and its connection are below their limits. */
   #drained(): void {
     if (!this.#isBlocked || this.#stopWaiting !== undefined || this.#untakenCount > 0) return
     this.#isBlocked = false

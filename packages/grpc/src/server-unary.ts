@@ -2,10 +2,10 @@ import { isPromise, type MethodDefinition, RpcStatusError, rpcStatus, type Unary
 import type { WaitingCall } from './call-turns.ts'
 import { type IncomingCall, notOneRequest, ServerCall, type ServerContext } from './server-call.ts'
 
-/** A call with one request and one answer. The handler runs when the request is complete and its turn has come. */
+/** A unary call. The handler runs when the request is complete and the scheduler admits it. */
 export class ServerUnary extends ServerCall implements WaitingCall {
   readonly #handle: UnaryHandler<unknown, unknown>
-  /** Absent until the request is complete, and after the call has ended. */
+  /** Undefined until the request is complete, and after the call has ended. */
   #request: Uint8Array | undefined
 
   constructor(
@@ -19,7 +19,7 @@ export class ServerUnary extends ServerCall implements WaitingCall {
   }
 
   protected received(): void {
-    // The handler may be at work already: it does not wait for the end of the request stream.
+    // The handler may already be running: it does not wait for the end of the request stream.
     if (this.#request !== undefined) throw notOneRequest()
     const bytes = this.nextRequest()
     if (bytes === undefined) return
@@ -34,8 +34,8 @@ export class ServerUnary extends ServerCall implements WaitingCall {
 
   run(): void {
     this.guard(() => {
-      // The limit is checked here, right before the handler runs. When the headers come would be too early: calls that arrive together send
-      // all their headers before any of them runs.
+      // Check the limit right before the handler runs. Checking on the headers would be too early, because calls that
+      // arrive together send all their headers before any of them runs.
       if (this.isOverLimit) throw overLimit()
       const answer = this.#handle(this.decode(this.#request!), this)
       if (isPromise(answer)) this.#respondLater(answer)
@@ -70,12 +70,12 @@ export class ServerUnary extends ServerCall implements WaitingCall {
 }
 
 /**
- * UNAVAILABLE makes clients wait and ask again. RESOURCE_EXHAUSTED would not do: it also says "your message is too large", which no retry
- * cures.
+ * UNAVAILABLE makes clients back off and retry. RESOURCE_EXHAUSTED would not, because it also means that a message is
+ * too large.
  */
 function overLimit(): RpcStatusError {
   return new RpcStatusError(
     rpcStatus.unavailable,
-    'replies to this connection wait to be read; the call was not executed',
+    'too many unread responses on this connection; the call was not executed',
   )
 }

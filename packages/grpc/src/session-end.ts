@@ -1,11 +1,11 @@
 import type { Http2Session } from 'node:http2'
 
 /**
- * Lets Node end a session only after it has read all bytes that have arrived.
+ * Defers destroying a session until Node has processed all received bytes.
  *
- * Node ends a session within the read when the other side says that it leaves (GOAWAY). When a malformed frame follows in the same bytes,
- * nghttp2 fails an assertion, and the process aborts (CVE-2026-27135; Node 20.20.2 has it). 60 bytes from anybody who reaches the port are
- * enough for this.
+ * Node destroys a session in the middle of a read when it receives GOAWAY. If a malformed frame follows in the same
+ * read, nghttp2 fails an assertion and the process aborts (CVE-2026-27135; affects Node 20.20.2). Anyone who can reach
+ * the port can trigger this with 60 bytes.
  */
 export function endAfterReading(session: Http2Session): void {
   const destroy = session.destroy.bind(session)

@@ -7,26 +7,29 @@ import type { ServerSecurity } from './server-security.ts'
 /** The first bytes of every HTTP/2 connection (RFC 9113, section 3.4). Its first 3 bytes occur in no HTTP/1.1 method. */
 const http2Preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1')
 const sniffBytes = 3
-/** A connection that has not sent enough by then to tell its protocol is closed: every client speaks first, and at once. */
+/**
+ * A connection is closed if its protocol cannot be detected within this time. Every real client sends first, and
+ * immediately.
+ */
 const firstBytesTimeoutMs = 10_000
 
 export interface SharedPortHandlers {
   /** Takes over a connection that speaks HTTP/2. Nothing has been consumed from it. */
   http2(socket: Socket): void
-  /** Takes over any other connection. Absent: such connections are closed at once. */
+  /** Takes over any other connection. If omitted, such connections are closed immediately. */
   http1?: (socket: Socket) => void
 }
 
 export interface SharedPort {
-  /** The port in use, which matters when 0 was asked for. */
+  /** The port in use, which matters when 0 was requested. */
   readonly port: number
   /** Connections that are open now, of either kind. */
   readonly connectionCount: number
   /** The connection whose client has this `address:port`. */
   connectionOf(peer: string): Socket | undefined
-  /** Stops accepting. Open connections stay. */
+  /** Stops accepting connections. Open ones are kept. */
   stopListening(): Promise<void>
-  /** Breaks every connection that is still open; resolves when they are gone. */
+  /** Destroys all open connections and resolves when they have closed. */
   destroyConnections(): Promise<void>
 }
 
@@ -34,21 +37,25 @@ export interface SharedPortOptions {
   readonly host: string
   /** 0 = any free port. */
   readonly port: number
-  /** Most open connections. A further one replaces the connection that has sent the least: see {@link leastHeard}. */
+  /**
+   * Maximum open connections. A new one beyond it evicts the connection that has sent the least; see
+   * {@link leastActive}.
+   */
   readonly maxConnectionCount: number
 }
 
 export interface SharedPortDeps {
   readonly clock: Clock
-  /** Encrypts every connection. Absent: cleartext. */
+  /** Enables TLS. Default: plaintext. */
   readonly security?: ServerSecurity | undefined
-  /** True: `http1` also gets connections of clients without an accepted certificate. */
+  /** If true, `http1` also receives connections from clients without an accepted certificate. */
   readonly http1AdmitsStrangers?: boolean | undefined
 }
 
 /**
- * Listens on one port for HTTP/1.1 and gRPC, because clients derive both from the same `host:port`. The first bytes of a connection tell
- * the protocol, and are then put back. This holds within TLS too, where a client may leave out which protocol it speaks (ALPN).
+ * Listens for HTTP/1.1 and gRPC on one port, because clients derive both from the same `host:port`. The protocol is
+ * detected from the first bytes of a connection, which are then pushed back. This also applies inside TLS, because a
+ * client may omit ALPN.
  *
  * @throws AddressInUseError, ListenError
  */
@@ -59,8 +66,8 @@ export async function listenShared(
 ): Promise<SharedPort> {
   const sockets = new Set<Socket>()
   const sniffed = (socket: Socket) => {
-    // A client may vanish at any moment. The protocol handlers report what matters. Until they are attached, an
-    // error without this listener would end the process.
+    // A client can disconnect at any time. Until the protocol handlers are attached, an error without this listener
+    // would crash the process.
     socket.on('error', () => socket.destroy())
     sniff(clock, socket, {
       ...handlers,
@@ -94,7 +101,7 @@ export async function listenShared(
       [...sockets].find(({ remoteAddress, remotePort }) => `${remoteAddress}:${remotePort}` === peer),
     stopListening: () =>
       new Promise((resolve) => {
-        // Not awaited: the callback of `close` comes only when all open connections have ended.
+        // Not awaited: the `close` callback only runs once all open connections have ended.
         server.close()
         resolve()
       }),
@@ -107,8 +114,8 @@ export async function listenShared(
 }
 
 /**
- * The connection that has sent the fewest bytes; the oldest of several. Connections that were opened and left, by mistake or on purpose,
- * have sent next to nothing, so they are closed before any client that is at work.
+ * Returns the connection that has sent the fewest bytes, or the oldest in a tie. Abandoned connections, whether
+ * accidental or malicious, have sent almost nothing, so they are evicted before any active client.
  */
 function leastHeard(sockets: ReadonlySet<Socket>): Socket | undefined {
   let least: Socket | undefined
@@ -128,8 +135,8 @@ function sniff(clock: Clock, socket: Socket, handlers: SharedPortHandlers): void
     const chunk: Buffer | null = socket.read()
     if (chunk !== null) head = Buffer.concat([head, chunk])
     if (head.length < sniffBytes && http2Preface.subarray(0, head.length).equals(head)) {
-      // Too few bytes to tell the protocol, but it may be HTTP/2: wait for more. The bytes are kept here meanwhile. Put back, they would
-      // make the socket readable again at once, and nothing else would ever run.
+      // Too few bytes to detect the protocol, but it may be HTTP/2, so wait for more. Keep the bytes here: pushing
+      // them back would make the socket readable again immediately and starve the event loop.
       socket.once('readable', decide)
       return
     }
@@ -156,7 +163,7 @@ function listen(server: NetServer, host: string, port: number): Promise<void> {
     server.once('error', fail)
     server.listen({ host, port }, () => {
       server.removeListener('error', fail)
-      // A connection could not be accepted, for want of file descriptors or memory. Its client will try again.
+      // Accepting a connection can fail for lack of file descriptors or memory. The client will retry.
       server.on('error', () => {})
       resolve()
     })

@@ -1,16 +1,19 @@
 import type { Http2Session } from 'node:http2'
 
-/** Message of the error of calls that end because their server shuts down. By it, a store knows that another one does. */
+/**
+ * The error message of calls that fail because their server is shutting down. Other stores match on it, so it must not
+ * change.
+ */
 export const shutDownText = 'the server shuts down'
 
 const leaving = new WeakSet<Http2Session>()
 
-/** Remembers whether the server says that it shuts down (GOAWAY), for {@link brokenText}. */
+/** Records whether the server has sent GOAWAY, for {@link closeReason}. */
 export function watchShutDown(session: Http2Session): void {
   session.once('goaway', () => leaving.add(session))
 }
 
-/** Why the calls of a session have ended that was closed without an error. */
+/** Returns the error message for the calls of a session that closed without an error. */
 export function brokenText(session: Http2Session): string {
-  return leaving.has(session) ? shutDownText : 'the connection broke'
+  return leaving.has(session) ? shutDownText : 'connection lost'
 }

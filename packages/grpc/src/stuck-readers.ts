@@ -2,21 +2,21 @@ import type { Clock } from '@stratakv/core'
 import type { SharedPort } from './shared-port.ts'
 import type { UnreadReplies } from './unread-replies.ts'
 
-/** Time between two checks. A connection that keeps others waiting must have taken some bytes in between. */
+/** A connection that blocks others must have read some bytes between two checks. */
 const lookMs = 10_000
 
 /**
- * Closes connections whose clients ask for much and read nothing, while others have no room for their answers. A client that is
- * slow, or that keeps nobody waiting, is left alone.
+ * Closes connections that read none of their replies while other clients are waiting for reply memory. A client that is
+ * merely slow, or blocks no one, is left alone.
  *
- * @returns a function that ends the checks
+ * @returns a function that stops the checks
  */
 export function closeStuckReaders(
   clock: Clock,
   unread: UnreadReplies,
   port: Pick<SharedPort, 'connectionOf'>,
 ): () => void {
-  /** Bytes sent so far to each connection that kept others waiting at the last check, by its `address:port`. */
+  /** Bytes sent so far to each connection that was blocking others at the last check, by its `address:port`. */
   let takenBefore = new Map<string, number>()
   const look = () => {
     const taken = new Map<string, number>()

@@ -1,13 +1,19 @@
 import { type ByteQuota, MiB } from '@stratakv/core'
 
 export interface UnreadRepliesOptions {
-  /** Limit for all connections together. Other users of memory may share it, such as answers that are still being made. */
+  /**
+   * Limit for all connections together. It may be shared with other consumers, such as responses that are still being
+   * built.
+   */
   readonly total: ByteQuota
   /** Limit for one connection, so that a single slow reader cannot use up the total. */
   readonly maxConnectionBytes: number
 }
 
-/** When half of the total is used, a connection may hold only this part of its own limit. The rest is for clients that read. */
+/**
+ * Once half of the total is used, a connection may hold only this fraction of its own limit. The rest is kept for
+ * clients that read.
+ */
 const partWhenTight = 1 / 16
 
 /** Responses are dropped when unread ones exceed the total by this much. */
@@ -19,9 +25,10 @@ interface Waiting {
 }
 
 /**
- * Counts replies that were handed to the transport and that the client has not taken yet. A client may ask for much and read nothing, and
- * all its replies stay in memory. Over a limit, unary calls of that connection are refused before they run, and streams are told to hold
- * back. The reply that crosses a limit is still sent. Clients that read their replies are not affected by others.
+ * Accounts for replies that were written to the transport but not yet read by the client. A client that sends many
+ * requests and reads nothing would keep all its replies in memory. Above a limit, the connection's unary calls are
+ * rejected before they run, and its streams get backpressure. The reply that crosses the limit is still sent, and
+ * clients that read their replies are unaffected.
  */
 export class UnreadReplies {
   readonly #total: ByteQuota
@@ -39,7 +46,7 @@ export class UnreadReplies {
     return this.#ownBytes
   }
 
-  /** Connections over their limit while the total runs short. Empty while there is room for all. */
+  /** Connections over their limit while memory is under pressure. Otherwise empty. */
   get blocking(): readonly string[] {
     if (!this.#isTight) return []
     return [...this.#byConnection.keys()].filter((connection) => this.isOver(connection))
@@ -47,7 +54,7 @@ export class UnreadReplies {
 
   /** True when the connection has too many unread replies. `connection` is its `address:port`. */
   isOver(connection: string): boolean {
-    // With so few bytes in all, no connection can be over its limit. This is nearly always so, and saves the lookup.
+    // Fast path: with so few bytes in total, no connection can be over its limit.
     if (this.#ownBytes < this.#maxConnectionBytes * partWhenTight) return false
     const limitBytes = this.#maxConnectionBytes * (this.#isTight ? partWhenTight : 1)
     return (this.#byConnection.get(connection) ?? 0) >= limitBytes
@@ -72,7 +79,7 @@ export class UnreadReplies {
     this.#byConnection.set(connection, (this.#byConnection.get(connection) ?? 0) + sizeBytes)
   }
 
-  /** Releases the bytes of a reply that the client has taken, or whose call is over. */
+  /** Releases the bytes of a reply that the client has read, or whose call has ended. */
   gone(connection: string, sizeBytes: number): void {
     this.#total.giveBack(sizeBytes)
     this.#ownBytes -= sizeBytes
@@ -87,8 +94,8 @@ export class UnreadReplies {
   }
 
   /**
-   * Calls `notify` once, when the connection is no longer over its limit. To be used only while it is.
-   * @returns a function that ends the wait
+   * Calls `notify` once the connection is below its limit. Only call this while it is over the limit.
+   * @returns a function that cancels the wait
    */
   whenUnder(connection: string, notify: () => void): () => void {
     const waiting: Waiting = { connection, notify }

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { ByteRate } from '../src/transport/byte-rate.ts'
 
 describe('ByteRate', () => {
-  it('lets as many bytes a second go as it was told, over all who ask', async () => {
+  it('enforces the rate across all callers', async () => {
     const clock = simulatedClock()
     const rate = new ByteRate(clock, 1000)
     const takenAt: number[] = []
@@ -15,11 +15,11 @@ describe('ByteRate', () => {
     }
     await clock.settle(Promise.all([take(), take()]), 10_000)
     expect(takenAt).toHaveLength(10)
-    // The first may go at once, and each of the others when what went before is used up.
+    // The first caller passes immediately, and each of the others when the previous bytes are consumed.
     expect(takenAt).toEqual([0, 100, 200, 300, 400, 500, 600, 700, 800, 900])
   })
 
-  it('does not save up for a rest', async () => {
+  it('does not accumulate budget while idle', async () => {
     const clock = simulatedClock()
     const rate = new ByteRate(clock, 1000)
     await clock.advance(60_000)

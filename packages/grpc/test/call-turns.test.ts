@@ -4,7 +4,7 @@ import { startRpcServer } from '@stratakv/grpc'
 import { describe, expect, it } from 'vitest'
 import { CallTurns } from '../src/call-turns.ts'
 
-describe('turns of calls', () => {
+describe('CallScheduler', () => {
   /** Runs what is scheduled, once. */
   function turns() {
     const scheduled: (() => void)[] = []
@@ -15,7 +15,7 @@ describe('turns of calls', () => {
     return { subject, scheduled, turn }
   }
 
-  it('run a limited number at once, and the others in later turns, in their order', () => {
+  it('runs a limited number of calls immediately and the rest in order in later iterations', () => {
     const { subject, scheduled, turn } = turns()
     const ran: number[] = []
     for (let call = 0; call < 150; call++) subject.add({ isWanted: true, run: () => ran.push(call) })
@@ -29,7 +29,7 @@ describe('turns of calls', () => {
     expect(scheduled.length).toBe(0)
   })
 
-  it('do not run calls that were given up while they waited', () => {
+  it('does not run calls that were canceled while queued', () => {
     const { subject, turn } = turns()
     const ran: number[] = []
     let isWanted = true
@@ -48,7 +48,7 @@ describe('turns of calls', () => {
   })
 })
 
-/** Sends many calls while the server stands still, gives them up when the first one runs, and then sends the last call. */
+/** Sends many calls while the server is blocked, cancels them when the first one runs, and then sends a final call. */
 const impatientClient = `
 const { connect } = require('node:http2')
 const { workerData: { port, state } } = require('node:worker_threads')
@@ -84,7 +84,7 @@ session.once('remoteSettings', async () => {
 `
 
 describe('a server that falls behind', () => {
-  it('does not work on calls that their clients have given up', async () => {
+  it('skips calls that their clients have canceled', async () => {
     const state = new Int32Array(new SharedArrayBuffer(4))
     const standStill = (at: number) => {
       Atomics.store(state, 0, at)
@@ -111,7 +111,7 @@ describe('a server that falls behind', () => {
     const client = new Worker(impatientClient, { eval: true, workerData: { port: server.port, state } })
     await new Promise((resolve) => client.once('exit', resolve))
     await server.close(0)
-    // 64 for each part in which the calls arrive, and these are few.
+    // 64 calls run for each of the few chunks in which they arrive.
     expect(count).toBeLessThan(300)
   })
 })

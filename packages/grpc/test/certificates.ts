@@ -16,7 +16,7 @@ export interface Issued {
   readonly key: string
 }
 
-/** An authority, made for one test: nothing that expires, or must be kept secret, is part of the project. */
+/** A CA generated per test, so that the repository contains no secrets or expiring certificates. */
 export interface Authority {
   readonly cert: string
   issue(options: {

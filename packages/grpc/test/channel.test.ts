@@ -62,7 +62,7 @@ describe('gRPC channel', () => {
     },
   )
 
-  it('says that the server has gone, not that something is wrong inside, when it says goodbye and breaks off', async () => {
+  it('reports UNAVAILABLE rather than INTERNAL when the server sends GOAWAY and disconnects', async () => {
     let arrive = () => {}
     const { server, address } = await serve(
       unary(get, () => {
@@ -86,7 +86,7 @@ describe('gRPC channel', () => {
     expect(await ended).toMatchObject({ status: rpcStatus.unavailable })
   })
 
-  it('lets running calls finish on a connection that is being closed, and makes new ones elsewhere', async () => {
+  it('lets calls in flight finish on a closing connection, and reconnects for new ones', async () => {
     let answer: (bytes: Uint8Array) => void = () => {}
     let arrive = () => {}
     const held = () =>
@@ -150,7 +150,7 @@ describe('gRPC channel', () => {
     }
   })
 
-  it('refuses an answer over the limit before it has come', async () => {
+  it('rejects an oversized response before receiving it', async () => {
     const { address } = await serve(unary(get, () => new Uint8Array(5000)))
     const rpc = channel({ maxMessageBytes: 4999 })
     const error = await failureOf(rpc.unary(address, get, message))
@@ -159,7 +159,7 @@ describe('gRPC channel', () => {
     expect((await channel({ maxMessageBytes: 5000 }).unary(address, get, message)).length).toBe(5000)
   })
 
-  it('tells HTTP and resets that are none of gRPC apart', async () => {
+  it('distinguishes non-gRPC HTTP responses from stream resets', async () => {
     const answers: Record<string, (stream: import('node:http2').ServerHttp2Stream) => void> = {
       '/test.Raw/Missing': (stream) => stream.respond({ ':status': 404 }, { endStream: true }),
       '/test.Raw/Proxy': (stream) => stream.respond({ ':status': 503 }, { endStream: true }),
@@ -191,7 +191,7 @@ describe('gRPC channel', () => {
     expect(await statusOf('Zipped')).toBe(rpcStatus.internal)
   })
 
-  it('tells a caller that had paused that its stream ended in the middle of a message', async () => {
+  it('reports a stream that ended mid-message to a paused caller', async () => {
     const server = createHttp2Server()
     server.on('stream', (stream) => {
       stream.respond({ ':status': 200 }, { waitForTrailers: true })
@@ -210,7 +210,7 @@ describe('gRPC channel', () => {
     expect((await ended)?.status).toBe(rpcStatus.internal)
   })
 
-  it('takes no connection that never speaks for one, and breaks one that stops speaking', async () => {
+  it('times out a connection that never responds, and closes one that stops responding', async () => {
     let connectionCount = 0
     const mute = await listening(createServer(() => connectionCount++))
     const timed = simulatedClock()
@@ -219,7 +219,7 @@ describe('gRPC channel', () => {
     const first = failureOf(rpc.unary(mute, get, message))
     await timed.advance(1000)
     expect(await first).toMatchObject({ status: rpcStatus.unavailable })
-    // During the wait after the failure no connection is tried; then the next attempt is made.
+    // No connection is attempted during the backoff; afterwards the next attempt is made.
     expect(await failureOf(rpc.unary(mute, get, message))).toMatchObject({ status: rpcStatus.unavailable })
     expect(connectionCount).toBe(1)
     const eager = failureOf(rpc.unary(mute, get, message, { skipsBackoff: true }))
@@ -227,7 +227,7 @@ describe('gRPC channel', () => {
     expect(await eager).toMatchObject({ status: rpcStatus.unavailable })
     expect(connectionCount).toBe(2)
 
-    // A server that answers until it is frozen.
+    // A server that responds until it is frozen.
     const server = createHttp2Server()
     const sockets: Socket[] = []
     server.on('connection', (socket: Socket) => sockets.push(socket))
@@ -250,7 +250,7 @@ describe('gRPC channel', () => {
     expect(await frozen).toMatchObject({ status: rpcStatus.unavailable })
   })
 
-  it('ends a call whose message cannot be encoded, and no other', async () => {
+  it('fails only the call whose message cannot be encoded', async () => {
     const { address } = await serve(
       unary(get, (bytes) => bytes),
       streaming(chat, () => {}),
@@ -275,7 +275,7 @@ describe('gRPC channel', () => {
     }
   })
 
-  it('uses as many connections as it was told to', async () => {
+  it('uses the configured number of connections', async () => {
     const { server, address } = await serve(unary(get, (bytes) => bytes))
     const rpc = channel({ connectionsPerAddress: 3 })
     for (let index = 0; index < 6; index++) await rpc.unary(address, get, message)

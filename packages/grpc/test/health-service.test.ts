@@ -33,12 +33,12 @@ describe('healthService', () => {
       )
     })
 
-  it('says SERVING of the server as a whole and knows no service by name', async () => {
+  it('reports SERVING for the whole server and knows no named service', async () => {
     expect(await check('')).toEqual({ status: Status.SERVING })
     expect(await check('tikvpb.Tikv')).toBe(status.NOT_FOUND)
   })
 
-  it('tells a watcher at once and keeps the stream open', async () => {
+  it('responds to a watcher immediately and keeps the stream open', async () => {
     const watch = (service: string) =>
       new Promise<HealthCheckResponse>((resolve) => {
         const call = client.makeServerStreamRequest(...wire(healthMethods.watch), { service })

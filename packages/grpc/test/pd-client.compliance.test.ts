@@ -20,7 +20,7 @@ import { type SampleCluster, sampleCluster } from './sample-cluster.ts'
 const clock = systemClock()
 const random = systemRandom()
 
-/** A client that knows how many reports it sent. */
+/** A client that counts the heartbeats it has sent. */
 class CountingClient extends PdClient {
   sentCount = 0
   override regionHeartbeat(heartbeat: RegionHeartbeat): Promise<void> {

@@ -14,7 +14,7 @@ import { addresses, scriptedPds, timestampAt } from './scripted-pd.ts'
 
 const failureOf = (call: Promise<unknown>) => call.then(() => undefined).catch((error) => error)
 
-describe('placement driver client', () => {
+describe('PD client', () => {
   it('finds the leader from any member, and follows it', async () => {
     const pds = scriptedPds()
     const pd = pds.client()
@@ -27,7 +27,7 @@ describe('placement driver client', () => {
     expect(await pd.allocateIds(1)).toBe(101)
     pds.leader = addresses[2]
     expect(await pd.allocateIds(1)).toBe(102)
-    // Also with the first leader and the member it began with gone.
+    // This also works when the first leader and the seed member are both down.
     pds.stop(addresses[0])
     pds.stop(addresses[1])
     expect(await pd.allocateIds(1)).toBe(103)
@@ -35,7 +35,7 @@ describe('placement driver client', () => {
     pds.clock.assertIdle()
   })
 
-  it('waits for an election to end, and no longer than its budget', async () => {
+  it('waits for an election, but no longer than its budget', async () => {
     const pds = scriptedPds()
     const pd = pds.client({ budgetMs: 5000 })
     await pd.clusterId()
@@ -63,7 +63,7 @@ describe('placement driver client', () => {
     pd.close()
   })
 
-  it('gives a call up when its caller does, also between two tries', async () => {
+  it('aborts a call when the caller does, even between attempts', async () => {
     const pds = scriptedPds()
     const pd = pds.client()
     for (const address of addresses) pds.stop(address)
@@ -76,13 +76,13 @@ describe('placement driver client', () => {
     pds.clock.assertIdle()
   })
 
-  it('knows the default keyspace also where PD is too old to have keyspaces', async () => {
+  it('knows the default keyspace even if PD predates keyspaces', async () => {
     const pd = scriptedPds().client()
     expect(await pd.keyspace('DEFAULT')).toEqual({ id: 0, name: 'DEFAULT', state: 'enabled' })
     expect(await pd.keyspace('other')).toBe(undefined)
   })
 
-  it('refuses to go on with another cluster', async () => {
+  it('rejects a different cluster', async () => {
     const pds = scriptedPds()
     const pd = pds.client()
     await pd.clusterId()
@@ -93,12 +93,12 @@ describe('placement driver client', () => {
     expect(await failureOf(pd.members())).toBeInstanceOf(PdClusterMismatchError)
   })
 
-  it('takes consecutive ids one by one from a PD that gives no more', async () => {
+  it('allocates consecutive IDs one by one from a PD without batch allocation', async () => {
     const pds = scriptedPds()
     pds.givesSingleIds = true
     const pd = pds.client()
     const mine = pd.allocateIds(5)
-    // Somebody else takes one in between, so the run begins anew.
+    // Another client allocates one in between, so the run starts over.
     const theirs = pds.client().allocateIds(1)
     const first = await mine
     expect(await theirs).not.toBe(first)
@@ -136,15 +136,15 @@ describe('placement driver client', () => {
     expect(await pds.clock.settle(members, 500)).toHaveLength(3)
   })
 
-  it('refuses counts that are none', async () => {
+  it('rejects invalid counts', async () => {
     const pd = scriptedPds().client()
     expect(await failureOf(pd.timestamps(2 ** 18))).toBeInstanceOf(PdCountError)
     expect(await failureOf(pd.allocateIds(2 ** 32))).toBeInstanceOf(PdCountError)
   })
 })
 
-describe('timestamps of the placement driver client', () => {
-  it('ask once for all who ask at once, and give each its own', async () => {
+describe('PD client timestamps', () => {
+  it('are fetched in one request for concurrent callers, and are unique', async () => {
     const pds = scriptedPds()
     const pd = pds.client()
     const lasts = await Promise.all([1, 2, 3].map((count) => pd.timestamps(count)))
@@ -154,7 +154,7 @@ describe('timestamps of the placement driver client', () => {
     pds.clock.assertIdle()
   })
 
-  it('split what is too much for one request, and keep few under way', async () => {
+  it('are split into several requests when too many, with few in flight', async () => {
     const pds = scriptedPds()
     const pd = pds.client()
     await pd.timestamps(1)
@@ -165,7 +165,7 @@ describe('timestamps of the placement driver client', () => {
     pd.close()
   })
 
-  it('go on over a new stream, in their old order, when the leader changes or a stream ends', async () => {
+  it('continue in order on a new stream when the leader changes or a stream ends', async () => {
     const pds = scriptedPds()
     const pd = pds.client()
     await pd.timestamps(1)
@@ -186,7 +186,7 @@ describe('timestamps of the placement driver client', () => {
     pds.clock.assertIdle()
   })
 
-  it('leave a stream that does not answer, and end when the budget is spent', async () => {
+  it('abandon an unresponsive stream, and fail when the budget is exhausted', async () => {
     const pds = scriptedPds()
     const pd = pds.client({ timeoutMs: 1000, budgetMs: 4000 })
     await pd.timestamps(1)
@@ -200,7 +200,7 @@ describe('timestamps of the placement driver client', () => {
     pds.clock.assertIdle()
   })
 
-  it('are not handed out when they go back', async () => {
+  it('are not returned when they go backward', async () => {
     const pds = scriptedPds()
     const pd = pds.client()
     await pd.timestamps(10)
@@ -211,7 +211,7 @@ describe('timestamps of the placement driver client', () => {
     pd.close()
   })
 
-  it('leave nothing behind on a signal that lives longer', async () => {
+  it('leave no listeners on a long-lived signal', async () => {
     const pd = scriptedPds().client()
     const { signal } = new AbortController()
     for (let index = 0; index < 3; index++) await pd.timestamps(1, { signal })
@@ -219,7 +219,7 @@ describe('timestamps of the placement driver client', () => {
     pd.close()
   })
 
-  it('are given up by an abort and by close', async () => {
+  it('are canceled by an abort and by close', async () => {
     const pds = scriptedPds()
     const pd = pds.client()
     await pd.timestamps(1)

@@ -5,13 +5,13 @@ import { addresses, type ScriptedPds, scriptedPds } from './scripted-pd.ts'
 
 const [first, second, third] = addresses
 
-/** The first member is gone, and the others have not noticed: they go on naming it. */
+/** Stops the first member. The others have not noticed and still report it as the leader. */
 function killLeader(pds: ScriptedPds): void {
   pds.stop(first)
   for (const address of [second, third]) pds.views.set(address, first)
 }
 
-/** The second member leads, and so far nobody but itself knows. */
+/** Makes the second member the leader, before any other member knows. */
 function electSecond(pds: ScriptedPds): void {
   pds.leader = second
   pds.views.set(second, second)
@@ -19,7 +19,7 @@ function electSecond(pds: ScriptedPds): void {
 
 const timeAt = (pds: ScriptedPds, call: Promise<unknown>) => call.then(() => pds.clock.now())
 
-describe('placement driver client at a change of the leader', () => {
+describe('PD client during a leader change', () => {
   it.each([
     ['a call', (pd: PdClient) => pd.allocateIds(1)],
     ['a timestamp', (pd: PdClient) => pd.timestamps(1)],
@@ -36,7 +36,7 @@ describe('placement driver client at a change of the leader', () => {
     pd.close()
   })
 
-  it('asks for the leader at most 20 times a second, however many callers wait', async () => {
+  it('searches for the leader at most 20 times per second, however many callers wait', async () => {
     const pds = scriptedPds()
     const pd = pds.client()
     await pd.clusterId()
@@ -44,7 +44,7 @@ describe('placement driver client at a change of the leader', () => {
     const callers = Array.from({ length: 500 }, () => pd.allocateIds(1))
     const callsBefore = pds.memberCalls
     await pds.clock.advance(2000)
-    // Two members are left, and each search asks both.
+    // Two members are left, and each search queries both.
     expect(pds.memberCalls - callsBefore).toBeLessThanOrEqual(2 * (2 * 20 + 1))
     electSecond(pds)
     await pds.clock.settle(Promise.all(callers), 1000)
@@ -52,7 +52,7 @@ describe('placement driver client at a change of the leader', () => {
     pds.clock.assertIdle()
   })
 
-  it('leaves a leader that is silent but not gone as soon as another one leads', async () => {
+  it('abandons an unresponsive leader as soon as another is elected', async () => {
     const pds = scriptedPds()
     const pd = pds.client()
     await pd.timestamps(1)
@@ -66,7 +66,7 @@ describe('placement driver client at a change of the leader', () => {
     pd.close()
   })
 
-  it('has the store report its regions to the new leader, and does not wait for the next regular reports', async () => {
+  it('makes the store resend its region heartbeats to the new leader immediately', async () => {
     const pds = scriptedPds()
     const pd = pds.client()
     const peer = { id: 3, storeId: 1, role: 'voter' as const }

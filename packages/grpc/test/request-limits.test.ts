@@ -46,14 +46,14 @@ const next = (stream: RpcCallStream<Uint8Array, Uint8Array>) =>
   new Promise<Uint8Array>((resolve) => stream.onMessage(resolve))
 
 describe('a request over the limit', () => {
-  it('of a unary call ends that call, and the largest that is allowed passes', async () => {
+  it('fails its unary call, while the largest allowed request succeeds', async () => {
     expect(await rpc.unary(address, get, new Uint8Array(maxReceiveBytes))).toHaveLength(maxReceiveBytes)
     const error = await failureOf(rpc.unary(address, get, new Uint8Array(maxReceiveBytes + 1)))
     expect(error).toMatchObject({ status: rpcStatus.resourceExhausted })
     expect(largestSeen).toBe(maxReceiveBytes)
   })
 
-  it('in a stream ends that stream, and no other on the connection', async () => {
+  it('fails only its own stream on the connection', async () => {
     const [broken, other] = [rpc.stream(address, chat), rpc.stream(address, chat)]
     const ended = new Promise((resolve) => broken.onEnd(resolve))
     other.onEnd(() => {})
@@ -67,7 +67,7 @@ describe('a request over the limit', () => {
     expect(server.connectionCount).toBe(1)
   })
 
-  it('because of its headers is refused, over HTTP/1.1 with 431, and the port goes on', async () => {
+  it('because of its headers is rejected, with 431 over HTTP/1.1, and the server keeps serving', async () => {
     const metadata = { large: 'x'.repeat(256 * 1024) }
     expect(await failureOf(rpc.unary(address, get, new Uint8Array(1), { metadata }))).toBeDefined()
     const answer = await new Promise<string>((resolve, reject) => {

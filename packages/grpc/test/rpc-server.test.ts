@@ -92,7 +92,7 @@ function ask(client: Client, name: string, request: string, metadata = new Metad
 }
 
 describe('startRpcServer', () => {
-  it('answers unary calls, at once or later, and hands over metadata', async () => {
+  it('serves synchronous and asynchronous unary calls, and passes metadata', async () => {
     const { client } = await start()
     const metadata = new Metadata()
     metadata.set('suffix', '!')
@@ -100,7 +100,7 @@ describe('startRpcServer', () => {
     expect(await ask(client, 'Later', 'abc')).toBe('abc')
   })
 
-  it('turns a status error into the status with its text, and anything else into INTERNAL with a report', async () => {
+  it('maps a status error to its status and message, and reports anything else as INTERNAL', async () => {
     const { client } = await start()
     await expect(ask(client, 'Refuse', 'x')).rejects.toMatchObject({
       code: status.FAILED_PRECONDITION,
@@ -112,7 +112,7 @@ describe('startRpcServer', () => {
     await expect(ask(client, 'Missing', 'x')).rejects.toMatchObject({ code: status.UNIMPLEMENTED })
   })
 
-  it('refuses a request over the limit and malformed bytes without calling the handler', async () => {
+  it('rejects a request over the limit and malformed bytes without calling the handler', async () => {
     const { client } = await start()
     await expect(ask(client, 'Upper', 'x'.repeat(2000))).rejects.toMatchObject({ code: status.RESOURCE_EXHAUSTED })
     const raw = () => Buffer.from([0xff])
@@ -194,7 +194,7 @@ describe('startRpcServer', () => {
     expect(answer).toContain('http1 /x')
   })
 
-  it('gives an HTTP/1.1 connection that stops in the middle of a request a limited time', async () => {
+  it('times out an HTTP/1.1 connection that stalls mid-request', async () => {
     const timeouts: (number | undefined)[] = []
     const server = await startRpcServer(
       {
@@ -213,7 +213,7 @@ describe('startRpcServer', () => {
     expect(timeouts).toEqual([90_000])
   })
 
-  it('goes on serving others while the first byte of a connection does not tell its protocol', async () => {
+  it("keeps serving others while a connection's protocol is still undetected", async () => {
     const { server, client } = await start()
     const socket = connect(server.port, '127.0.0.1')
     await new Promise<void>((resolve) => socket.write('P', () => resolve()))
@@ -222,7 +222,7 @@ describe('startRpcServer', () => {
     socket.destroy()
   })
 
-  it('closes the connection that has said the least when there are too many', async () => {
+  it('evicts the connection that has sent the least when there are too many', async () => {
     const options = {
       host: '127.0.0.1',
       port: 0,
@@ -245,7 +245,7 @@ describe('startRpcServer', () => {
     await server.close(0)
   })
 
-  it('closes a connection whose client has left after a malformed frame', async () => {
+  it('closes a connection whose client has disconnected after a malformed frame', async () => {
     const clock = simulatedClock()
     const { server } = await start(clock)
     const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')
@@ -254,10 +254,10 @@ describe('startRpcServer', () => {
     const socket = connect(server.port, '127.0.0.1')
     socket.on('error', () => {})
     socket.write(Buffer.concat([preface, settings, tooLong]))
-    // The server has read all of it when it answers.
+    // The server has read all of it when it responds.
     await new Promise((resolve) => socket.once('data', resolve))
     socket.destroy()
-    // A ping after 5 s, and 3 s for its answer.
+    // A ping after 5 s, and 3 s for its acknowledgement.
     await clock.advance(8000)
     await expect.poll(() => server.connectionCount).toBe(0)
   })
@@ -273,7 +273,7 @@ describe('startRpcServer', () => {
     expect(await ask(client, 'Upper', 'abc')).toBe('ABC')
   })
 
-  it('names the address when it is taken or impossible', async () => {
+  it('reports the address when it is in use or invalid', async () => {
     const { server } = await start()
     const options = { host: '127.0.0.1', port: server.port, maxReceiveBytes: 1024, maxConcurrentStreams: 100 }
     const taken = startRpcServer({ clock: systemClock(), methods, onUnexpectedError: () => {} }, options)
@@ -304,8 +304,8 @@ describe('startRpcServer', () => {
     expect(server.connectionCount).toBe(0)
   })
 
-  it('closes although clients leave at that very moment', async () => {
-    // Some sessions are already destroyed when the server closes them; which of them are is up to the event loop.
+  it('closes while clients are disconnecting', async () => {
+    // Some sessions are already destroyed when the server closes them; which ones depends on event loop timing.
     const { server } = await start(simulatedClock())
     const sessions = Array.from({ length: 20 }, () => connectHttp2(`http://127.0.0.1:${server.port}`))
     await Promise.all(sessions.map((session) => new Promise((resolve) => session.once('remoteSettings', resolve))))
@@ -317,7 +317,7 @@ describe('startRpcServer', () => {
     expect(server.connectionCount).toBe(0)
   })
 
-  it('closes a connection that does not say which protocol it speaks', async () => {
+  it('closes a connection whose protocol cannot be detected', async () => {
     const clock = simulatedClock()
     const { server } = await start(clock)
     const socket = connect(server.port, '127.0.0.1')

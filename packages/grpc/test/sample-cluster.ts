@@ -6,11 +6,11 @@ import { pdServices } from '@stratakv/pd-scheduler/edge'
 const clock = systemClock()
 const random = systemRandom()
 
-/** StrataKV's placement driver on a memory disk. It can be stopped and opened again. */
+/** StrataKV's PD on an in-memory disk. It can be stopped and reopened. */
 export interface SampleCluster {
   readonly pd: EmbeddedPlacementDriver
   methods(): MethodBinding[]
-  /** Region reports that arrived, whether they were accepted or not. */
+  /** Number of region heartbeats received, whether accepted or not. */
   readonly reportCount: number
   reopen(): Promise<void>
 }

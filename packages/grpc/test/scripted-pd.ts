@@ -24,27 +24,27 @@ import {
 } from '@stratakv/proto/pdpb'
 import { type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
 
-/** A scripted cluster of placement drivers. Some of them run, and all share this state. */
+/** A scripted PD cluster. Its members can be stopped individually, and all share this state. */
 export interface ScriptedPds {
   readonly clock: SimulatedClock
   readonly rpc: Rpc
   clusterId: bigint
   leader: string
-  /** The leader as a member knows it, if that is not `leader`. `undefined`: it knows none. */
+  /** The leader that a member reports, if not `leader`. `undefined` means that it knows none. */
   readonly views: Map<string, string | undefined>
-  /** How often a member was asked for the members. */
+  /** Number of GetMembers calls. */
   memberCalls: number
-  /** Streams of region reports that were opened, each with the address that got it. */
+  /** The member address of each region heartbeat stream that was opened. */
   readonly reportStreams: string[]
-  /** Requests that came over Tso streams, each with the address that got it. */
+  /** The Tso requests received, each with the member's address. */
   readonly tsoRequests: { address: string; count: number }[]
-  /** Called before a Tso request is answered. True: the test has dealt with the request, and no answer is sent. */
+  /** Called before responding to a Tso request. If it returns true, no response is sent. */
   onTso: ((address: string, request: TsoRequest, end: () => void) => boolean) | undefined
   physical: number
   logical: number
-  /** True: gives one id per call, as PD 6.1 does. */
+  /** If true, allocates one ID per call, as PD 6.1 does. */
   givesSingleIds: boolean
-  /** The last id that was given. */
+  /** The last allocated ID. */
   nextId: number
   idCalls: number
   start(address: string): void

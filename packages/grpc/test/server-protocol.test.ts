@@ -93,11 +93,11 @@ interface Answer {
   readonly headers: IncomingHttpHeaders
   readonly trailers: IncomingHttpHeaders | undefined
   readonly body: string
-  /** `grpc-status`, wherever it stood. */
+  /** `grpc-status`, from the headers or the trailers. */
   readonly status: string | undefined
 }
 
-/** Sends the parts as DATA frames of their own and gives the whole answer. */
+/** Sends each part as a separate DATA frame and returns the whole response. */
 function call(
   session: ClientHttp2Session,
   name: string,
@@ -132,7 +132,7 @@ function call(
   })
 }
 
-describe('an answer', () => {
+describe('a response', () => {
   it('has the message between headers and trailers; a failure is headers alone', async () => {
     const { session } = await start()
     const answered = await call(session, 'Echo', [frame('hello')])
@@ -187,7 +187,7 @@ function headerBlock(headers: Readonly<Record<string, string>>): Buffer {
 
 const preface = Buffer.concat([Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'), http2Frame(4, 0, 0, Buffer.alloc(0))])
 
-it('a call that is reset in the packet that starts it leaves no trace, whatever it asked for', async () => {
+it('a call that is reset in its opening packet leaves no state behind, whatever its method', async () => {
   const { server, session } = await start()
   const calls = ['/test.Wire/Never', '/test.Wire/Chat', '/test.Wire/Nothing'].flatMap((path) =>
     ['application/grpc', 'text/plain'].map((type) => ({ ':path': path, 'content-type': type })),
@@ -215,7 +215,7 @@ it('a call that is reset in the packet that starts it leaves no trace, whatever 
   socket.destroy()
 })
 
-it('a malformed frame behind a GOAWAY does not end the process', async () => {
+it('a malformed frame after a GOAWAY does not crash the process', async () => {
   const { server, session } = await start()
   const socket = connectSocket(server.port, '127.0.0.1')
   const goaway = http2Frame(7, 0, 0, Buffer.alloc(8))
@@ -227,7 +227,7 @@ it('a malformed frame behind a GOAWAY does not end the process', async () => {
 })
 
 describe('requests', () => {
-  it('may be cut anywhere, and several may come at once', async () => {
+  it('may be split anywhere, and several may arrive in one frame', async () => {
     const { session } = await start()
     const bytes = Buffer.concat(['one', '', 'three'].map((message) => frame(message)))
     const cuts = [[bytes], [...bytes].map((byte) => Buffer.from([byte])), [bytes.subarray(0, 9), bytes.subarray(9)]]
@@ -244,14 +244,14 @@ describe('requests', () => {
     expect([status, seen]).toEqual([String(rpcStatus.internal), ['one']])
   })
 
-  it('wait during a pause, also those that came together with others', async () => {
+  it('are held during a pause, including those that arrived together with others', async () => {
     const { session } = await start()
     const { status, body } = await call(session, 'Chat', [Buffer.concat([frame('pause'), frame('next')])])
     expect([status, seen]).toEqual(['0', ['resumed', 'next']])
     expect(body).toBe(frame('<pause>').toString() + frame('<next>').toString())
   })
 
-  it('are refused when the method takes one and another number comes', async () => {
+  it('are rejected unless a unary method receives exactly one', async () => {
     const { session } = await start()
     const two = Buffer.concat([frame('x'), frame('y')])
     for (const parts of [[], [frame('x').subarray(0, 3)], [two]]) {
@@ -276,12 +276,12 @@ describe('compressed requests', () => {
     ] as const) {
       const answer = await call(session, 'Echo', [frame(body, 1)], { 'grpc-encoding': encoding })
       expect(answer.body).toBe(frame(long).toString())
-      // Small messages are often sent as they are.
+      // Small messages are often sent uncompressed.
       expect((await call(session, 'Echo', [frame('b')], { 'grpc-encoding': encoding })).status).toBe('0')
     }
   })
 
-  it('are refused if they grow over the limit, are broken, or have an unknown compression', async () => {
+  it('are rejected if they expand past the limit, are corrupted, or use an unknown encoding', async () => {
     const { session } = await start()
     const statusOf = async (body: Buffer, extra: OutgoingHttpHeaders) => {
       const { status, headers } = await call(session, 'Echo', [frame(body, 1)], extra)
@@ -297,11 +297,11 @@ describe('compressed requests', () => {
 })
 
 describe('grpc-timeout', () => {
-  it('ends a call that takes longer, and tells the handler', async () => {
+  it('fails a call that takes longer, and aborts the handler', async () => {
     const clock = simulatedClock()
     const { session } = await start(clock)
     const ended = call(session, 'Never', [frame('x')], { 'grpc-timeout': '2S' })
-    // A second call on the same connection: when it is answered, the first has begun.
+    // Once a second call on the same connection completes, the first has started.
     await call(session, 'Echo', [frame('x')])
     await clock.advance(1999)
     expect(seen).toEqual([])
@@ -310,7 +310,7 @@ describe('grpc-timeout', () => {
     expect(seen).toEqual(['aborted'])
   })
 
-  it('is refused if it is no time', async () => {
+  it('is rejected if malformed', async () => {
     const { session } = await start()
     for (const timeout of ['soon', '5', '123456789m'])
       expect((await call(session, 'Echo', [frame('x')], { 'grpc-timeout': timeout })).status).toBe(
@@ -320,7 +320,7 @@ describe('grpc-timeout', () => {
 })
 
 describe('a connection', () => {
-  it('is closed when its client does not answer pings, and kept when it does', async () => {
+  it('is closed when its client does not acknowledge pings, and kept when it does', async () => {
     const clock = simulatedClock()
     const { server, session } = await start(clock)
     await call(session, 'Echo', [frame('x')])
@@ -332,7 +332,7 @@ describe('a connection', () => {
     const pinged = new Promise((resolve) => session.once('ping', resolve))
     await clock.advance(5000)
     await pinged
-    // The answer to the ping reaches the server before this call does.
+    // The ping acknowledgement reaches the server before this call does.
     await call(session, 'Echo', [frame('x')])
     await clock.advance(3000)
     silent.resume()
@@ -341,7 +341,7 @@ describe('a connection', () => {
     expect((await call(session, 'Echo', [frame('x')])).status).toBe('0')
   })
 
-  it('is closed when its client starts and resets calls without end', async () => {
+  it('is closed when its client starts and resets calls endlessly', async () => {
     const { session } = await start()
     await call(session, 'Echo', [frame('x')])
     const closed = new Promise((resolve) => session.once('close', resolve))

@@ -7,7 +7,7 @@ import { StoreLink } from '../src/transport/store-link.ts'
 const [minBackoffMs, maxBackoffMs] = [1000, 8000]
 const introduction = { clusterId: 7n, from: 1, to: 2 } as unknown as Introduction
 
-/** A link to a store that takes streams, and ends each when the test says so. */
+/** A link to a store that accepts streams and ends each when the test tells it to. */
 function openLink() {
   const clock = simulatedClock()
   const openedAt: number[] = []
@@ -57,7 +57,7 @@ function openLink() {
 }
 
 describe('a link to a store that ends each stream', () => {
-  it('is silent for longer each time, up to the most', async () => {
+  it('backs off exponentially up to the maximum', async () => {
     const { link, end, isOpenAfter } = openLink()
     expect(await isOpenAfter(10)).toBe(true)
     for (const backoffMs of [1000, 2000, 4000, 8000, 8000]) {
@@ -68,7 +68,7 @@ describe('a link to a store that ends each stream', () => {
     link.close()
   })
 
-  it('tries again soon when the other store speaks, and not more often than that', async () => {
+  it('retries early when the other store sends something, subject to a minimum interval', async () => {
     const { link, end, isOpenAfter } = openLink()
     await isOpenAfter(10)
     for (let count = 0; count < 4; count++) {
@@ -83,7 +83,7 @@ describe('a link to a store that ends each stream', () => {
     link.close()
   })
 
-  it('begins with the least again once a stream was open for longer than that', async () => {
+  it('resets the backoff once a stream has stayed open long enough', async () => {
     const { clock, link, end, isOpenAfter } = openLink()
     await isOpenAfter(10)
     for (let count = 0; count < 4; count++) {

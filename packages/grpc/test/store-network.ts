@@ -7,14 +7,14 @@ import { type SimulatedClock, simulatedClock } from '@stratakv/testkit'
 /** A server that closes has this long to send what it has written. */
 const lastBytesMs = 50
 
-/** After this many quiet passes of the event loop, everything that was under way on loopback has arrived. */
+/** After this many idle event loop iterations, all in-flight loopback traffic has arrived. */
 const quietTurns = 40
 
 /** Stores that talk over loopback sockets and share one simulated clock. */
 export class StoreNetwork {
   readonly clock: SimulatedClock = simulatedClock()
   readonly troubles: string[] = []
-  /** Addresses of the stores as the placement driver knows them. */
+  /** The store addresses that PD would return. */
   readonly addresses = new Map<StoreId, string>()
   readonly #random: Random
   readonly #options: Partial<GrpcTransportOptions>
@@ -40,7 +40,7 @@ export class StoreNetwork {
           return address
         },
         onTrouble: (id, error) => this.troubles.push(`${storeId} with ${id}: ${error.message}`),
-        onShutDown: (id) => this.troubles.push(`${storeId} with ${id}: it shuts down`),
+        onShutDown: (id) => this.troubles.push(`${storeId} with ${id}: shutting down`),
       },
       { clusterId, storeId, ...this.#options },
     )

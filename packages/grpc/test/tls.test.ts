@@ -82,10 +82,10 @@ function channel(security: ChannelSecurityOptions) {
 
 const failureOf = (call: unknown): Promise<RpcStatusError> =>
   Promise.resolve(call)
-    .then(() => expect.unreachable('the call went through'))
+    .then(() => expect.unreachable('the call succeeded'))
     .catch((error) => error)
 
-/** Shakes hands and says what the server showed. */
+/** Performs a TLS handshake and returns the connected socket. */
 function shake(port: number, ALPNProtocols?: string[]): Promise<TLSSocket> {
   return new Promise((resolve, reject) => {
     const options = ALPNProtocols === undefined ? {} : { ALPNProtocols }
@@ -116,7 +116,7 @@ function httpsText(port: number, options: object = {}): Promise<string> {
 }
 
 describe('TLS on the shared port', () => {
-  it('carries gRPC, from our channel and from others, and HTTP/1.1 beside it', async () => {
+  it('serves gRPC to our channel and other clients, as well as HTTP/1.1', async () => {
     const { server, address } = await serve()
     const rpc = channel({ caPath: ca })
     expect(await rpc.unary(address, get, message)).toEqual(Buffer.from(message))
@@ -133,7 +133,7 @@ describe('TLS on the shared port', () => {
     )
     expect(answer).toEqual(Buffer.from(message))
     expect(await httpsText(server.port)).toBe('http1')
-    // As curl offers them; and by somebody who does not say what it speaks.
+    // First with curl's ALPN list, then without ALPN.
     expect((await shake(server.port, ['h2', 'http/1.1'])).alpnProtocol).toBe('http/1.1')
     expect((await shake(server.port, ['h2'])).alpnProtocol).toBe('h2')
     const silent = await shake(server.port)
@@ -147,7 +147,7 @@ describe('TLS on the shared port', () => {
     session.destroy()
   })
 
-  it('is not mistaken for another server, and takes no cleartext', async () => {
+  it('is not mistaken for another server, and rejects plaintext', async () => {
     const { address, refusals } = await serve()
     const wrongAuthority = await failureOf(channel({ caPath: foreignCa }).unary(address, get, message))
     expect(wrongAuthority).toMatchObject({ status: rpcStatus.unavailable })
@@ -161,7 +161,7 @@ describe('TLS on the shared port', () => {
     expect(refusals.length).toBeGreaterThan(0)
   })
 
-  it('asks clients for certificates, and lets in only those it should', async () => {
+  it('requires client certificates and accepts only allowed ones', async () => {
     const { server, address, refusals } = await serve({ mutual: true, allowed: ['client-a', 'client-b'] })
     const a = await files('client-a', await authority.issue({ name: 'client-a' }))
     expect(await channel({ caPath: ca, ...a }).unary(address, get, message)).toHaveLength(3)
@@ -179,13 +179,13 @@ describe('TLS on the shared port', () => {
       if (why === 'no certificate') expect(error.message).toMatch(/alert certificate required/)
     }
     expect(refusals[0]).toMatch(/did not return a certificate/)
-    expect(refusals[1]).toBe('the common name "client-c" is not among those allowed')
-    expect(refusals[2]).toMatch(/^its certificate is not accepted: /)
-    expect(refusals[3]).toBe('its certificate is not accepted: CERT_HAS_EXPIRED')
+    expect(refusals[1]).toBe('common name "client-c" is not allowed')
+    expect(refusals[2]).toMatch(/^client certificate rejected: /)
+    expect(refusals[3]).toBe('client certificate rejected: CERT_HAS_EXPIRED')
     await expect(httpsText(server.port)).rejects.toThrow()
   })
 
-  it('can leave it to the handler of HTTP/1.1 what clients without a certificate may do, and keeps them from gRPC', async () => {
+  it('can pass clients without a certificate to the HTTP/1.1 handler, while denying them gRPC', async () => {
     const { server, address, refusals } = await serve({
       mutual: true,
       allowed: ['client-a'],
@@ -205,12 +205,12 @@ describe('TLS on the shared port', () => {
       expect(error).toMatchObject({ status: rpcStatus.unavailable })
     }
     expect(refusals).toEqual([
-      expect.stringMatching(/^its certificate is missing or not accepted/),
-      'the common name "client-c" is not among those allowed',
+      expect.stringMatching(/^client certificate missing or rejected/),
+      'common name "client-c" is not allowed',
     ])
   })
 
-  it('knows the certificate of a resumed session, and takes none for one', async () => {
+  it('recognizes the certificate of a resumed session, and does not authorize one that had none', async () => {
     const { server } = await serve({ mutual: true, http1AdmitsStrangers: true })
     const own = await authority.issue({ name: 'client-a' })
     for (const [certificate, expected] of [
@@ -234,7 +234,7 @@ describe('TLS on the shared port', () => {
     }
   })
 
-  it('shows replaced certificates to new connections, and leaves the others alone', async () => {
+  it('presents replaced certificates to new connections, and leaves existing ones alone', async () => {
     const { server, address, own, unusable } = await serve()
     const rpc = channel({ caPath: ca })
     const stream = rpc.stream(address, chat)
@@ -250,7 +250,7 @@ describe('TLS on the shared port', () => {
     await echoed()
     const before = await shownSerial(server.port)
     const next = await authority.issue({ name: 'server' })
-    // A new certificate whose key is not there yet is of no use: the old pair goes on.
+    // A new certificate is unusable until its key arrives, so the old pair stays in use.
     await writeFile(own.certPath, next.cert)
     expect(await shownSerial(server.port)).toBe(before)
     expect(await shownSerial(server.port)).toBe(before)
@@ -264,7 +264,7 @@ describe('TLS on the shared port', () => {
     expect(hasEnded).toBe(false)
   })
 
-  it('does not begin with files that are of no use', async () => {
+  it('fails to start with unusable files', async () => {
     const deps = { onRefused: () => {}, onUnusableFiles: () => {} }
     const missing = {
       certPath: directory.path('missing.pem'),
@@ -278,7 +278,7 @@ describe('TLS on the shared port', () => {
     await expect(ServerSecurity.open(deps, mixed)).rejects.toThrow(UnusableFiles)
   })
 
-  it('gives a client its own new certificate with the next connection', async () => {
+  it("uses a client's replaced certificate on its next connection", async () => {
     const { address } = await serve({ mutual: true, allowed: ['client-new'] })
     const own = await files('client', await authority.issue({ name: 'client-old' }))
     const rpc = channel({ caPath: ca, ...own })

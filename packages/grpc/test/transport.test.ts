@@ -25,8 +25,8 @@ beforeEach(() => {
 })
 afterEach(() => network.close())
 
-describe('a store that should not be fed, or not be believed', () => {
-  it('of another cluster is refused by both', async () => {
+describe('the store handshake', () => {
+  it('with a store of another cluster is rejected by both sides', async () => {
     const [one, two] = [await network.connect(1), await network.connect(2, { clusterId: 8n })]
     const heard = listener()
     one.start(listener())
@@ -39,7 +39,7 @@ describe('a store that should not be fed, or not be believed', () => {
     ])
   })
 
-  it('that is another one than it was is refused: its address has changed', async () => {
+  it('is rejected when a different store has taken over the address', async () => {
     const [one, two] = [await network.connect(1), await network.connect(2)]
     const heard = listener()
     one.start(listener())
@@ -48,10 +48,10 @@ describe('a store that should not be fed, or not be believed', () => {
     one.send(3, 5, bytes('x'))
     await network.settle()
     expect(heard.heard).toEqual([])
-    expect(network.troubles).toEqual(['1 with 3: this is store 2, and not store 3: its address has changed'])
+    expect(network.troubles).toEqual(['1 with 3: store ID mismatch: expected store 3 at this address, but found store 2'])
   })
 
-  it('that calls itself as another does is refused', async () => {
+  it('is rejected for a duplicate store ID', async () => {
     const [one, other] = [await network.connect(2), await network.connect(2)]
     const two = await network.connect(3)
     one.start(listener())
@@ -60,14 +60,14 @@ describe('a store that should not be fed, or not be believed', () => {
     network.addresses.set(3, network.addresses.get(2)!)
     one.send(3, 5, bytes('x'))
     await network.settle()
-    expect(network.troubles[0]).toMatch(/this is store 2, and not store 3/)
+    expect(network.troubles[0]).toMatch(/expected store 3 at this address, but found store 2/)
     network.addresses.set(4, network.addresses.get(2)!)
     expect(await one.sendSnapshot(2, 5, bytes('h'), { async *open() {} })).toBe('unreachable')
     await network.settle()
-    expect(network.troubles.at(-1)).toMatch(/two stores call themselves 2/)
+    expect(network.troubles.at(-1)).toMatch(/duplicate store ID 2/)
   })
 
-  it('of TiKV is not fed, and told by name', async () => {
+  it('prevents sending to a TiKV store, and reports that store', async () => {
     const clock = systemClock()
     let wasFed = false
     const feed = streaming(tikvMethods.batchRaft, () => {
@@ -87,19 +87,19 @@ describe('a store that should not be fed, or not be believed', () => {
     await tikv.close(0)
   })
 
-  it('of TiKV is not believed, and told why', async () => {
+  it('rejects messages from a TiKV store with the reason', async () => {
     const one = await network.connect(1)
     const heard = listener()
     one.start(heard)
     const rpc = grpcRpc({ clock: network.clock, random: systemRandom() })
     const stream = rpc.stream(network.addresses.get(1)!, tikvMethods.raft)
     const ended = new Promise<string | undefined>((resolve) => stream.onEnd((error) => resolve(error?.message)))
-    expect(await ended).toMatch(/takes Raft messages from StrataKV stores only/)
+    expect(await ended).toMatch(/only accepts Raft messages from other StrataKV stores/)
     expect(heard.heard).toEqual([])
     await rpc.close()
   })
 
-  it('may be one that TiKV would understand: what is said is a RaftMessage of its own proto', async () => {
+  it("is followed by messages that are wire-compatible with TiKV's RaftMessage", async () => {
     const one = await network.connect(1)
     one.start(listener())
     const clock = systemClock()
@@ -128,7 +128,7 @@ describe('a store that should not be fed, or not be believed', () => {
   })
 })
 
-it('receives no more snapshots at a time than it may: the next sender hears that it is busy', async () => {
+it('limits concurrent incoming snapshots, and reports busy to the next sender', async () => {
   const limited = new StoreNetwork(systemRandom(), { maxReceivingCount: 1 })
   const [one, two, three] = [await limited.connect(1), await limited.connect(2), await limited.connect(3)]
   let [begun, letGo] = [() => {}, () => {}]
@@ -166,7 +166,7 @@ function introduceMethodOf() {
   return { path: '/stratakv.Stores/Introduce', request: opaque, response: opaque }
 }
 
-it('tells of each loss of a store that comes back in between', async () => {
+it('reports each loss of a store that recovers in between', async () => {
   const one = await network.connect(1)
   const heard = listener()
   one.start(heard)
@@ -179,16 +179,16 @@ it('tells of each loss of a store that comes back in between', async () => {
     await two.close()
     await network.settle()
     expect(heard.heard).toEqual(Array(lossCount).fill('unreachable 2'))
-    expect(network.troubles).toEqual(Array(lossCount).fill('1 with 2: it shuts down'))
+    expect(network.troubles).toEqual(Array(lossCount).fill('1 with 2: shutting down'))
     await network.clock.advance(2000)
   }
 })
 
-it('warns of a store that does not listen at the second try: a new one may be a moment late', async () => {
+it('reports a store that is not listening only on the second attempt, because a new one may be late', async () => {
   const one = await network.connect(1)
   const heard = listener()
   one.start(heard)
-  // Nobody listens on port 1.
+  // Nothing listens on port 1.
   network.addresses.set(2, '127.0.0.1:1')
   for (const troubles of [[], [expect.stringMatching(/^1 with 2: cannot connect to 127\.0\.0\.1:1/)]]) {
     one.send(2, 5, bytes('x'))
@@ -215,7 +215,7 @@ it('reaches a store that PD did not know at first', async () => {
   })
 })
 
-it('gives up a snapshot that makes no progress', async () => {
+it('aborts a snapshot that makes no progress', async () => {
   const [one, two] = [await network.connect(1), await network.connect(2)]
   one.start(listener())
   let release = () => {}

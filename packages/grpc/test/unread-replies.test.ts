@@ -8,7 +8,7 @@ import { closeStuckReaders } from '../src/stuck-readers.ts'
 import { UnreadReplies } from '../src/unread-replies.ts'
 
 describe('unread replies', () => {
-  it('count for all and for each connection, and let a waiting stream on when there is room', () => {
+  it('are counted in total and per connection, and resume a waiting stream below the limit', () => {
     const unread = new UnreadReplies({ total: new ByteQuota(100), maxConnectionBytes: 40 })
     unread.sent('a:1', 30)
     expect(unread.isOver('a:1')).toBe(false)
@@ -24,20 +24,20 @@ describe('unread replies', () => {
     expect([roomCount, unread.totalBytes]).toEqual([1, 0])
   })
 
-  it('stop those who hold much when half of the room is taken, and nobody else', () => {
+  it('block only the heavy consumers once half of the quota is used', () => {
     const unread = new UnreadReplies({ total: new ByteQuota(100), maxConnectionBytes: 40 })
     for (const connection of ['a:1', 'b:1']) unread.sent(connection, 24)
     expect(unread.blocking).toEqual([])
     unread.sent('c:1', 2)
     expect(unread.blocking).toEqual(['a:1', 'b:1'])
     expect(['a:1', 'c:1', 'd:1'].map((connection) => unread.isOver(connection))).toEqual([true, false, false])
-    const stop = unread.whenUnder('a:1', () => expect.unreachable('it gave up waiting'))
+    const stop = unread.whenUnder('a:1', () => expect.unreachable('the wait was canceled'))
     stop()
     unread.gone('b:1', 24)
     expect([unread.isOver('a:1'), unread.blocking]).toEqual([false, []])
   })
 
-  it('cost a client its connection when they are in the way and it takes nothing', async () => {
+  it('cause a connection to be closed when it blocks others and reads nothing', async () => {
     const clock = simulatedClock()
     const unread = new UnreadReplies({ total: new ByteQuota(100), maxConnectionBytes: 40 })
     const closed: string[] = []
@@ -118,7 +118,7 @@ async function start() {
   return { server, session }
 }
 
-/** A call whose answer is not read unless somebody listens. */
+/** A call whose response is not read until a listener is attached. */
 function call(session: ClientHttp2Session, path: string): ClientHttp2Stream {
   const stream = session.request({
     ':method': 'POST',
@@ -130,7 +130,7 @@ function call(session: ClientHttp2Session, path: string): ClientHttp2Stream {
   return stream
 }
 
-/** The gRPC status, from the trailers or, for a call that was refused at once, from the headers. */
+/** The gRPC status, from the trailers or, for a call that was rejected immediately, from the headers. */
 function statusOf(stream: ClientHttp2Stream): Promise<string> {
   return new Promise((resolve, reject) => {
     const look = (headers: object) => {
@@ -144,8 +144,8 @@ function statusOf(stream: ClientHttp2Stream): Promise<string> {
   })
 }
 
-describe('a client that asks much and reads nothing', () => {
-  it('is refused further calls, while others are served; what it had is dropped when it goes', async () => {
+describe('a client that sends many requests and reads nothing', () => {
+  it('has further calls rejected while others are served, and its replies are freed when it disconnects', async () => {
     const { server, session } = await start()
     const calls = Array.from({ length: 100 }, () => call(session, '/test.Blob/Get'))
     const refused = await Promise.race([
@@ -180,7 +180,7 @@ describe('a client that asks much and reads nothing', () => {
     expect(await statusOf(again)).toBe('0')
   })
 
-  it('stops a stream, which goes on once it reads', async () => {
+  it('stalls its stream, which resumes once it reads', async () => {
     const { server, session } = await start()
     const stream = call(session, '/test.Blob/Pour')
     await expect.poll(() => server.unreadReplyBytes).toBeGreaterThanOrEqual(maxConnectionBytes)

@@ -7,7 +7,7 @@ import { openLevelEngine } from './level-engine.ts'
 import { fromLevelError } from './level-errors.ts'
 import { syncDirectory } from './write-ahead-log.ts'
 
-/** A damaged file, with its first fault. */
+/** A corrupt file, with its first fault. */
 export interface DamagedFile extends FileFault {
   readonly name: string
 }
@@ -18,11 +18,11 @@ const logPattern = /^(?:\d+\.log|MANIFEST-\d+)$/
 const optionsCheck = is.object({ checksum: is.checksum })
 
 /**
- * Checks the checksums in all files of a closed database. Changes nothing. It does not check whether files are missing; opening the
- * database does.
+ * Verifies the checksums in all files of a closed database. Read-only. Missing files are detected only by opening the
+ * database.
  *
  * @param onProgress called after each file
- * @throws FileIoError when the system does not let a file be read
+ * @throws FileIoError if a file cannot be read
  */
 export async function inspectLevelFiles(
   options: { readonly checksum: Checksum },
@@ -61,11 +61,11 @@ async function inspect(
 }
 
 /**
- * Opens a copy of a closed database for reading. The database itself does not change, although LevelDB writes when it opens one. The copy
- * is in the directory `scratch`, with links to the tables, which LevelDB never changes, and copies of the other files. `scratch` must not
- * exist. The caller must remove it after closing the engine.
+ * Opens a copy of a closed database for reading, because LevelDB modifies a database on open. The copy is created in
+ * `scratch`, with links to the immutable SST files and copies of the other files. `scratch` must not exist, and the
+ * caller must remove it after closing the engine.
  *
- * @throws EngineCorruptionError with the path of the copy, and everything else that opening throws
+ * @throws EngineCorruptionError with the path of the copy, and any other error of opening
  */
 export async function openLevelCopy(path: string, scratch: string): Promise<KvEngine> {
   checkArgument('path', path, is.string)
@@ -85,8 +85,8 @@ export async function openLevelCopy(path: string, scratch: string): Promise<KvEn
 }
 
 /**
- * Copies a closed database to the directory `keep`, which must not exist. Tables are hard links if the disk supports them. That is safe,
- * because LevelDB never changes a table.
+ * Copies a closed database to `backupPath`, which must not exist. SST files are immutable, so they are hard-linked
+ * where the file system supports it.
  *
  * @throws FileIoError, NoSpaceError
  */
@@ -107,10 +107,10 @@ export async function keepLevelDatabase(path: string, keep: string): Promise<voi
 }
 
 /**
- * Rebuilds a closed database from its readable tables and logs. Unreadable data is lost, and LevelDB does not say what it was. The whole
- * directory is copied to `keep` first, see {@link keepLevelDatabase}.
+ * Rebuilds a closed database from its readable SST and WAL files. Unreadable data is lost, and LevelDB does not report
+ * what it was. The directory is first copied to `backupPath`; see {@link backUpLevelDatabase}.
  *
- * @throws FileIoError, NoSpaceError, EngineCorruptionError. If the copy to `keep` fails, the database has not changed
+ * @throws FileIoError, NoSpaceError, EngineCorruptionError. If the backup fails, the database is unchanged
  */
 export async function repairLevelDatabase(
   options: { readonly checksum: Checksum },
@@ -127,7 +127,7 @@ export async function repairLevelDatabase(
       const table = join(path, name)
       const marked = markDamagedBlocks(checksum, await readFile(table))
       if (marked === undefined) continue
-      // Written as a new file, because the old one may be the same file as the hard link in `keep`.
+      // Write a new file, because the old one may be hard-linked into the backup.
       await writeFile(`${table}.new`, marked, { flush: true })
       await rename(`${table}.new`, table)
     }

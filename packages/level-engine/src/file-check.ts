@@ -1,15 +1,15 @@
 import type { Checksum } from '@stratakv/core'
 import { SnappyFault, unpackSnappy } from './snappy.ts'
 
-// Checks files of LevelDB by their checksums. This does not use LevelDB, which changes and removes files when it opens a database. The
+// Verifies the checksums of LevelDB's files without using LevelDB, which modifies and removes files on open. The
 // formats are described in doc/table_format.md and doc/log_format.md of google/leveldb.
 
-/** The first place where a file is damaged. */
+/** The first corruption in a file. */
 export interface FileFault {
   /** Position of the fault, in bytes from the start of the file. */
   readonly offset: number
   readonly detail: string
-  /** True if no valid record follows. The fault may then come from a crash during a write. */
+  /** True if no valid record follows, so the fault may be a torn write. */
   readonly isTail: boolean
 }
 
@@ -31,19 +31,19 @@ interface BlockHandle {
   readonly size: number
 }
 
-/** Checks all blocks of a table and returns the first fault. */
+/** Verifies all blocks of an SST file and returns the first fault. */
 export function checkTable(checksum: Checksum, file: Uint8Array): FileFault | undefined {
   const [first] = walkTable(checksum, file)
   return first === undefined ? undefined : { offset: first.offset, detail: first.message, isTail: false }
 }
 
-/** The codec number that marks a damaged block. No codec has this number, so LevelDB skips the block. */
+/** The compression type that marks a corrupt block. It is not a valid type, so LevelDB skips the block. */
 const unusableCodec = 0x7f
 
 /**
- * Returns a copy of the table in which damaged blocks are marked, so that LevelDB skips them. LevelDB does not notice them by itself,
- * because it checks no checksums, not even for a repair. Returns `undefined` if no block is damaged, or if the index of the blocks is
- * damaged.
+ * Returns a copy of the SST file with corrupt blocks marked so that LevelDB skips them. LevelDB would not detect them,
+ * because it verifies no checksums, even during repair. Returns `undefined` if no block is corrupt, or if the index
+ * block is.
  */
 export function markDamagedBlocks(checksum: Checksum, file: Uint8Array): Uint8Array | undefined {
   const blocks = walkTable(checksum, file).map(({ block }) => block)
@@ -55,12 +55,12 @@ export function markDamagedBlocks(checksum: Checksum, file: Uint8Array): Uint8Ar
 }
 
 function walkTable(checksum: Checksum, file: Uint8Array): BlockFault[] {
-  if (file.length < footerBytes) return [new BlockFault(0, `it has ${file.length} bytes, less than a table's footer`)]
+  if (file.length < footerBytes) return [new BlockFault(0, `file of ${file.length} bytes is too short for an SST footer`)]
   const footerStart = file.length - footerBytes
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength)
   const magic = [view.getUint32(file.length - 8, true), view.getUint32(file.length - 4, true)]
   if (magic[0] !== tableMagic[0] || magic[1] !== tableMagic[1]) {
-    return [new BlockFault(file.length - 8, 'it does not end with the mark of a table')]
+    return [new BlockFault(file.length - 8, 'bad SST magic number')]
   }
   const faults: BlockFault[] = []
   const guarded = (run: () => void) => {
@@ -84,7 +84,9 @@ function walkTable(checksum: Checksum, file: Uint8Array): BlockFault[] {
 
 class BlockFault extends Error {
   readonly offset: number
-  /** The damaged block, if LevelDB can skip it. Undefined if the fault is in the index, without which the table cannot be read. */
+  /**
+   * The corrupt block, if LevelDB can skip it. Undefined if the fault is in the index, which makes the file unreadable.
+   */
   readonly block: BlockHandle | undefined
   constructor(offset: number, detail: string, block?: BlockHandle) {
     super(detail)
@@ -103,29 +105,29 @@ function readBlock(
   const { offset, size } = handle
   const fault = (detail: string) => new BlockFault(offset, detail, isData ? handle : undefined)
   const end = offset + size
-  if (end + trailerBytes > file.length) throw new BlockFault(offset, 'a block lies outside of the file')
+  if (end + trailerBytes > file.length) throw new BlockFault(offset, 'block handle points outside the file')
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength)
   if (unmask(view.getUint32(end + 1, true)) !== checksum.crc32c(file.subarray(offset, end + 1))) {
-    throw fault('a block does not match its checksum')
+    throw fault('block checksum mismatch')
   }
   const stored = file.subarray(offset, end)
   const codec = file[end]
   if (codec === codecNone) return stored
-  if (codec !== codecSnappy) throw fault(`a block of unknown codec ${codec}`)
+  if (codec !== codecSnappy) throw fault(`unknown block compression type ${codec}`)
   try {
     return unpackSnappy(stored, maxBlockBytes)
   } catch (error) {
     if (!(error instanceof SnappyFault)) throw error
-    throw fault(`a block does not unpack: ${error.message}`)
+    throw fault(`failed to decompress block: ${error.message}`)
   }
 }
 
-/** The blocks that an index block lists. The block of metadata has the same format. @throws BlockFault */
+/** Returns the block handles in an index or metaindex block. @throws BlockFault */
 function handlesIn(block: Uint8Array, { offset }: BlockHandle): BlockHandle[] {
-  if (block.length < 4) throw new BlockFault(offset, 'an index block is too short')
+  if (block.length < 4) throw new BlockFault(offset, 'index block is too short')
   const view = new DataView(block.buffer, block.byteOffset, block.byteLength)
   const restartsStart = block.length - 4 - 4 * view.getUint32(block.length - 4, true)
-  if (restartsStart < 0) throw new BlockFault(offset, 'an index block with too many restarts')
+  if (restartsStart < 0) throw new BlockFault(offset, 'index block has too many restarts')
   const cursor = new Cursor(block.subarray(0, restartsStart), offset)
   const handles: BlockHandle[] = []
   while (!cursor.isAtEnd) {
@@ -140,7 +142,7 @@ function handlesIn(block: Uint8Array, { offset }: BlockHandle): BlockHandle[] {
   return handles
 }
 
-/** Checks the records of a log or a manifest, which have the same format, and returns the first fault. */
+/** Checks the records of a WAL or MANIFEST file, which have the same format, and returns the first fault. */
 export function checkLog(checksum: Checksum, file: Uint8Array): FileFault | undefined {
   const fault = (offset: number, detail: string): FileFault => ({
     offset,
@@ -154,21 +156,21 @@ export function checkLog(checksum: Checksum, file: Uint8Array): FileFault | unde
       at += left
       continue
     }
-    // A record that the end of the file cuts off is no fault: a crash leaves that, and LevelDB ignores such a record too.
+    // A record truncated by the end of the file is not a fault: a crash can leave one, and LevelDB ignores it too.
     if (at + logHeaderBytes > file.length) return undefined
     const view = new DataView(file.buffer, file.byteOffset + at, logHeaderBytes)
     const length = view.getUint16(4, true)
     const type = view.getUint8(6)
-    // Space that was reserved but not written.
+    // Preallocated space.
     if (type === 0 && length === 0) {
       at += left
       continue
     }
-    if (length > left - logHeaderBytes) return fault(at, 'a record passes the end of its block')
+    if (length > left - logHeaderBytes) return fault(at, 'record extends past the end of its block')
     if (at + logHeaderBytes + length > file.length) return undefined
-    if (type > maxLogType) return fault(at, `a record of unknown type ${type}`)
+    if (type > maxLogType) return fault(at, `unknown record type ${type}`)
     if (unmask(view.getUint32(0, true)) !== checksum.crc32c(file.subarray(at + 6, at + logHeaderBytes + length))) {
-      return { ...fault(at, 'a record does not match its checksum'), isTail: !isFollowed(checksum, file, at, length) }
+      return { ...fault(at, 'record checksum mismatch'), isTail: !isFollowed(checksum, file, at, length) }
     }
     at += logHeaderBytes + length
   }
@@ -181,7 +183,8 @@ function isFollowed(checksum: Checksum, file: Uint8Array, at: number, length: nu
 }
 
 /**
- * Whether one of the blocks from `from` on begins with a valid record. Each block begins with a record, so earlier damage does not matter.
+ * Whether one of the blocks from `from` on begins with a valid record. Each block begins with a record, so earlier
+ * corruption does not matter.
  */
 function hasSoundRecord(checksum: Checksum, file: Uint8Array, from: number): boolean {
   for (let at = from; at < file.length; at += logBlockBytes) if (isSoundAt(checksum, file, at)) return true
@@ -201,7 +204,7 @@ function nextBlock(at: number): number {
   return (Math.floor(at / logBlockBytes) + 1) * logBlockBytes
 }
 
-/** The checksum from its stored form. LevelDB changes checksums before it stores them, because a CRC of data that contains CRCs is weak. */
+/** Unmasks a stored checksum. LevelDB masks checksums because a CRC over data that contains CRCs is weak. */
 function unmask(masked: number): number {
   const rotated = (masked - 0xa282ead8) >>> 0
   return ((rotated >>> 17) | (rotated << 15)) >>> 0
@@ -230,7 +233,7 @@ export class Cursor {
       value += (byte & 0x7f) * scale
       if (byte < 0x80) return value
     }
-    throw new BlockFault(this.#offset, 'an index entry is cut off')
+    throw new BlockFault(this.#offset, 'truncated index entry')
   }
 
   handle(): BlockHandle {
@@ -239,7 +242,7 @@ export class Cursor {
 
   skip(byteCount: number): void {
     if (byteCount < 0 || this.at + byteCount > this.#bytes.length) {
-      throw new BlockFault(this.#offset, 'an index entry is cut off')
+      throw new BlockFault(this.#offset, 'truncated index entry')
     }
     this.at += byteCount
   }

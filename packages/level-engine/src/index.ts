@@ -1,6 +1,6 @@
 /**
- * The engine that a StrataKV node uses by default: `KvEngine` of `@stratakv/core` with LevelDB, through `classic-level`. It also has
- * functions that check, copy and repair a closed database.
+ * StrataKV's default storage engine: an implementation of `KvEngine` on LevelDB, through `classic-level`. Also provides
+ * functions to check, back up and repair a closed database.
  *
  * @packageDocumentation
  */

@@ -7,24 +7,22 @@ export interface LevelEngineOptions {
   /** Directory of the database. It is created if it is missing, with its parents. */
   readonly path: string
   /**
-   * `inline` (default): `get` and `getMany` answer synchronously, and all but the first seek of an iterator run on the event loop. This is
-   * two to four times as fast if the data is cached by LevelDB or by the system. If not, the whole event loop waits for the disk.
-   * `threaded`: reads run on threads of libuv and return promises. This is for data that is much larger than the memory, on a slow disk.
+   * `inline` (default): `get` and `getMany` return synchronously, and all but the first seek of an iterator run on the
+   * event loop. This is two to four times as fast if the data is in the block cache or page cache, but a cache miss
+   * blocks the event loop. `threaded`: reads run on the libuv thread pool and return promises. Use it for data much
+   * larger than memory on a slow disk.
    */
   readonly reads?: ReadMode
-  /** Size of LevelDB's cache of uncompressed blocks. It only changes the speed. Default 64 MiB. */
+  /** Size of LevelDB's block cache. Affects only performance. Default 64 MiB. */
   readonly blockCacheBytes?: ByteCount
   /**
-   * Size at which a memtable, which holds recent writes in memory, is written to a table. There are at most two memtables. Default 32 MiB.
-   * With a larger size less data is rewritten later, but opening after a crash takes longer (about 1 s for each 100 MiB of log), and so
-   * does writing a memtable.
+   * Size at which a memtable is flushed to an SST file. There are at most two memtables. Default 32 MiB. A larger size
+   * reduces write amplification, but slows down flushes and crash recovery (about 1 s per 100 MiB of WAL).
    */
   readonly memtableBytes?: ByteCount
-  /**
-   * Compress table blocks with Snappy if that makes them smaller. Default true. Without it, data takes less CPU time and more disk space.
-   */
+  /** Compress SST blocks with Snappy. Default true. Disabling it saves CPU time and uses more disk space. */
   readonly compression?: boolean
-  /** Most table files that are kept open, each with its index in memory. Default 1000, enough for 8 GiB of data. */
+  /** Maximum number of open SST files, each with its index in memory. Default 1000, enough for 8 GiB of data. */
   readonly maxOpenFiles?: number
 }
 

@@ -29,9 +29,9 @@ import { type LevelDatabase, WriteQueue } from './write-queue.ts'
 const batchCheck = is.arrayOf(keyChangeCheck)
 
 /**
- * Opens the engine in `options.path`, and creates it if there is none.
+ * Opens the engine in `options.path`, creating the database if it does not exist.
  *
- * @throws FileLockedError when another process has it open; EngineCorruptionError; NoSpaceError; FileIoError
+ * @throws FileLockedError if another process has it open; EngineCorruptionError; NoSpaceError; FileIoError
  */
 export async function openLevelEngine(options: LevelEngineOptions): Promise<KvEngine> {
   checkArgument('options', options, levelEngineOptionsCheck)
@@ -39,7 +39,7 @@ export async function openLevelEngine(options: LevelEngineOptions): Promise<KvEn
   return new LevelEngine({ db, log, flowSignals }, options.path, options.reads ?? 'inline')
 }
 
-/** The engine or a snapshot. It closes its iterators when it is closed itself. */
+/** The engine or a snapshot. Closing it closes its iterators. */
 interface IteratorOwner {
   readonly iterators: Set<LevelIterator>
 }
@@ -81,8 +81,8 @@ class LevelEngine implements KvEngine, IteratorOwner {
     this.#checkOpen()
     const encoded = diskKey(cf, key)
     if (!this.#changing) return read(this, encoded)
-    // While LevelDB writes, a read without a snapshot may see the write already, but a snapshot does not. So all readers use the same
-    // version. Otherwise a caller could see a write, and then not see it with another kind of read.
+    // During a write, a read without a snapshot may already see it while a snapshot does not. All readers therefore
+    // use the same version. Otherwise a caller could see a write with one kind of read and then miss it with another.
     const version = this.acquireVersion()
     try {
       return read(this, encoded, version)
@@ -95,7 +95,7 @@ class LevelEngine implements KvEngine, IteratorOwner {
     checkArgument('cf', cf, is.columnFamily)
     checkArgument('keys', keys, is.byteArrays)
     this.#checkOpen()
-    // Read from a version, so that all values are of the same moment, even if a batch is written meanwhile.
+    // Read from one version, so that the values are consistent even if a batch is written concurrently.
     const version = this.acquireVersion()
     return readMany(this, version, cf, keys, () => version.release())
   }
@@ -168,7 +168,7 @@ class LevelEngine implements KvEngine, IteratorOwner {
   acquireVersion(): LevelVersion {
     if (this.#current === undefined) {
       this.#current = new LevelVersion(this.db)
-      // While LevelDB writes, the data may change between two reads, so the version needs a real snapshot at once.
+      // While LevelDB writes, the data may change between two reads, so the version needs a real snapshot immediately.
       if (this.#changing) this.#current.makeSnapshot()
     }
     this.#current.acquire()
@@ -194,7 +194,7 @@ class LevelEngine implements KvEngine, IteratorOwner {
     if (this.#closing !== undefined) throw new ClosedError('engine')
   }
 
-  /** Calls `run` unless the engine is closed. Errors that are thrown at once become rejections. */
+  /** Calls `run` unless the engine is closed. Synchronous exceptions become rejections. */
   #whileOpen(run: () => Promise<void>): Promise<void> {
     try {
       this.#checkOpen()
@@ -262,7 +262,9 @@ class LevelEngineSnapshot implements EngineSnapshot, IteratorOwner {
 /** The members of the engine that a read needs. */
 type Source = Pick<LevelEngine, 'db' | 'path' | 'reads'>
 
-/** Reads a value. The caller may release `version` at once, because LevelDB keeps the snapshot of a running read. */
+/**
+ * Reads a value. The caller may release `version` immediately, because LevelDB keeps the snapshot of a running read.
+ */
 function read(source: Source, encoded: Uint8Array, version?: LevelVersion): MaybePromise<Uint8Array | undefined> {
   return source.reads === 'inline' ? readNow(source, encoded, version) : readThreaded(source, encoded, version)
 }
@@ -270,14 +272,17 @@ function read(source: Source, encoded: Uint8Array, version?: LevelVersion): Mayb
 function readNow(source: Source, encoded: Uint8Array, version?: LevelVersion): Uint8Array | undefined {
   const snapshot = version?.snapshot
   try {
-    // Without any options, abstract-level is faster.
+    // abstract-level is faster without an options object.
     return snapshot === undefined ? source.db.getSync(encoded) : source.db.getSync(encoded, viewsOf(snapshot))
   } catch (thrown) {
     throw fromLevelError(source.path, 'read', thrown)
   }
 }
 
-/** Reads on another thread. Without a snapshot, classic-level takes one during the call, so the read sees no write that starts later. */
+/**
+ * Reads on the thread pool. Without a snapshot, classic-level takes one during the call, so the read sees no later
+ * write.
+ */
 async function readThreaded(
   source: Source,
   encoded: Uint8Array,

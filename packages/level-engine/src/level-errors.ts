@@ -6,10 +6,10 @@ interface LevelError extends Error {
 }
 
 /**
- * Converts an error of LevelDB or `node:fs` to the fitting error class of core. Errors of core are returned as they are. `operation` names
- * what failed, for the message.
+ * Converts a LevelDB or `node:fs` error to the matching `@stratakv/core` error, and passes core errors through.
+ * `operation` names what failed, for the message.
  *
- * classic-level has a `code` for corruption, for a held lock and for other I/O errors. But errors of `getSync` have a code only for
+ * classic-level sets `code` for corruption, a held lock and other I/O errors, but `getSync` sets it only for
  * corruption. So an error without a code counts as an I/O error.
  */
 export function fromLevelError(path: string, operation: string, thrown: unknown): StrataError {
@@ -28,11 +28,11 @@ export function fromLevelError(path: string, operation: string, thrown: unknown)
   }
 }
 
-/** Makes an EngineCorruptionError whose message also says what an operator can do. */
+/** Creates an EngineCorruptionError whose message includes recovery steps. */
 export function corruption(path: string, detail: string, cause?: unknown): EngineCorruptionError {
   const advice =
-    'stop the node, keep a copy of the folder, and let the store start empty so that its regions are copied from their ' +
-    'other replicas; without replicas, restore a backup, or let `stratakv doctor --repair` keep what is readable'
+    'stop the node, back up the directory, and restart the store empty so that its regions are restored from their ' +
+    'other replicas; without replicas, restore a backup, or run `stratakv doctor --repair` to salvage the readable data'
   return new EngineCorruptionError(path, `${detail}; ${advice}`, cause === undefined ? undefined : { cause })
 }
 
@@ -43,15 +43,15 @@ function innermost(thrown: unknown): LevelError {
 }
 
 function corruptionOf(path: string, error: LevelError): EngineCorruptionError {
-  // Some messages of LevelDB have the name of the damaged file. It is only shown to people; no code depends on it.
+  // Some LevelDB messages name the corrupt file. The name is only displayed; no logic depends on it.
   const file = /(?:MANIFEST-|CURRENT)\d*|\d+\.(?:ldb|sst|log)/.exec(error.message)?.[0]
   return corruption(file === undefined ? path : `${path}/${file}`, error.message, error)
 }
 
 /**
- * True for an error about a full disk or an exceeded quota. LevelDB reports only the system's text and no errno, so this is the one place
- * that recognizes an error by its text. The texts are those of glibc. They are never translated, because Node sets no locale. musl has
- * another text for an exceeded quota, which then counts as some I/O error.
+ * True for a full disk or an exceeded quota. LevelDB reports only the system's message and no errno, so this matches on
+ * the text. The messages are glibc's, and are never localized because Node sets no locale. musl words an exceeded quota
+ * differently, so there it counts as a generic I/O error.
  */
 function isNoSpace(error: LevelError): boolean {
   if (error.code === 'ENOSPC' || error.code === 'EDQUOT') return true

@@ -6,19 +6,19 @@ import { estimatePendingBytes } from './level-sizes.ts'
 import { LevelTables } from './level-tables.ts'
 
 /**
- * How far LevelDB is behind. All column families are in one tree. LevelDB does not say whether a full memtable waits. There is at most one,
- * and when the next one is full too, writes wait.
+ * LevelDB's compaction backlog. All column families share one LSM tree. LevelDB does not report whether an immutable
+ * memtable is waiting for a flush. There is at most one, and writes stall when the next one fills up too.
  *
- * The sizes of the levels come from the manifest, to which LevelDB appends a record whenever tables come or go. LevelDB's own property
- * `leveldb.stats` has them too, but to read it takes the lock that LevelDB holds while it removes files. Under load the event loop then
- * waited for 100 ms and more.
+ * Level sizes are read from the MANIFEST, to which LevelDB appends a record whenever SST files are added or removed.
+ * The `leveldb.stats` property has them too, but reading it takes the mutex that LevelDB holds while deleting files,
+ * which blocked the event loop for 100 ms and more under load.
  */
 export class LevelFlowSignals implements FlowSignals {
-  /** With 8 tables at level 0, LevelDB delays each write by 1 ms. With 12, writes wait when the memtable is full. */
+  /** At 8 level-0 files, LevelDB delays each write by 1 ms. At 12, writes stall when the memtable is full. */
   readonly brakes: EngineBrakes = { level0Files: { slow: 8, stop: 12 } }
   readonly #manifest: FileHandle
   readonly #tables = new LevelTables()
-  /** Offset in the manifest up to which `#tables` are known. */
+  /** MANIFEST offset up to which `#tables` is current. */
   #offset = 0
   #debt: TreeDebt = { columnFamilies, waitingMemtables: 0, level0Files: 0, pendingCompactionBytes: 0 }
   #reading: Promise<void> | undefined
@@ -29,7 +29,10 @@ export class LevelFlowSignals implements FlowSignals {
     this.#manifest = manifest
   }
 
-  /** Begins to follow the manifest in `folder`. The database must be open, because LevelDB begins a new manifest when it opens one. */
+  /**
+   * Starts tailing the MANIFEST in `directory`. The database must be open, because LevelDB starts a new MANIFEST on
+   * open.
+   */
   static async watch(directory: string): Promise<LevelFlowSignals> {
     const name = (await readFile(join(directory, 'CURRENT'), 'latin1')).trim()
     const signals = new LevelFlowSignals(await open(join(directory, name)))
@@ -41,7 +44,7 @@ export class LevelFlowSignals implements FlowSignals {
     return this.#rangeDeletionCount
   }
 
-  /** If the manifest has grown, the news is read on another thread, and the next call returns it. */
+  /** If the MANIFEST has grown, the new records are read in the background and reflected in the next call. */
   debts(): readonly TreeDebt[] {
     if (this.#isClosed) return []
     if (this.#reading === undefined && fstatSync(this.#manifest.fd).size > this.#offset) {
@@ -50,7 +53,7 @@ export class LevelFlowSignals implements FlowSignals {
     return [this.#debt]
   }
 
-  /** Counts `deletion` as a removal of a range until it has ended. */
+  /** Counts `deletion` as an in-flight range deletion until it settles. */
   async countRangeDeletion(deletion: Promise<void>): Promise<void> {
     this.#rangeDeletionCount++
     try {
@@ -70,7 +73,7 @@ export class LevelFlowSignals implements FlowSignals {
     try {
       await this.#read()
     } catch {
-      // The debt stays as it was last known, and the next call tries again. If the disk is broken, LevelDB itself fails and says so.
+      // Keep the last known backlog; the next call retries. If the disk has failed, LevelDB reports that itself.
     } finally {
       this.#reading = undefined
     }

@@ -20,15 +20,13 @@ type NativeIterator = Iterator<LevelDatabase, Uint8Array, Uint8Array>
 type Entry = [key: Uint8Array, value: Uint8Array]
 type Direction = 'forward' | 'backward'
 
-/**
- * Number of entries in the first read after a seek, if there is no `expectedCount`. A read costs about as much as 20 entries in any case.
- */
+/** Size of the first read after a seek, if `expectedCount` is not set. A read has a fixed cost of about 20 entries. */
 const firstReadCount = 16
 
 /** Each further read after the same seek is larger by this factor, so that long scans soon run at full speed. */
 const readGrowth = 4
 
-/** Most entries in one read. To receive so many keeps the event loop busy for about 2 ms. */
+/** Maximum entries per read. Receiving this many blocks the event loop for about 2 ms. */
 const maxReadCount = 1000
 
 /** A read ends when it has more than this many bytes. An iterator keeps only the entries of its last read in memory. */
@@ -45,8 +43,8 @@ export interface LevelIteratorDeps {
 }
 
 /**
- * A cursor over the entries of the last read from LevelDB. Steps within these entries are synchronous, in both directions. A step beyond
- * them reads more from one of two LevelDB iterators, one for each direction.
+ * A cursor over entries prefetched from LevelDB. Steps within them are synchronous, in both directions. A step beyond
+ * them fetches more from one of two LevelDB iterators, one per direction.
  */
 export class LevelIterator implements EngineIterator {
   readonly #deps: LevelIteratorDeps
@@ -56,15 +54,16 @@ export class LevelIterator implements EngineIterator {
   readonly #end: Uint8Array
   readonly #options: IterateOptions
   #closed = false
-  /** The LevelDB iterators for the two directions, made when they are first needed. */
+  /** The LevelDB iterators for the two directions, created lazily. */
   #forward: NativeIterator | undefined
   #backward: NativeIterator | undefined
-  /**
-   * The keys at which the ranges of the two LevelDB iterators begin. For a seek to a key outside its range, an iterator must be made anew.
-   */
+  /** The start keys of the two LevelDB iterators' ranges. A seek outside an iterator's range must recreate it. */
   #forwardFrom: Uint8Array = emptyBytes
   #backwardFrom: Uint8Array = emptyBytes
-  /** The entries of the last read, in the order of `#direction`. The LevelDB iterator for this direction stands directly after them. */
+  /**
+   * The entries of the last read, in the order of `#direction`. The LevelDB iterator for this direction is positioned
+   * directly after them.
+   */
   #entries: Entry[] = []
   #direction: Direction = 'forward'
   #index = -1
@@ -144,7 +143,7 @@ export class LevelIterator implements EngineIterator {
 
   #step(direction: Direction): MaybePromise<boolean> {
     this.#checkOpen()
-    assert(this.#valid, 'the iterator is valid')
+    assert(this.#valid, 'iterator must be valid')
     if (direction === this.#direction) {
       if (this.#index + 1 < this.#entries.length) return this.#moveTo(this.#index + 1)
       return this.#read(direction === 'forward' ? this.#forward! : this.#backward!)
@@ -157,7 +156,10 @@ export class LevelIterator implements EngineIterator {
     return direction === 'forward' ? this.#seekForward(keyAfter(from)) : this.#seekBackward(from, false)
   }
 
-  /** Seeks within the entries of the last read. MVCC readers often seek only a few entries away. False if the target is not there. */
+  /**
+   * Seeks within the entries of the last read. MVCC readers often seek only a few entries away. Returns false if the
+   * target is outside them.
+   */
   #seekWithin(target: Uint8Array): boolean {
     const entries = this.#entries
     if (entries.length === 0) return false
@@ -165,7 +167,7 @@ export class LevelIterator implements EngineIterator {
     const first = isForward ? 0 : entries.length - 1
     const last = entries.length - 1 - first
     if (compareBytes(entries[first]![0], target) > 0 || compareBytes(entries[last]![0], target) < 0) return false
-    // Counts in the order of the keys, whatever the order of the entries.
+    // Search in key order, regardless of the direction of the read.
     let low = 0
     let high = entries.length - 1
     while (low < high) {
@@ -220,7 +222,10 @@ export class LevelIterator implements EngineIterator {
     return this.#read(this.#backward)
   }
 
-  /** Returns the LevelDB iterator if it may be used for another seek. That saves making a new one, but seeks on the event loop. */
+  /**
+   * Returns the LevelDB iterator if it may be used for another seek. That saves creating a new one, but seeks on the
+   * event loop.
+   */
   #reusable(native: NativeIterator | undefined): NativeIterator | undefined {
     return this.#deps.reads === 'inline' ? native : undefined
   }
@@ -228,7 +233,8 @@ export class LevelIterator implements EngineIterator {
   #restart(direction: Direction): void {
     this.#valid = false
     if (this.#entries.length > 0) {
-      // The caller has left the last read early, and will probably do so again: it skips old versions of a key, for example.
+      // The caller abandoned the last read early and will probably do so again, for example to skip old versions of a
+      // key.
       this.#firstReadCount = Math.min(this.#expectedCount, Math.max(2 * this.#usedCount, firstReadCount))
     }
     this.#entries = []
@@ -241,16 +247,16 @@ export class LevelIterator implements EngineIterator {
     const snapshot = this.#deps.version.snapshot
     return this.#deps.db.iterator<Uint8Array, Uint8Array>({
       ...range,
-      // LevelDB's binding makes a value for each entry in any case. An empty string costs much less than an empty buffer.
+      // The binding allocates a value for each entry regardless. An empty string is much cheaper than an empty buffer.
       ...(this.#options.keysOnly === true && { values: false, valueEncoding: 'utf8' }),
-      // Long scans do not use the cache, because they would push everything else out of it.
+      // Long scans do not fill the block cache, because they would evict everything else.
       fillCache: this.#expectedCount <= maxReadCount,
       highWaterMarkBytes: maxReadBytes,
       ...(snapshot === undefined ? {} : { snapshot }),
     })
   }
 
-  /** Reads the next entries and moves to the first one. If the first one has the key `skipped`, it is left out. */
+  /** Reads the next entries and moves to the first one. If the first one has the key `skipped`, it is omitted. */
   async #read(native: NativeIterator, skipped?: Uint8Array): Promise<boolean> {
     this.#valid = false
     this.#readCount = this.#nextReadCount()
@@ -285,7 +291,7 @@ export class LevelIterator implements EngineIterator {
 
   #current(): Entry {
     this.#checkOpen()
-    assert(this.#valid, 'the iterator is valid')
+    assert(this.#valid, 'iterator must be valid')
     return this.#entries[this.#index]!
   }
 

@@ -1,6 +1,6 @@
 import { MiB } from '@stratakv/core'
 
-// How LevelDB compacts, with the numbers of its db/dbformat.h and db/version_set.cc. None of them can be set.
+// LevelDB's compaction constants, from its db/dbformat.h and db/version_set.cc. None of them is configurable.
 
 /** One level of LevelDB. */
 export interface LevelSize {
@@ -10,16 +10,17 @@ export interface LevelSize {
 
 export const levelCount = 7
 
-/** LevelDB compacts level 0 when it has this many tables. */
+/** Number of level-0 files that triggers a compaction. */
 const maxLevel0Files = 4
 
-/** LevelDB compacts a level, from 1 on, when it has more bytes than this. The last level has no limit. */
+/** Target size of a level, for levels 1 and up. The last level has no limit. */
 const bytesMaxOf = (level: number): number => MiB(10) * 10 ** (level - 1)
 
 /**
- * Estimates how many bytes LevelDB will write until no level is too large. Level 0 is merged with all of level 1. Of a deeper level only the
- * excess moves, and is merged with its share of the next level. That share grows as the level shrinks, hence the logarithm. What moves can make
- * the next level too large in turn.
+ * Estimates the pending compaction bytes: how much LevelDB must write until no level exceeds its target. Level 0 is
+ * merged with all of level 1. From a deeper level only the excess moves, and is merged with its share of the next
+ * level. That share grows as the level shrinks, hence the logarithm. Moved data can push the next level over its target
+ * too.
  */
 export function estimatePendingBytes(levels: readonly LevelSize[]): number {
   const [level0, level1] = levels as [LevelSize, LevelSize]
@@ -30,7 +31,7 @@ export function estimatePendingBytes(levels: readonly LevelSize[]): number {
     const bytes = levels[level]!.bytes + movedBytes
     const nextBytes = levels[level + 1]!.bytes
     movedBytes = Math.max(0, bytes - bytesMaxOf(level))
-    // LevelDB moves tables to an empty level without writing them anew.
+    // A compaction into an empty level is a trivial move and rewrites nothing.
     if (movedBytes > 0 && nextBytes > 0) pendingBytes += movedBytes + nextBytes * Math.log(bytes / bytesMaxOf(level))
   }
   return Math.round(pendingBytes)

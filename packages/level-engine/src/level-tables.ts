@@ -2,10 +2,10 @@ import { concatBytes } from '@stratakv/core'
 import { Cursor, logBlockBytes, logHeaderBytes } from './file-check.ts'
 import { type LevelSize, levelCount } from './level-sizes.ts'
 
-/** Types of the parts of a record. A record in one part has the type `full`. */
+/** Record fragment types. An unfragmented record has the type `full`. */
 const partType = { full: 1, last: 4 } as const
 
-/** Numbers of the fields of a record in the manifest: see db/version_edit.cc of LevelDB. */
+/** Field tags of a MANIFEST record; see LevelDB's db/version_edit.cc. */
 const field = {
   comparator: 1,
   logNumber: 2,
@@ -17,9 +17,12 @@ const field = {
   previousLogNumber: 9,
 } as const
 
-/** The tables of each level, as the manifest of LevelDB lists them. Each record of the manifest says which tables come and go. */
+/**
+ * The SST files of each level, according to LevelDB's MANIFEST. Each record is a version edit that adds and removes
+ * files.
+ */
 export class LevelTables {
-  /** Sizes in bytes by the number of the table, for each level. */
+  /** For each level, file sizes in bytes by file number. */
   readonly #tables = Array.from({ length: levelCount }, () => new Map<number, number>())
   /** Bytes of each level. */
   readonly #bytes = this.#tables.map(() => 0)
@@ -79,7 +82,7 @@ export class LevelTables {
           record.skip(record.varint())
           break
         default:
-          throw new Error(`the manifest has a field of unknown number ${number}`)
+          throw new Error(`unknown MANIFEST field tag ${number}`)
       }
     }
   }

@@ -3,20 +3,20 @@ import type { LevelDatabase } from './write-queue.ts'
 export type LevelSnapshot = ReturnType<LevelDatabase['snapshot']>
 
 /**
- * The state of the database between two writes. All snapshots and iterators that are made in this time share one version.
+ * The state of the database between two writes, shared by all snapshots and iterators created in that interval.
  *
- * A snapshot of LevelDB costs about as much as two reads of single keys, and most are released before the next write. So a version has no
- * LevelDB snapshot at first, and its users read the database directly. Before the next write begins, `pin` makes the snapshot, but only if
- * the version still has users.
+ * A LevelDB snapshot costs about as much as two point reads, and most are released before the next write. So a version
+ * starts without one, and its users read the database directly. Before the next write, `pin` takes the snapshot, but
+ * only if the version is still in use.
  *
- * No read can see a part of that write: `pin` runs on the event loop directly before the write is given to LevelDB, and a read on another
- * thread fixes the state that it sees during the call that starts it.
+ * No read can see part of that write: `pin` runs on the event loop immediately before the write is submitted, and a
+ * threaded read fixes its view during the call that starts it.
  */
 export class LevelVersion {
   readonly #db: LevelDatabase
   #snapshot: LevelSnapshot | undefined
   #userCount = 0
-  /** True when the database has changed, so that no new users can come. */
+  /** True once the database has changed. A retired version gets no new users. */
   #retired = false
 
   constructor(db: LevelDatabase) {
@@ -28,7 +28,7 @@ export class LevelVersion {
     return this.#snapshot
   }
 
-  /** Makes the LevelDB snapshot at once. Needed when the version is made while LevelDB writes. */
+  /** Takes the LevelDB snapshot immediately. Needed if the version is created during a write. */
   makeSnapshot(): void {
     this.#snapshot ??= this.#db.snapshot()
   }

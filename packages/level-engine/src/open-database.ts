@@ -10,12 +10,12 @@ import { syncDirectory, WriteAheadLog } from './write-ahead-log.ts'
 import type { LevelDatabase } from './write-queue.ts'
 
 /**
- * Size of table files. LevelDB's default of 2 MiB would need 500 open files for each GiB. One of 8 MiB is still compacted in less than a
- * second.
+ * Target SST file size. LevelDB's default of 2 MiB would need 500 open files per GiB. An 8 MiB file still compacts in
+ * under a second.
  */
 const tableFileBytes = MiB(8)
 
-/** An open database of this engine, the object that syncs its logs, and the one that follows its compaction. */
+/** An open database with its WAL syncer and flow control signals. */
 export interface OpenedDatabase {
   readonly db: LevelDatabase
   readonly log: WriteAheadLog
@@ -50,8 +50,8 @@ export async function openDatabase(options: LevelEngineOptions): Promise<OpenedD
 }
 
 /**
- * Creates the directory and its missing parents, and makes their names durable, because LevelDB only syncs what is inside the directory. It does
- * not use the option `recursive` of `mkdir`, because Node 20 would then try for ever where the system allows no directories, as in /proc.
+ * Durably creates the directory and its missing parents, because LevelDB syncs only the directory's contents. Avoids
+ * the `recursive` option of `mkdir`, with which Node 20 loops forever where directories cannot be created, as in /proc.
  */
 async function createDirectory(path: string): Promise<void> {
   const parent = dirname(path)
@@ -68,9 +68,9 @@ async function createDirectory(path: string): Promise<void> {
 }
 
 /**
- * Throws if the manifest or the file CURRENT is missing, because LevelDB handles both badly. It reports a missing manifest as a plain I/O
- * error. If CURRENT is missing, it creates a new database, and removes all tables of the old one. So a directory with tables or logs but
- * without CURRENT is refused here.
+ * Throws if the MANIFEST or CURRENT is missing, because LevelDB handles both badly. It reports a missing MANIFEST as a
+ * plain I/O error. Without CURRENT, it creates a new database and deletes all SST files of the old one. So a directory
+ * with SST or WAL files but no CURRENT is rejected here.
  */
 async function checkManifest(path: string): Promise<void> {
   let current: string
@@ -79,18 +79,18 @@ async function checkManifest(path: string): Promise<void> {
   } catch (thrown) {
     if ((thrown as NodeJS.ErrnoException).code !== 'ENOENT') throw fromLevelError(path, 'open', thrown)
     const orphan = (await readdir(path)).find((name) => /^\d+\.(?:ldb|sst|log)$/.test(name))
-    if (orphan !== undefined) throw corruption(join(path, 'CURRENT'), `it is missing, but ${orphan} is there`, thrown)
+    if (orphan !== undefined) throw corruption(join(path, 'CURRENT'), `it is missing, but ${orphan} exists`, thrown)
     return
   }
   const name = /^(MANIFEST-\d+)\n$/.exec(current)?.[1]
   if (name === undefined)
     throw corruption(
       join(path, 'CURRENT'),
-      `it holds ${JSON.stringify(current.slice(0, 40))}, not the name of a manifest`,
+      `it contains ${JSON.stringify(current.slice(0, 40))} instead of a MANIFEST name`,
     )
   const manifest = join(path, name)
   await access(manifest).catch((cause: unknown) => {
-    throw corruption(manifest, 'CURRENT names it, but it is missing', cause)
+    throw corruption(manifest, 'CURRENT refers to it, but it is missing', cause)
   })
 }
 
@@ -98,9 +98,9 @@ async function checkFormat(db: LevelDatabase, path: string): Promise<void> {
   const written = await db.get(formatVersionKey)
   if (written === undefined) {
     const [entry] = await db.iterator({ limit: 1 }).all()
-    if (entry !== undefined) throw corruption(path, 'it is a LevelDB database, but not one of this engine')
+    if (entry !== undefined) throw corruption(path, 'it is a LevelDB database, but was not created by this engine')
     await db.put(formatVersionKey, Uint8Array.of(formatVersion), { sync: true })
   } else if (written.length !== 1 || written[0] !== formatVersion) {
-    throw corruption(path, `its format is version ${written.join(' ')}, and this engine knows ${formatVersion}`)
+    throw corruption(path, `its format is version ${written.join(' ')}, but this engine supports only ${formatVersion}`)
   }
 }

@@ -1,21 +1,21 @@
 /** The bytes are not a valid Snappy block. */
 export class SnappyFault extends Error {}
 
-/** Most uncompressed bytes for each compressed byte. */
+/** Maximum ratio of uncompressed to compressed size. */
 const maxExpansion = 64
 
 /**
- * Decompresses a Snappy block (see format_description.txt of google/snappy). LevelDB compresses its blocks with Snappy. Only the check of
- * files needs this function, because LevelDB has its own.
+ * Decompresses a Snappy block (see format_description.txt of google/snappy). Used only to check LevelDB's files
+ * offline; LevelDB has its own decompressor.
  *
- * @param maxLength a block that says it holds more bytes is refused
+ * @param maxLength a block that declares a larger uncompressed size is rejected
  * @throws SnappyFault
  */
 export function unpackSnappy(packed: Uint8Array, maxLength: number): Uint8Array {
   let at = 0
   const byte = (): number => {
     const value = packed[at++]
-    if (value === undefined) throw new SnappyFault('cut short')
+    if (value === undefined) throw new SnappyFault('unexpected end of input')
     return value
   }
   const littleEndian = (byteCount: number): number => {
@@ -28,8 +28,8 @@ export function unpackSnappy(packed: Uint8Array, maxLength: number): Uint8Array 
     const part = byte()
     length += (part & 0x7f) * scale
     more = part >= 0x80
-    // No byte of a block can give more than 64 bytes. A block that claims more is refused before memory is allocated.
-    if (length > maxLength || length > packed.length * maxExpansion) throw new SnappyFault('longer than it can be')
+    // An input byte expands to at most 64 bytes. Reject a larger declared length before allocating.
+    if (length > maxLength || length > packed.length * maxExpansion) throw new SnappyFault('declared length is too large')
   }
   const plain = new Uint8Array(length)
   let end = 0
@@ -39,18 +39,18 @@ export function unpackSnappy(packed: Uint8Array, maxLength: number): Uint8Array 
     if (kind === 0) {
       const code = tag >>> 2
       const count = code < 60 ? code + 1 : littleEndian(code - 59) + 1
-      if (at + count > packed.length || end + count > length) throw new SnappyFault('a literal passes the end')
+      if (at + count > packed.length || end + count > length) throw new SnappyFault('literal is out of bounds')
       plain.set(packed.subarray(at, at + count), end)
       at += count
       end += count
     } else {
       const count = kind === 1 ? ((tag >>> 2) & 7) + 4 : (tag >>> 2) + 1
       const offset = kind === 1 ? (tag >>> 5) * 256 + byte() : littleEndian(kind === 2 ? 2 : 4)
-      if (offset === 0 || offset > end || end + count > length) throw new SnappyFault('a copy reaches outside the data')
-      // Byte by byte, because a copy may include bytes that it has just written.
+      if (offset === 0 || offset > end || end + count > length) throw new SnappyFault('copy is out of bounds')
+      // Byte by byte, because a copy may overlap its own output.
       for (let index = 0; index < count; index++, end++) plain[end] = plain[end - offset]!
     }
   }
-  if (end !== length) throw new SnappyFault(`${end} bytes, not ${length}`)
+  if (end !== length) throw new SnappyFault(`decompressed to ${end} bytes, expected ${length}`)
   return plain
 }

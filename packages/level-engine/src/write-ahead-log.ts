@@ -3,16 +3,16 @@ import { type FileHandle, open, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 
 /**
- * Syncs LevelDB's log files where LevelDB does not.
+ * Syncs LevelDB's WAL files where LevelDB does not.
  *
- * LevelDB syncs only the log to which it writes, and only for a write with `sync`. When a memtable is full, LevelDB closes its log
- * *without* a sync and begins a new one. Until the memtable is in a table on disk, the old log has the only copy of its writes, and later
- * writes with `sync` do not sync it. So this class notices when LevelDB changes to a new log. It keeps the newest log open, and checks its
- * size after each write. If the log grew, the write went there. If not, there is a new log, because LevelDB never returns to an older one.
- * This costs one fstat for each write.
+ * LevelDB syncs only its current WAL, and only for a write with `sync`. When a memtable is full, it closes the WAL
+ * *without* syncing it and starts a new one. Until the memtable is flushed, the old WAL holds the only copy of its
+ * writes, and later `sync` writes do not sync it. So this class detects WAL switches: it keeps the newest WAL open and
+ * checks its size after each write. If the file did not grow, there is a new WAL, because LevelDB never returns to an
+ * older one. This costs one fstat per write.
  *
- * Logs that LevelDB has removed need no sync. Before LevelDB removes a log, it syncs the table with the same data, the manifest that lists
- * the table, and the directory.
+ * A WAL that LevelDB has deleted needs no sync: LevelDB first syncs the SST file with the same data, the MANIFEST and
+ * the directory.
  */
 export class WriteAheadLog {
   readonly #directory: string
@@ -24,14 +24,14 @@ export class WriteAheadLog {
     this.#directory = directory
   }
 
-  /** Begins to watch the logs in `folder`. The database must be open, and no write may run. */
+  /** Starts watching the WAL files in `directory`. The database must be open, with no write in flight. */
   static async watch(directory: string): Promise<WriteAheadLog> {
     const log = new WriteAheadLog(directory)
     await log.#syncAll()
     return log
   }
 
-  /** Must be called after each write to LevelDB, while no other write runs. */
+  /** Must be called after each write to LevelDB, with no other write in flight. */
   noteWrite(): void {
     if (this.#newest === undefined) return
     const { size } = fstatSync(this.#newest.fd)
@@ -40,15 +40,16 @@ export class WriteAheadLog {
   }
 
   /**
-   * Must be called instead of {@link noteWrite} after a call that wrote several times. The size does not tell then if all writes went to
-   * one log.
+   * Must be called instead of {@link noteWrite} after a call that wrote several times, because the size then does not
+   * show whether all writes went to one WAL.
    */
   noteManyWrites(): void {
     this.#switched = true
   }
 
   /**
-   * Makes all writes so far durable. No write may run. `newestIsSynced` is true if LevelDB has synced the last write itself.
+   * Makes all previous writes durable. No write may be in flight. `newestIsSynced` is true if LevelDB synced the last
+   * write itself.
    */
   async makeDurable(newestIsSynced: boolean): Promise<void> {
     if (this.#switched) await this.#syncAll()
@@ -60,13 +61,13 @@ export class WriteAheadLog {
     this.#newest = undefined
   }
 
-  /** Syncs all logs, and also the directory, because the names of new logs may not be durable yet. */
+  /** Syncs all WAL files, and the directory, because the entries of new files may not be durable yet. */
   async #syncAll(): Promise<void> {
     const numbers = (await readdir(this.#directory))
       .map((name) => /^(\d+)\.log$/.exec(name)?.[1])
       .filter((digits) => digits !== undefined)
       .toSorted((left, right) => Number(left) - Number(right))
-    // First the log that has been open here. It may have been removed from the directory, but it can have unsynced writes.
+    // Sync the WAL that is already open first. It may have been unlinked, but it can have unsynced writes.
     await this.#newest?.datasync()
     for (const digits of numbers) {
       // Opened for writing, because Windows cannot sync a file that was opened for reading.
@@ -82,7 +83,7 @@ export class WriteAheadLog {
   }
 }
 
-/** Makes the names in `folder` durable. Does nothing on Windows, which has no such call and stores changes of names in a journal. */
+/** Fsyncs a directory. Does nothing on Windows, which has no such call and journals directory changes. */
 export async function syncDirectory(directory: string): Promise<void> {
   if (process.platform === 'win32') return
   const handle = await open(directory, 'r')

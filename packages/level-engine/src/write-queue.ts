@@ -14,12 +14,12 @@ import type { WriteAheadLog } from './write-ahead-log.ts'
 
 export type LevelDatabase = ClassicLevel<Uint8Array, Uint8Array>
 
-/** A group with this many changes takes no more batches. To encode a change takes about 2 us on the event loop. */
+/** Maximum changes per group. Encoding a change costs about 2 us on the event loop. */
 const maxGroupChangeCount = 4096
 
 /**
- * A group with this many bytes takes no more batches. LevelDB has the same limit for joining batches. Larger writes would only delay the
- * sync.
+ * A group accepts no more batches once it reaches this size, like LevelDB's own write groups. Larger writes would only
+ * delay the sync.
  */
 const maxGroupBytes = MiB(1)
 
@@ -27,7 +27,7 @@ export interface WriteQueueDeps {
   readonly db: LevelDatabase
   readonly log: WriteAheadLog
   readonly path: string
-  /** Called directly before the data that readers without a snapshot see may change. */
+  /** Called immediately before a change that readers without a snapshot could see. */
   beforeChange(): void
   /** Called directly after the change, before the promises of its writes settle. */
   afterChange(): void
@@ -43,7 +43,7 @@ interface Group {
 }
 
 interface RangeRemoval {
-  readonly kind: 'range removal'
+  readonly kind: 'range deletion'
   readonly cf: ColumnFamily
   readonly start: Uint8Array
   readonly end: Uint8Array
@@ -57,16 +57,16 @@ interface Waiter {
 }
 
 /**
- * Writes batches to LevelDB, several together (group commit). One write runs at a time. Batches that arrive meanwhile form the next group.
- * They are encoded when they arrive, so that the disk need not wait for that. A group is synced if one of its batches asks for it. Promises
- * settle in the order of the calls.
+ * Group commit for LevelDB. One write is in flight at a time, and batches that arrive meanwhile form the next group.
+ * They are encoded on arrival, so that the disk does not wait for encoding. A group is synced if any of its batches
+ * requests it. Promises settle in call order.
  *
- * The queue has no limit of its own. Each caller waits for its promise, and `WriteAdmission` limits the number of writes.
+ * The queue itself is unbounded: each caller awaits its promise, and `WriteAdmission` limits the number of writes.
  */
 export class WriteQueue {
   readonly #deps: WriteQueueDeps
   readonly #waiting: (Group | RangeRemoval)[] = []
-  /** The last group in `#waiting`, if it can take more batches. */
+  /** The last group in `#waiting`, if it can accept more batches. */
   #open: Group | undefined
   #running: Promise<void> | undefined
   /** True if there were writes since all of them were last made durable. */
@@ -79,7 +79,7 @@ export class WriteQueue {
 
   write(batch: readonly KeyChange[], options: EngineWriteOptions): Promise<void> {
     // All keys are checked first, so that a bad key does not leave half of the batch in the group.
-    for (const change of batch) assert(change.key.length > 0, 'a key is not empty')
+    for (const change of batch) assert(change.key.length > 0, 'key must not be empty')
     const group = this.#openGroup()
     for (const change of batch) {
       const key = diskKey(change.cf, change.key)
@@ -98,7 +98,7 @@ export class WriteQueue {
   removeRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array, options: EngineWriteOptions): Promise<void> {
     this.#open = undefined
     const removal: RangeRemoval = {
-      kind: 'range removal',
+      kind: 'range deletion',
       cf,
       start: diskStart(cf, start),
       end: diskEnd(cf, end),
@@ -109,7 +109,7 @@ export class WriteQueue {
     return this.#await(removal)
   }
 
-  /** Resolves when no write is running or waiting. */
+  /** Resolves when no write is queued or in flight. */
   async drain(): Promise<void> {
     while (this.#running !== undefined) await this.#running
   }
@@ -190,8 +190,8 @@ export class WriteQueue {
   }
 
   /**
-   * Makes the queue refuse all later writes. This happens after every failure. LevelDB itself refuses later writes only after a failed sync
-   * or flush. After a failed append it would write the next record *behind* a torn one, where recovery may throw it away.
+   * Makes the queue reject all later writes, after any failure. LevelDB does so only after a failed sync or flush.
+   * After a failed append it would write the next record *after* a torn one, where recovery may discard it.
    */
   #poisonBy(operation: string, thrown: unknown): StrataError {
     const error = fromLevelError(this.#deps.path, operation, thrown)
@@ -200,9 +200,9 @@ export class WriteQueue {
   }
 
   #refusal(cause: StrataError): EnginePoisonedError {
-    const advice = cause.code === 'FS_NO_SPACE' ? 'restart after freeing space' : 'restart once its cause is removed'
+    const advice = cause.code === 'FS_NO_SPACE' ? 'restart after freeing space' : 'restart after fixing the cause'
     return new EnginePoisonedError(
-      `${this.#deps.path} takes no more writes since one failed (${cause.message}): ${advice}`,
+      `${this.#deps.path} is read-only after a failed write (${cause.message}): ${advice}`,
       { cause },
     )
   }

@@ -6,7 +6,7 @@ import { openLevelEngine } from '@stratakv/level-engine'
 import { expect, it } from 'vitest'
 
 for (const reads of ['inline', 'threaded'] as const) {
-  it(`closes under reads in flight (${reads}): each is answered, or told that it is closed`, async () => {
+  it(`closes with reads in flight (${reads}): each resolves or rejects with ClosedError`, async () => {
     const path = await mkdtemp(join(tmpdir(), 'level-closing-'))
     try {
       const engine = await openLevelEngine({ path, reads })

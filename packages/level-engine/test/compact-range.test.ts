@@ -11,7 +11,7 @@ async function sizeOf(directory: string): Promise<number> {
   return (await Promise.all(sizes)).reduce((sum, size) => sum + size, 0)
 }
 
-it('a range that is compacted gives back what was deleted in it', async () => {
+it('compactRange reclaims the space of deleted keys', async () => {
   const path = await mkdtemp(join(tmpdir(), 'level-compact-'))
   try {
     const engine = await openLevelEngine({ path, memtableBytes: MiB(1) })

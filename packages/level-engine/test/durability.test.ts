@@ -9,12 +9,12 @@ import { openLevelEngine } from '@stratakv/level-engine'
 import { describe, expect, it } from 'vitest'
 import { readSyncTrace, type SyncTrace } from './process/sync-trace.ts'
 
-// Killing a process does not test syncs, because the system keeps everything that was written. So these tests look at the order of the
-// system calls: when the process prints that a write is durable, no log may have unsynced bytes.
+// Killing a process does not test syncs, because the page cache survives. So these tests check the order of system
+// calls: when the process prints that a write is durable, no WAL may have unsynced bytes.
 
 const strace = spawnSync('strace', ['-f', '-o', '/dev/null', 'true'])
 const whyNot =
-  strace.error !== undefined ? 'strace is not installed' : strace.status !== 0 ? 'strace may not trace here' : undefined
+  strace.error !== undefined ? 'strace is not installed' : strace.status !== 0 ? 'strace is not permitted here' : undefined
 
 const inProcess = (name: string): string => fileURLToPath(new URL(`./process/${name}`, import.meta.url))
 
@@ -37,7 +37,7 @@ async function trace(scenario: string): Promise<SyncTrace> {
   }
 }
 
-it('keeps a batch entirely or not at all when the log ends in the middle of it', async () => {
+it('recovers a batch atomically if the WAL ends in the middle of it', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'level-torn-'))
   try {
     const path = join(directory, 'db')
@@ -55,8 +55,8 @@ it('keeps a batch entirely or not at all when the log ends in the middle of it',
     const firstEnd = (await stat(join(path, log))).size
     await engine.write(batch(2), { sync: true })
     const secondEnd = (await stat(join(path, log))).size
-    // The second batch is larger than a block of the log (32 KiB), so LevelDB splits it. Some cuts are where one part ends and the next
-    // begins.
+    // The second batch is larger than a WAL block (32 KiB), so LevelDB fragments it. Some truncation points are at
+    // fragment boundaries.
     const cuts = [firstEnd, firstEnd + 1, firstEnd + 8, 65_536, 65_537, 98_304, secondEnd - 1, secondEnd]
     for (const [turn, cut] of cuts.entries()) {
       const copy = join(directory, `copy ${turn}`)
@@ -77,7 +77,7 @@ it('keeps a batch entirely or not at all when the log ends in the middle of it',
   }
 })
 
-describe('durability, by the system calls', () => {
+describe('durability, checked with strace', () => {
   it.skipIf(whyNot)(`syncs every log before it acknowledges${whyNot ? ` (skipped: ${whyNot})` : ''}`, async () => {
     const { moments, logs } = await trace('engine')
     const acknowledged = moments.filter(({ text }) => text.startsWith('ACK'))

@@ -46,7 +46,7 @@ async function caught(call: () => unknown): Promise<unknown> {
   throw new Error('nothing was thrown')
 }
 
-/** Makes a database whose data is in tables, and closes it. Returns the names of the tables. */
+/** Creates a database whose data is in SST files, and closes it. Returns the file names. */
 async function writeTables(): Promise<string[]> {
   const engine = await openLevelEngine({ path })
   await engine.write(
@@ -54,13 +54,13 @@ async function writeTables(): Promise<string[]> {
     { sync: true },
   )
   await engine.close()
-  // When LevelDB opens a database, it writes the data of the log to a table.
+  // On open, LevelDB flushes the WAL to an SST file.
   await (await openLevelEngine({ path })).close()
   return (await readdir(path)).filter((name) => name.endsWith('.ldb'))
 }
 
-describe('a damaged database', () => {
-  it('is refused when CURRENT holds nonsense', async () => {
+describe('a corrupt database', () => {
+  it('is rejected if CURRENT is invalid', async () => {
     await writeTables()
     await writeFile(join(path, 'CURRENT'), 'nonsense')
     const error = await caught(() => openLevelEngine({ path }))
@@ -70,13 +70,13 @@ describe('a damaged database', () => {
     expect(String(error)).toContain('other replicas')
   })
 
-  it('is refused when CURRENT is gone, and not begun anew over its own tables', async () => {
+  it('is rejected if CURRENT is missing, instead of being recreated over its SST files', async () => {
     const tables = await writeTables()
     const current = await readFile(join(path, 'CURRENT'))
     await rm(join(path, 'CURRENT'))
     const error = await caught(() => openLevelEngine({ path }))
     expect(error).toBeInstanceOf(EngineCorruptionError)
-    expect(String(error)).toMatch(/CURRENT is corrupted: it is missing, but \d+\.(ldb|log) is there/)
+    expect(String(error)).toMatch(/CURRENT is corrupted: it is missing, but \d+\.(ldb|log) exists/)
     expect(await readdir(path)).toEqual(expect.arrayContaining(tables))
     await writeFile(join(path, 'CURRENT'), current)
     const engine = await openLevelEngine({ path })
@@ -84,13 +84,13 @@ describe('a damaged database', () => {
     await engine.close()
   })
 
-  it('loses what is damaged in a log without a word, as LevelDB has it; an inspection names the place', async () => {
+  it('silently loses corrupt WAL records, as LevelDB does; inspection reports the offset', async () => {
     const engine = await openLevelEngine({ path })
     for (let index = 0; index < 10; index++) await engine.write([put(index, noise(index, 100))], { sync: true })
     await engine.close()
     const log = join(path, (await readdir(path)).find((name) => name.endsWith('.log'))!)
     const bytes = await readFile(log)
-    // Damages a record of the test. The first record in the log is the format version.
+    // Corrupts a record of the test. The first record in the log is the format version.
     bytes[200]! ^= 1
     await writeFile(log, bytes)
     const checksum = createChecksum({ kernels: createKernels() })
@@ -104,7 +104,7 @@ describe('a damaged database', () => {
     await again.close()
   })
 
-  it('is refused when the manifest is missing', async () => {
+  it('is rejected if the MANIFEST is missing', async () => {
     await writeTables()
     const manifest = join(path, (await readFile(join(path, 'CURRENT'), 'latin1')).trim())
     await rm(manifest)
@@ -113,7 +113,7 @@ describe('a damaged database', () => {
     expect((error as EngineCorruptionError).path).toBe(manifest)
   })
 
-  it('is refused when the manifest is cut short', async () => {
+  it('is rejected if the MANIFEST is truncated', async () => {
     await writeTables()
     const manifest = join(path, (await readFile(join(path, 'CURRENT'), 'latin1')).trim())
     await truncate(manifest, 10)
@@ -121,7 +121,7 @@ describe('a damaged database', () => {
     expect(error).toBeInstanceOf(EngineCorruptionError)
   })
 
-  it('is refused when a table is missing', async () => {
+  it('is rejected if an SST file is missing', async () => {
     const [table] = await writeTables()
     await rm(join(path, table!))
     const error = await caught(() => openLevelEngine({ path }))
@@ -166,16 +166,16 @@ describe('a damaged database', () => {
     })
   }
 
-  it('is refused when it is a LevelDB database of somebody else', async () => {
+  it('is rejected if it was created by another LevelDB application', async () => {
     const foreign = new ClassicLevel(path)
     await foreign.put('a', 'b')
     await foreign.close()
     const error = await caught(() => openLevelEngine({ path }))
     expect(error).toBeInstanceOf(EngineCorruptionError)
-    expect(String(error)).toContain('not one of this engine')
+    expect(String(error)).toContain('not created by this engine')
   })
 
-  it('is refused when its format is newer', async () => {
+  it('is rejected if its format is newer', async () => {
     await writeTables()
     const raw = new ClassicLevel<Uint8Array, Uint8Array>(path, { keyEncoding: 'view', valueEncoding: 'view' })
     await raw.put(Uint8Array.of(0, 1), Uint8Array.of(2))
@@ -184,7 +184,7 @@ describe('a damaged database', () => {
   })
 })
 
-it('refuses a database that is open already, and leaves it usable', async () => {
+it('rejects a database that is already open, and leaves it usable', async () => {
   const engine = await openLevelEngine({ path })
   expect(await caught(() => openLevelEngine({ path }))).toBeInstanceOf(FileLockedError)
   await engine.write([put(1, noise(1, 10))], { sync: true })
@@ -198,7 +198,7 @@ describe('a full disk', () => {
   const mounted = spawnSync('mount', ['--version']).status === 0 && process.getuid?.() === 0 && mayMount()
   const whyNot = mounted ? '' : ' (skipped: mounting a small disk needs Linux and root)'
 
-  it.skipIf(!mounted)(`fails the write, poisons the engine and goes on reading${whyNot}`, async () => {
+  it.skipIf(!mounted)(`fails the write, poisons the engine and keeps serving reads${whyNot}`, async () => {
     mount(path, ['-t', 'tmpfs', '-o', 'size=4m', 'none'])
     let engine: KvEngine | undefined
     try {
@@ -223,7 +223,7 @@ describe('a full disk', () => {
 
       mount(path, ['-o', `remount,size=${MiB(64)}`])
       engine = await openLevelEngine({ path, memtableBytes: KiB(256), compression: false })
-      // The machine did not stop, so even writes without a sync are there.
+      // The machine did not crash, so even unsynced writes are present.
       expect(await countIntact(engine, acknowledged)).toBe(acknowledged)
       await engine.write([put(acknowledged, noise(acknowledged, KiB(4)))], { sync: true })
       expect(await countIntact(engine, acknowledged + 1)).toBe(acknowledged + 1)

@@ -23,7 +23,7 @@ beforeAll(async () => {
     }
     await engine.close()
   }
-  // When the database is opened again, the data of the old log goes to a table, and there is a new log.
+  // Reopening flushes the old WAL to an SST file and starts a new WAL.
   await fill(400)
   await fill(600)
   const names = await readdir(path)
@@ -32,13 +32,13 @@ beforeAll(async () => {
   await rm(path, { recursive: true })
 })
 
-describe('a table', () => {
-  it('of LevelDB passes', () => {
+describe('an SST file', () => {
+  it('written by LevelDB passes the check', () => {
     expect(checkTable(checksum, table)).toBeUndefined()
     expect(markDamagedBlocks(checksum, table)).toBeUndefined()
   })
 
-  it('shows a flipped bit anywhere but in the padding of its footer', () => {
+  it('fails the check on a bit flip anywhere except in the footer padding', () => {
     for (let at = 0; at < table.length; at += 7) {
       const flipped = table.slice()
       flipped[at]! ^= 1 << (at % 8)
@@ -48,22 +48,22 @@ describe('a table', () => {
     }
   })
 
-  it('shows each cut', () => {
+  it('fails the check on any truncation', () => {
     for (let length = 0; length < table.length; length += 31) {
       expect(checkTable(checksum, table.subarray(0, length)), `length ${length}`).toBeDefined()
     }
   })
 })
 
-describe('a log', () => {
-  it('of LevelDB passes, and one that a crash cut off too', () => {
+describe('a WAL file', () => {
+  it('written by LevelDB passes the check, even if truncated by a crash', () => {
     expect(checkLog(checksum, log)).toBeUndefined()
     for (let length = 0; length < log.length; length += 97) {
       expect(checkLog(checksum, log.subarray(0, length)), `length ${length}`).toBeUndefined()
     }
   })
 
-  it('tells damage with something sound behind it from a torn tail', () => {
+  it('distinguishes corruption followed by valid records from a torn tail', () => {
     expect(log.length).toBeGreaterThan(32 * 1024)
     const flipped = log.slice()
     flipped[100]! ^= 1
@@ -75,12 +75,12 @@ describe('a log', () => {
 })
 
 describe('unpackSnappy', () => {
-  it('knows literals, and copies that overlap what they write', () => {
+  it('decodes literals and overlapping copies', () => {
     const packed = Uint8Array.of(10, 0x00, 0x61, 0x11, 0x01, 0x00, 0x62)
     expect(new TextDecoder().decode(unpackSnappy(packed, 100))).toBe('aaaaaaaaab')
   })
 
-  it('refuses what is cut off, too long, or copies from nowhere', () => {
+  it('rejects truncated input, excessive lengths and out-of-bounds copies', () => {
     const refused = [
       [],
       [10],

@@ -34,8 +34,8 @@ describe('level engine, threaded reads', { tags: 'long' }, () => {
   kvEngineCompliance({ describe, it, expect }, on({ reads: 'threaded' }))
 })
 
-// With the smallest memtable that LevelDB allows, new logs and tables are made during most tests.
-describe('level engine, small memtables, no block cache to speak of', () => {
+// With LevelDB's smallest memtable, most tests cause WAL switches and flushes.
+describe('level engine, small memtables, minimal block cache', () => {
   kvEngineCompliance(
     { describe, it, expect },
     on({ memtableBytes: KiB(64), blockCacheBytes: KiB(8), compression: false }),

@@ -13,11 +13,11 @@ describe('the estimate of pending bytes', () => {
   const cases: [string, number[], number][] = [
     ['of an empty database is 0', [], 0],
     ['is 0 when every level is at its limit', [24, 10, 100, 1_000, 10_000, 100_000, 5_000_000], 0],
-    ['has level 0 and all of level 1', [32, 10], 32 + 10],
-    ['goes on with what level 0 moves to level 1', [40, 10, 100], 40 + 10 + 40 + 100 * Math.log(50 / 10)],
-    ['is 0 when tables can move to an empty level as they are', [0, 30], 0],
-    ['has the excess of level 1 and its share of level 2', [0, 20, 40], 10 + 40 * Math.log(20 / 10)],
-    ['has the excess of level 2 and its share of level 3', [0, 0, 150, 300], 50 + 300 * Math.log(150 / 100)],
+    ['includes level 0 and all of level 1', [32, 10], 32 + 10],
+    ['accounts for the data that level 0 moves to level 1', [40, 10, 100], 40 + 10 + 40 + 100 * Math.log(50 / 10)],
+    ['is 0 for a trivial move to an empty level', [0, 30], 0],
+    ['includes the excess of level 1 and its share of level 2', [0, 20, 40], 10 + 40 * Math.log(20 / 10)],
+    ['includes the excess of level 2 and its share of level 3', [0, 0, 150, 300], 50 + 300 * Math.log(150 / 100)],
   ]
   for (const [name, sizes, expected] of cases) {
     it(name, () => expect(estimatePendingBytes(levels(...sizes))).toBe(Math.round(MiB(expected))))

@@ -7,7 +7,7 @@ import { ClassicLevel } from 'classic-level'
 import { expect, it } from 'vitest'
 import { LevelTables } from '../src/level-tables.ts'
 
-it('finds the tables of each level in the manifest, however its bytes are divided', async () => {
+it('finds the SST files of each level in the MANIFEST, however the input is chunked', async () => {
   const path = await mkdtemp(join(tmpdir(), 'level-tables-'))
   try {
     const db = new ClassicLevel<Uint8Array, Uint8Array>(path, {

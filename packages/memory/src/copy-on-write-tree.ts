@@ -1,13 +1,14 @@
 import { assert, compareBytes, emptyBytes } from '@stratakv/core'
 
 /**
- * Most entries of a leaf, and most children of a branch. 32 was the fastest: with 64 the copies get larger, with 16 the tree gets deeper.
+ * Maximum entries per leaf and children per branch. 32 was fastest: 64 makes copies larger, and 16 makes the tree
+ * deeper.
  */
 const maxNodeCount = 32
 
 /**
- * A node with fewer entries or children is joined with a neighbour if both fit in one node. This is a quarter of the maximum, so that the
- * halves of a node that was split are not joined again soon.
+ * A smaller node is merged with a sibling if both fit in one node. This is a quarter of the maximum, so that a split is
+ * not soon followed by a merge.
  */
 const minNodeCount = maxNodeCount / 4
 
@@ -18,7 +19,10 @@ const minNodeCount = maxNodeCount / 4
  * `children[i]`. `keys[0]` is never compared. All leaves are equally deep. Only a root may be empty.
  */
 export class TreeNode {
-  /** Number of `freeze` calls before this node was made. A frozen version may share the node if there have been more since. */
+  /**
+   * Number of `freeze` calls before this node was created. A frozen version may share the node if there have been more
+   * since.
+   */
   readonly edit: number
   /** Total length of all keys and values below this node. */
   bytes: number
@@ -48,7 +52,7 @@ export function lowerBound(keys: readonly Uint8Array[], key: Uint8Array): number
   return partition(keys, 0, key, false)
 }
 
-/** Index of the child below which `key` is, or would have to be inserted. */
+/** Index of the child whose subtree contains `key`, or would contain it. */
 export function childIndex(branch: TreeNode, key: Uint8Array): number {
   return partition(branch.keys, 1, key, true) - 1
 }
@@ -234,7 +238,7 @@ export class CopyOnWriteTree {
     this.#replaceChild(node, last, (child) => this.#removeRange(child, emptyBytes, end))
     for (const dropped of node.children.splice(first + 1, last - first - 1)) node.bytes -= dropped.bytes
     node.keys.splice(first + 1, last - first - 1)
-    // The right child comes first, because settling it does not change the index of the left one.
+    // Rebalance the right child first, which does not change the index of the left one.
     this.#settle(node, first + 1)
     this.#settle(node, first)
     return node
@@ -257,7 +261,8 @@ export class CopyOnWriteTree {
   }
 
   /**
-   * To be called when the child at `index` has lost keys: removes the child if it is empty, and joins it with a neighbour if it is small.
+   * Rebalances after the child at `index` has lost keys: removes it if it is empty, and merges it with a sibling if it
+   * is small.
    */
   #settle(branch: TreeNode, index: number): void {
     const children = branch.children!
@@ -268,7 +273,8 @@ export class CopyOnWriteTree {
       branch.keys.splice(index, 1)
       return
     }
-    // If no neighbour has room, the small child stays. The tree then uses more nodes than needed, but is still correct.
+    // If no sibling has enough capacity, the small child stays. The tree then uses more nodes than needed, but is
+    // still correct.
     const left =
       index > 0 && children[index - 1]!.keys.length + count <= maxNodeCount
         ? index - 1
@@ -285,7 +291,8 @@ export class CopyOnWriteTree {
     const source = children[left + 1]!
     const offset = target.keys.length
     target.keys.push(...source.keys)
-    // The first key of a branch is never compared, so it may be out of date. In the joined node it is compared, so it is replaced.
+    // The first key of a branch is never compared, so it may be out of date. In the merged node it is compared, so it
+    // is replaced.
     if (source.children !== undefined) target.keys[offset] = branch.keys[left + 1]!
     target.values?.push(...source.values!)
     target.children?.push(...source.children!)
@@ -293,7 +300,7 @@ export class CopyOnWriteTree {
     children[left] = target
     children.splice(left + 1, 1)
     branch.keys.splice(left + 1, 1)
-    assert(target.keys.length <= maxNodeCount, 'joined nodes fit in one')
+    assert(target.keys.length <= maxNodeCount, 'merged nodes must fit in one')
   }
 
   #shrinkRoot(): void {

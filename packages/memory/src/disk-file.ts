@@ -3,12 +3,12 @@ import type { DiskMeter } from './disk-meter.ts'
 import { PagedBytes, pageBytes, pageCount } from './paged-bytes.ts'
 import { type Fate, fates } from './power-cut.ts'
 
-/** The unit that a disk writes completely or not at all. */
+/** The unit that a disk writes atomically. */
 export const sectorBytes = 512
 
 /**
- * Most unsynced bytes of a file. When there are more, the oldest changes become durable, as on a real system, which writes back by
- * itself. This limits the memory for a file that is never synced.
+ * Maximum unsynced bytes per file. Beyond it the oldest changes become durable, like kernel writeback. This bounds the
+ * memory of a file that is never synced.
  */
 const maxPendingBytes = MiB(32)
 
@@ -16,23 +16,23 @@ type ContentChange =
   | { readonly type: 'write'; readonly offset: number; readonly data: Uint8Array }
   | { readonly type: 'resize'; readonly sizeBytes: number }
 
-/** The content of a file: as readers see it, as it is durable on disk, and the unsynced changes between the two. */
+/** A file's visible content, its durable content, and the unsynced changes between the two. */
 export class DiskFile {
   readonly kind = 'file' as const
   /** The content that readers see. */
   readonly #live: PagedBytes
-  /** The content that no power cut can take away. */
+  /** The content that survives any power failure. */
   readonly #certain: PagedBytes
-  /** The unsynced changes, oldest first. Applied to `#certain`, they give `#live`. */
+  /** The unsynced changes, oldest first. Applying them to `#durable` yields `#live`. */
   readonly #pending: ContentChange[] = []
   #pendingBytes = 0
   /** Number of all changes so far, synced or not. */
   #changeCount = 0
-  /** Pages below this index are reserved: they count as taken even if they were never written. */
+  /** Pages below this index are preallocated: they count as used even if they were never written. */
   #reservedPages = 0
   /** Pages that count against the disk's capacity: the reserved ones, and those after them that were written. */
   #takenPages = 0
-  /** Number of names and open handles of the file. */
+  /** Number of hard links and open handles. */
   #useCount = 0
   readonly #meter: DiskMeter
 
@@ -47,17 +47,17 @@ export class DiskFile {
     return this.#live.sizeBytes
   }
 
-  /** Number of changes so far. Pass it to {@link settle} to make exactly these durable. */
+  /** Number of changes so far. Pass it to {@link makeDurable} to make exactly these durable. */
   get mark(): number {
     return this.#changeCount
   }
 
-  /** The file gets one more name or handle. */
+  /** Adds a reference for a new link or handle. */
   use(): void {
     if (this.#useCount++ === 0) this.#meter.takenPages += this.#takenPages
   }
 
-  /** The file loses a name or a handle. With the last one, its space becomes free. */
+  /** Drops a reference. Dropping the last one frees the file's space. */
   release(): void {
     if (--this.#useCount === 0) this.#meter.takenPages -= this.#takenPages
   }
@@ -66,7 +66,7 @@ export class DiskFile {
     return this.#live.read(target, offset)
   }
 
-  /** Number of additional pages that a write of these bytes would take. */
+  /** Number of additional pages that a write of these bytes would use. */
   pagesForWrite(offset: number, lengthBytes: number): number {
     if (lengthBytes === 0) return 0
     const start = Math.max(this.#reservedPages, Math.floor(offset / pageBytes))
@@ -74,7 +74,7 @@ export class DiskFile {
     return end <= start ? 0 : end - start - this.#live.pagesHeld(start, end)
   }
 
-  /** Writes `data`, which then belongs to the file. The caller has checked with {@link pagesForWrite} that there is room. */
+  /** Writes `data`, taking ownership of it. The caller must have checked for free space with {@link pagesForWrite}. */
   write(data: Uint8Array, offset: number): void {
     if (data.length === 0) return
     this.#take(this.pagesForWrite(offset, data.length))
@@ -84,7 +84,7 @@ export class DiskFile {
     if (this.#pendingBytes > maxPendingBytes) this.#writeBack()
   }
 
-  /** Number of additional pages that {@link reserve} would take. */
+  /** Number of additional pages that {@link reserve} would use. */
   pagesForReserve(endBytes: number): number {
     const end = pageCount(endBytes)
     return end <= this.#reservedPages ? 0 : end - this.#reservedPages - this.#live.pagesHeld(this.#reservedPages, end)
@@ -106,14 +106,20 @@ export class DiskFile {
     this.#note({ type: 'resize', sizeBytes })
   }
 
-  /** Makes the first `mark` changes durable; with `data`, without the resizes that follow the last write among them. */
+  /**
+   * Makes the first `changeSeq` changes durable; with `data`, without the resizes that follow the last write among
+   * them.
+   */
   settle(mark: number, what: 'data' | 'all'): void {
     let count = mark - (this.#changeCount - this.#pending.length)
     if (what === 'data') while (count > 0 && this.#pending[count - 1]!.type === 'resize') count--
     if (count > 0) this.#settleFirst(count)
   }
 
-  /** The file as it might be after a power cut at this moment, for a new disk with the given meter. Reserved pages are not kept. */
+  /**
+   * A possible state of the file after a power failure now, for a new disk with the given meter. Preallocated pages are
+   * not kept.
+   */
   afterPowerCut(random: Random, meter: DiskMeter): DiskFile {
     const content = this.#certain.clone()
     const decided = fates(this.#pending.length, random)
@@ -121,7 +127,7 @@ export class DiskFile {
     return new DiskFile(meter, content)
   }
 
-  /** Counts pages as taken, or as given back if `pages` is negative. */
+  /** Counts pages as used, or as freed if `pages` is negative. */
   #take(pages: number): void {
     this.#takenPages += pages
     this.#meter.takenPages += pages

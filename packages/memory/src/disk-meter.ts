@@ -1,7 +1,7 @@
 import { type DiskSpace, NoSpaceError } from '@stratakv/core'
 import { pageBytes } from './paged-bytes.ts'
 
-/** Counts how many pages of a disk are taken. */
+/** Tracks the used pages of a disk. */
 export class DiskMeter {
   readonly #capacityPages: number
   takenPages = 0
@@ -10,13 +10,13 @@ export class DiskMeter {
     this.#capacityPages = Math.floor(capacityBytes / pageBytes)
   }
 
-  /** @throws NoSpaceError with `path`, unless there is room for `pages` more */
+  /** @throws NoSpaceError with `path`, unless `pages` more pages are free */
   assertRoom(pages: number, path: string): void {
     if (pages > 0 && this.takenPages + pages > this.#capacityPages) throw new NoSpaceError(path)
   }
 
   get space(): DiskSpace {
-    // After a power cut the files may take more than the capacity, because removed files can be back.
+    // After a power failure usage may exceed the capacity, because removed files can reappear.
     const freePages = Math.max(0, this.#capacityPages - this.takenPages)
     return { capacityBytes: this.#capacityPages * pageBytes, availableBytes: freePages * pageBytes }
   }

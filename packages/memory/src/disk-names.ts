@@ -2,7 +2,7 @@ import type { Random } from '@stratakv/core'
 import type { DiskFile } from './disk-file.ts'
 import { fates } from './power-cut.ts'
 
-/** Most unsynced changes of names. When there are more, the oldest become durable, as on a real file system. */
+/** Maximum number of unsynced directory changes. Beyond it the oldest become durable, as on a real file system. */
 const maxPendingCount = 65_536
 
 /** A directory. Only {@link DiskNames} changes its entries. */
@@ -11,7 +11,7 @@ export class DiskDirectory {
   readonly id: number
   /** Entries that readers see. */
   readonly entries = new Map<string, DiskNode>()
-  /** Entries that are durable: no power cut can take them away. */
+  /** Entries that survive any power failure. */
   readonly certain = new Map<string, DiskNode>()
 
   constructor(id: number) {
@@ -29,9 +29,9 @@ export interface Slot {
 }
 
 /**
- * A change of one or two names that happens completely or not at all. It can only happen if all changes before it on which it depends
- * have happened, e.g. those of the same name. The keys in `needs` and `touches` tell the dependencies: a change depends on every
- * earlier change that touches a key which it needs.
+ * An atomic change to one or two directory entries. It can survive a crash only if all earlier changes that it depends
+ * on do, such as changes to the same name. A change depends on every earlier change whose `touches` intersects its
+ * `needs`.
  */
 interface NameChange {
   /** Number of changes on this disk before this one. */
@@ -41,7 +41,10 @@ interface NameChange {
   readonly needs: ReadonlySet<string>
 }
 
-/** All names on a disk: as readers see them, as they are durable, and the unsynced changes between the two, oldest first. */
+/**
+ * The namespace of a disk: its visible directory entries, the durable ones, and the unsynced changes between the two,
+ * oldest first.
+ */
 export class DiskNames {
   readonly root: DiskDirectory
   #pending: NameChange[] = []
@@ -52,24 +55,24 @@ export class DiskNames {
     this.root = this.newDirectory()
   }
 
-  /** Makes a directory that has no name yet. */
+  /** Creates a directory that is not linked yet. */
   newDirectory(): DiskDirectory {
     return new DiskDirectory(this.#directoryCount++)
   }
 
-  /** Number of changes so far. Pass it to {@link settle} to make only these durable. */
+  /** Number of changes so far. Pass it to {@link makeDurable} to make only these durable. */
   get mark(): number {
     return this.#changeCount
   }
 
-  /** Gives a name to a node, durable at once. For a new disk that nobody uses yet. */
+  /** Links a node, durably and immediately. Only for a new disk that is not in use yet. */
   restore({ directory, name, node }: Slot & { readonly node: DiskNode }): void {
     directory.entries.set(name, node)
     directory.certain.set(name, node)
     if (node.kind === 'file') node.use()
   }
 
-  /** Gives a name to a node, or removes the name. */
+  /** Links a node under a name, or unlinks the name. */
   set(slot: Slot): void {
     const replaced = slot.directory.entries.get(slot.name)
     const needs = [slotKey(slot)]
@@ -84,15 +87,16 @@ export class DiskNames {
    */
   move(from: Slot, to: Slot, newDirectories: readonly DiskDirectory[]): void {
     const needs = [slotKey(from), slotKey(to)]
-    // The move depends on the names of these folders: if one of them got lost, the node would have neither its old nor its new name. This
-    // also keeps two directories from containing each other, when one is moved out of the other and then the other into it.
+    // The move depends on the names of these directories: if one of them were lost, the node would have neither its
+    // old nor its new name. This also keeps two directories from containing each other, when one is moved out of the
+    // other and then the other into it.
     for (const directory of newDirectories) needs.push(nameKey(directory))
     const replaced = to.directory.entries.get(to.name)
     if (replaced?.kind === 'directory') needs.push(insideKey(replaced))
     this.#make([{ ...from, node: undefined }, to], needs, [slotKey(from), slotKey(to)])
   }
 
-  /** Makes the names in `folder` durable as they were at `mark`, with all changes on which they depend. */
+  /** Makes the entries of `directory` durable as of `changeSeq`, along with all changes that they depend on. */
   settle(directory: DiskDirectory, mark: number): void {
     const needed = new Set([insideKey(directory)])
     const settled: NameChange[] = []
@@ -111,15 +115,15 @@ export class DiskNames {
   }
 
   /**
-   * The entries that each directory might have after a power cut at this moment. Directories that are not in the result have their durable
-   * entries.
+   * The entries that each directory might have after a power failure now. Directories that are not in the result have
+   * their durable entries.
    */
   afterPowerCut(random: Random): Map<DiskDirectory, Map<string, DiskNode>> {
     const survivors = new Map<DiskDirectory, Map<string, DiskNode>>()
     const lost = new Set<string>()
     const decided = fates(this.#pending.length, random)
     for (const [index, change] of this.#pending.entries()) {
-      // A change of a name cannot happen in part, so a torn one counts as lost.
+      // A directory change is atomic, so a torn one counts as lost.
       if (decided[index] !== 'kept' || intersects(change.needs, lost)) {
         for (const key of change.touches) lost.add(key)
         continue

@@ -1,6 +1,6 @@
 /**
- * A disk, a key-value engine and a Raft log that are kept in memory only, for tests, simulation and nodes that need not keep their data.
- * The disk can show what a power cut might leave. Tests compare all other engines with this one.
+ * An in-memory disk, key-value engine and Raft log, for tests, simulation and nodes that need no persistence. The disk
+ * can simulate power failures. The engine is the reference implementation that tests compare the other engines with.
  *
  * @packageDocumentation
  */

@@ -1,6 +1,6 @@
 import { type ClusterRecord, type ClusterRecords, checkArgument, is } from '@stratakv/core'
 
-/** Makes {@link ClusterRecords} that this process keeps in memory. */
+/** Creates in-memory {@link ClusterRecords}. */
 export function createMemoryClusterRecords(): ClusterRecords {
   const records = new Map<string, ClusterRecord>()
   let revision = 0

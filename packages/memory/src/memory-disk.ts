@@ -24,41 +24,50 @@ import { type DiskDirectory, DiskNames, type DiskNode } from './disk-names.ts'
 import { type FileHost, MemoryFile } from './memory-file.ts'
 
 export interface MemoryDiskDeps {
-  /** Decides about power cuts when the caller of `clonePowerCut` passes no random numbers. */
+  /** The default RNG for `clonePowerCut`. */
   readonly random: Random
 }
 
 export interface MemoryDiskOptions {
-  /** Default 4 GiB, so that a test that writes without end fails before the machine runs out of memory. Gaps in files do not count. */
+  /**
+   * Default 4 GiB, so that a runaway test fails before the machine runs out of memory. Holes in sparse files do not
+   * count.
+   */
   readonly capacityBytes?: number
 }
 
-/** A sync, as a listener is told of it: once `before` anything becomes durable, and once `after`. */
+/** A sync event. Each sync emits two: `before` anything becomes durable, and `after`. */
 export interface SyncPoint {
   readonly moment: 'before' | 'after'
   /** `file` for File.sync, `directory` for syncDirectory. */
   readonly kind: 'file' | 'directory'
   readonly path: string
-  /** Number of the sync, from 1. Both kinds are counted together, and both moments of a sync have the same number. */
+  /**
+   * Sequence number of the sync, from 1. Both kinds are counted together, and both phases of a sync have the same
+   * number.
+   */
   readonly order: number
 }
 
-/** Numbers of finished syncs. */
+/** Counts of completed syncs. */
 export interface SyncCounts {
   readonly fileCount: number
   readonly directoryCount: number
 }
 
-/** A disk in memory that can show what a power cut might leave of it. */
+/** An in-memory file system that can simulate a power failure. */
 export interface MemoryDisk extends FileSystem {
   readonly syncs: SyncCounts
   /**
-   * Returns a new disk, as this one might be after a power cut at this moment. Synced data is there. Each unsynced write is there, is
-   * missing, or is torn into sectors of 512 bytes, whatever happened to the others. Each unsynced change of a name has happened or has not;
-   * a rename is one change. The new disk has no locks. This disk and its open files do not change.
+   * Returns a new disk in a state that a power failure could leave now. Synced data is preserved. Each unsynced write
+   * is independently kept, lost, or torn at 512-byte sectors. Each unsynced directory change is kept or lost; a rename
+   * is atomic. The new disk has no locks. This disk and its open files are unaffected.
    */
   clonePowerCut(random?: Random): MemoryDisk
-  /** Calls `listener` synchronously before and after every sync; it may clone the disk there. Returns a function that stops this. */
+  /**
+   * Calls `listener` synchronously before and after every sync; it may clone the disk at that point. Returns an
+   * unsubscribe function.
+   */
   onSync(listener: (point: SyncPoint) => void): () => void
 }
 
@@ -71,9 +80,9 @@ export function createMemoryDisk(deps: MemoryDiskDeps, options: MemoryDiskOption
   return new SimulatedDisk(deps, options)
 }
 
-/** A name, the directories on the path to it, and the file or directory that has the name, if there is one. */
+/** A resolved path: its directories, its last component, and the node there, if any. */
 interface Place {
-  /** From the root on. The last one is `folder`, which contains the name. */
+  /** Starts at the root. The last one is `directory`, which contains the name. */
   readonly directories: readonly DiskDirectory[]
   readonly directory: DiskDirectory
   readonly name: string
@@ -243,7 +252,7 @@ class SimulatedDisk implements MemoryDisk, FileHost {
           twin = clone.#names.newDirectory()
           copy(node, twin)
         } else {
-          // A file with two names is copied only once, and its copy gets both names.
+          // A hard-linked file is copied only once, and the copy keeps all links.
           twin = files.get(node) ?? node.afterPowerCut(random, clone.meter)
           files.set(node, twin)
         }
@@ -333,7 +342,10 @@ function refuseReplacement(source: DiskNode, target: Place, path: string): void 
   if (replaced !== undefined && replaced.entries.size > 0) throw new FileIoError(path, 'rename', 'ENOTEMPTY')
 }
 
-/** The names on a path. `.` and doubled slashes are ignored, and `..` removes the name before it. `a` is the same as `/a`. */
+/**
+ * Splits a path into components. `.` and repeated slashes are ignored, and `..` removes the previous component. `a`
+ * equals `/a`.
+ */
 function partsOf(path: string): string[] {
   const parts: string[] = []
   for (const part of path.split('/')) {

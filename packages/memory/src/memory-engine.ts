@@ -23,18 +23,19 @@ import { bytesBefore, CopyOnWriteTree, findValue, type TreeNode } from './copy-o
 import { TreeCursor } from './tree-cursor.ts'
 
 /**
- * A {@link KvEngine} in memory. Tests compare other engines with it, and `stratakv server --memory` uses it.
+ * Creates an in-memory {@link KvEngine}. It is the reference implementation in tests, and `stratakv server --memory`
+ * uses it.
  *
- * Every read, seek and step answers synchronously, and a write has taken effect when the call returns its promise. Keys and values are
- * copied when they are written, and returned without a copy. A snapshot takes constant time.
+ * Every read, seek and step returns synchronously, and a write has taken effect by the time the call returns its
+ * promise. Keys and values are copied on write and returned without a copy. A snapshot takes constant time.
  */
 export function createMemoryEngine(): KvEngine {
   return new MemoryEngine()
 }
 
 /**
- * Tells whether an engine, snapshot or iterator has been closed, by itself or with its `parent`. So an engine need not keep a list of its
- * snapshots and iterators to close them.
+ * Tracks whether an engine, snapshot or iterator is closed, directly or through its `parent`, so that an engine need
+ * not keep a list of its children.
  */
 interface Lifetime {
   ended: boolean
@@ -92,7 +93,7 @@ class MemoryEngine implements KvEngine {
     checkArgument('options', options, engineWriteOptionsCheck)
     checkAlive(this.#lifetime)
     // All keys are checked first, so that a bad key does not leave half of the batch written.
-    for (const change of batch) assert(change.key.length > 0, 'a key is not empty')
+    for (const change of batch) assert(change.key.length > 0, 'key must not be empty')
     for (const change of batch) {
       const tree = this.#trees[change.cf]
       switch (change.type) {
@@ -263,11 +264,11 @@ class MemoryIterator implements EngineIterator {
 
   #positioned(): TreeCursor {
     const cursor = this.#open()
-    assert(this.#inside, 'the iterator is valid')
+    assert(this.#inside, 'iterator must be valid')
     return cursor
   }
 
-  /** Checks both bounds, because a seek can also end beyond the bound from which it moved away. */
+  /** Checks both bounds, because a seek can overshoot the opposite bound too. */
   #settle(found: boolean): boolean {
     const cursor = this.#cursor!
     this.#inside =

@@ -2,17 +2,17 @@ import { assert, ClosedError, checkArgument, checkBytes, concatBytes, type File,
 import type { DiskFile } from './disk-file.ts'
 import type { DiskMeter } from './disk-meter.ts'
 
-/** What an open file needs of its disk. */
+/** The disk's interface for an open file. */
 export interface FileHost {
   readonly meter: DiskMeter
-  /** Counts a sync and tells the listeners before and after `settle`, which makes the changes durable. */
+  /** Counts a sync and notifies the listeners before and after `persist`, which makes the changes durable. */
   syncing(path: string, settle: () => void): void
 }
 
 const syncCheck = is.oneOf('data', 'all')
 
 /**
- * An open file. Calls take effect one microtask after they were made, in their order. So a caller that reuses a buffer too early, or syncs
+ * An open file. Calls take effect in order, one microtask later. So a caller that reuses a buffer too early, or syncs
  * before its write has resolved, gets the same wrong result as on a real disk.
  */
 export class MemoryFile implements File {
@@ -51,7 +51,8 @@ export class MemoryFile implements File {
     await this.#begin('write')
     this.#write(chunks, offset)
     if (sync === undefined) return
-    // A test can still cut the power between the write and the sync, because listeners are told before anything becomes durable.
+    // A test can still inject a power failure between the write and the sync, because listeners are notified before
+    // anything becomes durable.
     const mark = this.#file.mark
     this.#host.syncing(this.path, () => this.#file.settle(mark, sync))
   }
@@ -98,8 +99,8 @@ export class MemoryFile implements File {
   }
 
   /**
-   * Every call begins with this: it checks at once, and the caller's `await` then waits one microtask. `change` names a call that changes
-   * the file.
+   * Every call starts with this. It validates synchronously, and the caller's `await` then waits one microtask.
+   * `change` names a mutating operation.
    */
   async #begin(change?: string): Promise<void> {
     if (this.#closed) throw new ClosedError(`file ${this.path}`)
@@ -114,5 +115,5 @@ export class MemoryFile implements File {
 }
 
 function assertOffset(offset: number): void {
-  assert(Number.isSafeInteger(offset) && offset >= 0, 'an offset or size is a whole number of bytes, not negative')
+  assert(Number.isSafeInteger(offset) && offset >= 0, 'offset or size must be a non-negative integer')
 }

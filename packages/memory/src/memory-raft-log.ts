@@ -23,7 +23,7 @@ import {
   toHex,
 } from '@stratakv/core'
 
-/** Entries and values of one region. It never changes: a write replaces it by a new one. */
+/** The entries and values of one region. Immutable: a write replaces it. */
 interface RegionLog {
   readonly firstIndex: LogIndex
   readonly entries: readonly Uint8Array[]
@@ -34,10 +34,11 @@ interface RegionLog {
 const emptyLog: RegionLog = { firstIndex: 0, entries: [], values: new Map() }
 
 /**
- * A {@link RaftLogEngine} in memory. Tests compare other log engines with it, and `stratakv server --memory` uses it.
+ * Creates an in-memory {@link RaftLogEngine}. It is the reference implementation in tests, and
+ * `stratakv server --memory` uses it.
  *
- * Reads answer synchronously, and a write has taken effect when the call returns its promise. Bytes are copied when they are written, and
- * returned without a copy. Each append copies the region's list of entries, so logs should be short.
+ * Reads return synchronously, and a write has taken effect by the time the call returns its promise. Bytes are copied
+ * on write and returned without a copy. Each append copies the region's entry list, so logs should be short.
  */
 export function createMemoryRaftLog(): RaftLogEngine {
   return new MemoryRaftLog()
@@ -185,7 +186,7 @@ function applied(log: RegionLog | undefined, change: RaftLogChange): RegionLog |
       return { ...log, firstIndex: log.firstIndex + dropCount, entries: log.entries.slice(dropCount) }
     }
     case 'put': {
-      assert(change.key.length > 0, 'a key is not empty')
+      assert(change.key.length > 0, 'key must not be empty')
       const base = log ?? emptyLog
       return {
         ...base,

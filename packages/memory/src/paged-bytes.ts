@@ -77,7 +77,7 @@ export class PagedBytes {
 
   /** How many of the pages in `[start, end)` take memory. */
   pagesHeld(start: number, end: number): number {
-    // Goes through the range or through all pages, whichever is shorter.
+    // Iterate over the range or over all pages, whichever is shorter.
     let count = 0
     if (end - start <= this.#pages.size) {
       for (let index = start; index < end; index++) if (this.#pages.has(index)) count++

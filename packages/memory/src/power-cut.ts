@@ -1,12 +1,12 @@
 import { below, type Random } from '@stratakv/core'
 
-/** What happened to an unsynced change in a power cut. Only a write of bytes can be torn, that is, happen in part. */
+/** The outcome of an unsynced change in a power failure. Only a data write can be torn (partially persisted). */
 export type Fate = 'kept' | 'lost' | 'torn'
 
 /**
- * Decides what happens to `count` unsynced changes, oldest first. If each were decided on its own, simple outcomes would be very rare. So
- * this first chooses one of four kinds of cut: all changes are lost, all are kept, the first ones are kept and the next is torn, or
- * each is decided on its own.
+ * Picks outcomes for `count` unsynced changes, oldest first. Independent picks would make the simple cases very rare,
+ * so this first chooses one of four modes: all lost, all kept, a prefix kept and the next change torn, or each picked
+ * independently.
  */
 export function fates(count: number, random: Random): Fate[] {
   if (count === 0) return []

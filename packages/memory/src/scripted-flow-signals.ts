@@ -11,19 +11,19 @@ import {
 } from '@stratakv/core'
 
 export interface ScriptedFlowSignalsOptions {
-  /** The column families of each tree. Default: each column family has a tree of its own, as in TiKV. */
+  /** The column families of each LSM tree. Default: one tree per column family, as in TiKV. */
   readonly trees?: readonly (readonly ColumnFamily[])[]
-  /** Default: the engine never brakes. */
+  /** Default: no write stall thresholds. */
   readonly brakes?: EngineBrakes
 }
 
-/** {@link FlowSignals} of an engine that does not exist. A test decides what it owes. */
+/** Fake {@link FlowSignals} whose compaction backlog is set by a test. */
 export interface ScriptedFlowSignals extends FlowSignals {
-  /** As many removals of ranges as the test wants to be under way. */
+  /** The number of in-flight range deletions to report. */
   rangeDeletionCount: number
-  /** Sets the debt of the tree that has `cf`. Numbers that are left out stay as they are. */
+  /** Sets the compaction backlog of the tree that contains `cf`. Omitted fields keep their values. */
   owe(cf: ColumnFamily, debt: Partial<Omit<TreeDebt, 'columnFamilies'>>): void
-  /** From now on there are no debts, as if the engine were closed. */
+  /** Stops reporting backlogs, as if the engine were closed. */
   close(): void
 }
 
@@ -32,12 +32,12 @@ const scriptedFlowSignalsOptionsCheck = is.options<ScriptedFlowSignalsOptions>({
   brakes: engineBrakesCheck,
 })
 
-/** Makes {@link FlowSignals} for tests of what slows clients down. At first no tree has a debt. */
+/** Creates {@link FlowSignals} for flow control tests. Initially no tree has a backlog. */
 export function scriptedFlowSignals(options: ScriptedFlowSignalsOptions = {}): ScriptedFlowSignals {
   checkArgument('options', options, scriptedFlowSignalsOptionsCheck)
   const trees = options.trees ?? columnFamilies.map((cf) => [cf])
   const isComplete = columnFamilies.every((cf) => trees.flat().filter((name) => name === cf).length === 1)
-  assert(isComplete, 'each column family is in exactly one tree')
+  assert(isComplete, 'each column family must be in exactly one tree')
   let debts: readonly TreeDebt[] = trees.map((tree) => ({
     columnFamilies: tree,
     waitingMemtables: 0,

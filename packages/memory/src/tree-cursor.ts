@@ -11,7 +11,7 @@ export class TreeCursor {
   readonly #branches: TreeNode[] = []
   readonly #slots: number[] = []
   #leaf: TreeNode
-  /** Index of the current entry in the leaf. Outside the leaf's entries: the cursor has no position. */
+  /** Index of the current entry in the leaf. If it is out of range, the cursor is invalid. */
   #index = -1
 
   constructor(root: TreeNode) {

@@ -34,7 +34,7 @@ function checkInvariants(node: TreeNode, lower: Uint8Array, upper: Uint8Array, i
       assert(upper.length === 0 || compareBytes(key, upper) < 0, 'a key is below the separator on its right')
       assert(index === 0 || compareBytes(node.keys[index - 1]!, key) < 0, 'keys ascend')
     }
-    assert(node.bytes === bytes, 'a leaf knows its bytes')
+    assert(node.bytes === bytes, 'a leaf has the correct byte total')
     return 1
   }
   assert(node.children.length === node.keys.length, 'a branch has as many keys as children')
@@ -42,7 +42,7 @@ function checkInvariants(node: TreeNode, lower: Uint8Array, upper: Uint8Array, i
     checkInvariants(child, index === 0 ? lower : node.keys[index]!, node.keys[index + 1] ?? upper, false),
   )
   assert(new Set(depths).size === 1, 'all leaves are equally deep')
-  assert(node.bytes === node.children.reduce((sum, child) => sum + child.bytes, 0), 'a branch knows its bytes')
+  assert(node.bytes === node.children.reduce((sum, child) => sum + child.bytes, 0), 'a branch has the correct byte total')
   return depths[0]! + 1
 }
 
@@ -82,7 +82,7 @@ describe('copy-on-write tree', () => {
     }
   })
 
-  it('leaves a frozen version untouched by whatever follows', () => {
+  it('does not change a frozen version', () => {
     const tree = new CopyOnWriteTree()
     for (let index = 0; index < 3000; index++) tree.put(numbered(index * 2), numbered(index))
     const frozen = tree.freeze()
@@ -104,7 +104,7 @@ describe('copy-on-write tree', () => {
     expect(tree.root).toBe(frozen)
   })
 
-  it('finds keys below the first separator of a branch that was joined to its neighbour', () => {
+  it('finds keys below the first separator of a branch that was merged with its sibling', () => {
     const tree = new CopyOnWriteTree()
     for (let index = 0; index < 3000; index++) tree.put(numbered(index), emptyBytes)
     const branch = tree.root.children![1]!

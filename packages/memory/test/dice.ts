@@ -1,6 +1,6 @@
 import type { Random } from '@stratakv/core'
 
-/** Random numbers from a seed, by mulberry32. */
+/** A seeded RNG (mulberry32). */
 export function dice(seed: number): Random {
   let state = seed | 0
   return {

@@ -13,7 +13,7 @@ describe('a memory disk', () => {
   })
 })
 
-describe('a memory disk after a power cut', () => {
+describe('a memory disk after a power failure', () => {
   fileSystemCompliance(t, {
     create: async () => mounted(createMemoryDisk({ random: dice(2) }).clonePowerCut()),
     ownDisk: true,

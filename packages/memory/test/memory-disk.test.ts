@@ -3,7 +3,7 @@ import { createMemoryDisk, type SyncPoint } from '@stratakv/memory'
 import { expect, it } from 'vitest'
 import { dice } from './dice.ts'
 
-it('counts syncs and tells its listeners before and after each', async () => {
+it('counts syncs and notifies listeners before and after each', async () => {
   const disk = createMemoryDisk({ random: dice(1) })
   const points: SyncPoint[] = []
   const stop = disk.onSync((point) => points.push(point))
@@ -22,7 +22,7 @@ it('counts syncs and tells its listeners before and after each', async () => {
   ])
 })
 
-it('can be cloned at every sync: in doubt before it, certain after it', async () => {
+it('can be cloned at every sync: data is uncertain before it and durable after it', async () => {
   const disk = createMemoryDisk({ random: dice(2) })
   const file = await disk.open('/a', 'create-new')
   await disk.syncDirectory('/')
@@ -38,7 +38,7 @@ it('can be cloned at every sync: in doubt before it, certain after it', async ()
   expect([...new Set(await sizes(clones.after))]).toEqual([1])
 })
 
-it('goes on apart from its clones', async () => {
+it('is independent of its clones', async () => {
   const disk = createMemoryDisk({ random: dice(3) })
   const file = await disk.open('/a', 'create-new')
   await file.append([new Uint8Array(9000).fill(1)])
@@ -62,7 +62,7 @@ it('goes on apart from its clones', async () => {
   expect(disk.syncs).toEqual({ fileCount: 1, directoryCount: 1 })
 })
 
-it('is full at its capacity, and what was allocated can still be written', async () => {
+it('is full at its capacity, but preallocated space can still be written', async () => {
   const disk = createMemoryDisk({ random: dice(4) }, { capacityBytes: KiB(64) })
   const reserved = await disk.open('/reserved', 'create-new')
   await reserved.allocate(0, KiB(16))
@@ -83,7 +83,7 @@ it('is full at its capacity, and what was allocated can still be written', async
   await reserved.append([new Uint8Array(KiB(48))])
 })
 
-it('meets a caller that reuses its buffer before the write has resolved', async () => {
+it('exposes a caller that reuses its buffer before the write has resolved', async () => {
   const disk = createMemoryDisk({ random: dice(5) })
   const file = await disk.open('/a', 'create-new')
   const buffer = Uint8Array.of(1, 2, 3)
@@ -95,7 +95,7 @@ it('meets a caller that reuses its buffer before the write has resolved', async 
   expect([...found]).toEqual([9, 9, 9])
 })
 
-it('gives its locks up with the power', async () => {
+it('releases its locks in a power failure', async () => {
   const disk = createMemoryDisk({ random: dice(6) })
   await disk.lock('/LOCK')
   const lock = await disk.clonePowerCut().lock('/LOCK')

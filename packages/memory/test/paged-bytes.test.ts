@@ -22,7 +22,7 @@ const step = fc.oneof(
   fc.record({ type: fc.constant('switch' as const) }),
 )
 
-it('is a plain byte array, and its clones are apart from it', () => {
+it('behaves like a plain byte array, and its clones are independent', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 25 }), (steps) => {
       let one: Twins = { pages: new PagedBytes(), plain: new Uint8Array(0) }

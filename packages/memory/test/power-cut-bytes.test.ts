@@ -6,7 +6,7 @@ import { dice } from './dice.ts'
 
 const sector = 512
 
-describe('bytes after a power cut', () => {
+describe('file contents after a power failure', () => {
   it('are what was synced, with any sectors of the unsynced writes on top', async () => {
     const step = fc.oneof(
       {
@@ -47,7 +47,7 @@ describe('bytes after a power cut', () => {
     )
   })
 
-  it('come in every way there is: all, none, a part of one write, a later write without an earlier', async () => {
+  it('cover every outcome: all, none, a torn write, and a later write without an earlier one', async () => {
     const random = dice(7)
     const disk = createMemoryDisk({ random })
     const file = await createdFile(disk, '/a')
@@ -65,7 +65,7 @@ describe('bytes after a power cut', () => {
     )
   })
 
-  it('may be zeros below a size that arrived before them', async () => {
+  it('may be zeros if the new size was persisted before the data', async () => {
     const disk = createMemoryDisk({ random: dice(3) })
     const file = await createdFile(disk, '/a')
     await file.append([new Uint8Array(sector * 2).fill(1)])
@@ -87,7 +87,7 @@ describe('bytes after a power cut', () => {
     expect(lost.get('0')).toBeGreaterThan(0)
   })
 
-  it('can be cut between the write and the sync of one call', async () => {
+  it('may be lost between the write and the sync of one call', async () => {
     const disk = createMemoryDisk({ random: dice(13) })
     const file = await createdFile(disk, '/a')
     const before: MemoryDisk[] = []
@@ -111,7 +111,7 @@ describe('bytes after a power cut', () => {
     expect([...sizes.keys()]).toEqual(['1'])
   })
 
-  it('keep a truncate behind the last write in doubt when only data is synced', async () => {
+  it('may lose a truncate after the last write if only data is synced', async () => {
     const write = async (disk: MemoryDisk) => {
       const file = await createdFile(disk, '/a')
       await file.append([new Uint8Array(5)])
@@ -132,7 +132,7 @@ describe('bytes after a power cut', () => {
     expect([...afterWrite.keys()]).toEqual(['3'])
   })
 
-  it('become certain, oldest first, when more than 32 MiB are not synced', async () => {
+  it('become durable, oldest first, when more than 32 MiB are unsynced', async () => {
     const disk = createMemoryDisk({ random: dice(5) })
     const file = await createdFile(disk, '/a')
     for (let index = 0; index < 34; index++) await file.append([new Uint8Array(2 ** 20).fill(index + 1)])
@@ -143,7 +143,7 @@ describe('bytes after a power cut', () => {
   })
 })
 
-/** Cuts the power 60 times on the same history and counts the sizes that `/a` then has. */
+/** Simulates 60 power failures after the same history and counts the resulting sizes of `/a`. */
 async function survivalCounts(history: (disk: MemoryDisk) => Promise<unknown>): Promise<Map<string, number>> {
   const counts = new Map<string, number>()
   const disk = createMemoryDisk({ random: dice(11) })
@@ -200,7 +200,7 @@ function expectExplained(
   expect.fail(`no subset of ${touching.length} pending writes explains the sector at ${start}`)
 }
 
-it('draws from the dice it is given, so the same dice cut the same way', async () => {
+it('is deterministic for a given RNG', async () => {
   const disk = createMemoryDisk({ random: dice(1) })
   const file = await createdFile(disk, '/a')
   for (let index = 0; index < 20; index++) await file.append([new Uint8Array(700).fill(index + 1)])

@@ -3,8 +3,8 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { dice } from './dice.ts'
 
-describe('names after a power cut', () => {
-  it('are certain only once their folder is synced, even if the bytes are', async () => {
+describe('directory entries after a power failure', () => {
+  it('are durable only once their directory is synced, even if the data is', async () => {
     const disk = createMemoryDisk({ random: dice(1) })
     const file = await disk.open('/a', 'create-new')
     await file.append([Uint8Array.of(1)])
@@ -14,7 +14,7 @@ describe('names after a power cut', () => {
     expect(outcomes(await cuts(disk))).toEqual(['/a=1'])
   })
 
-  it('of a synced folder are lost with the name of the folder itself', async () => {
+  it('of a synced directory are lost if the entry of that directory is', async () => {
     const disk = createMemoryDisk({ random: dice(2) })
     await disk.createDirectory('/folder')
     await writeCertain(disk, '/folder/a', 1)
@@ -44,7 +44,7 @@ describe('names after a power cut', () => {
     expect(outcomes(await cuts(disk))).toEqual(['/a=1', '/b=1', '/c=1'])
   })
 
-  it('come back when their removal was not synced, with what was synced of the file', async () => {
+  it('reappear if their removal was not synced, with the synced contents of the file', async () => {
     const disk = createMemoryDisk({ random: dice(5) })
     await writeCertain(disk, '/a', 1)
     await disk.syncDirectory('/')
@@ -54,7 +54,7 @@ describe('names after a power cut', () => {
     expect(outcomes(await cuts(disk))).toEqual([''])
   })
 
-  it('of one file stay names of one file', async () => {
+  it('that are hard links to one file remain so', async () => {
     const disk = createMemoryDisk({ random: dice(6) })
     await writeCertain(disk, '/a', 1)
     await disk.link('/a', '/b')
@@ -68,7 +68,7 @@ describe('names after a power cut', () => {
     expect(await picture(clone)).toBe('/a=7 /b=7')
   })
 
-  it('never lose a file that moves into a folder whose own name is not certain', async () => {
+  it('never lose a file that moves into a directory whose own entry is not durable', async () => {
     const disk = createMemoryDisk({ random: dice(7) })
     await disk.createDirectory('/old')
     await writeCertain(disk, '/old/a', 1)
@@ -81,7 +81,7 @@ describe('names after a power cut', () => {
     expect(outcomes(await cuts(disk))).toEqual(['/new/deep/a=1'])
   })
 
-  it('never lose a file that moved out of a folder before that was removed', async () => {
+  it('never lose a file that moved out of a directory before it was removed', async () => {
     const disk = createMemoryDisk({ random: dice(8) })
     await disk.createDirectory('/old')
     await disk.createDirectory('/kept')
@@ -93,7 +93,7 @@ describe('names after a power cut', () => {
     expect(outcomes(await cuts(disk))).toEqual(['/kept/a=1'])
   })
 
-  it('of folders that were moved about always lead from the root', async () => {
+  it('of moved directories are always reachable from the root', async () => {
     const disk = createMemoryDisk({ random: dice(9) })
     for (const path of ['/a', '/b']) {
       await disk.createDirectory(path)
@@ -107,7 +107,7 @@ describe('names after a power cut', () => {
     for (const found of await cuts(disk)) expect(found.match(/file=\d/g)?.sort()).toEqual(['file=1', 'file=2'])
   })
 
-  it('are not covered by a folder sync that was called before their call resolved', async () => {
+  it('are not covered by a directory sync that started before their call resolved', async () => {
     const disk = createMemoryDisk({ random: dice(10) })
     await writeCertain(disk, '/a', 1)
     await disk.syncDirectory('/')
@@ -115,7 +115,7 @@ describe('names after a power cut', () => {
     expect(outcomes(await cuts(disk))).toEqual(['/a=1', '/b=1'])
   })
 
-  it('hold every certain file exactly once however files are renamed', async () => {
+  it('contain every durable file exactly once after any renames', async () => {
     const names = ['/a', '/b', '/c', '/d/a', '/d/b', '/e/a']
     const name = fc.constantFrom(...names)
     const step = fc.oneof(
@@ -133,7 +133,7 @@ describe('names after a power cut', () => {
         await writeCertain(disk, '/b', 2)
         await writeCertain(disk, '/d/a', 3)
         for (const directory of ['/', '/d', '/e']) await disk.syncDirectory(directory)
-        /** The path of each file. Renames to a path that is taken are left out. */
+        /** The path of each file. Renames to a path that exists are skipped. */
         const placed = new Map([
           ['/a', 1],
           ['/b', 2],
@@ -175,7 +175,7 @@ async function writeCertain(disk: MemoryDisk, path: string, value: number): Prom
   await file.close()
 }
 
-/** The files after each of forty power cuts, which all happen at this moment. */
+/** The files after each of 40 simulated power failures from the current state. */
 function cuts(disk: MemoryDisk): Promise<string[]> {
   return Promise.all(Array.from({ length: 40 }, () => picture(disk.clonePowerCut())))
 }

@@ -36,7 +36,7 @@ for (const [name, script] of Object.entries(scripts)) {
   })
 }
 
-it('changes only what it is told to', () => {
+it('changes only the given fields', () => {
   const signals = scriptedFlowSignals({ trees: [['raft'], ['default', 'lock', 'write']] })
   signals.owe('lock', { level0Files: 7 })
   signals.owe('write', { waitingMemtables: 2 })
@@ -46,6 +46,6 @@ it('changes only what it is told to', () => {
   ])
 })
 
-it('refuses trees without one of the column families', () => {
+it('rejects trees that omit a column family', () => {
   expect(() => scriptedFlowSignals({ trees: [['default', 'write', 'raft']] })).toThrow('exactly one tree')
 })

@@ -21,7 +21,7 @@ import {
   withReader,
 } from '@stratakv/mvcc'
 
-// npm run bench -w @stratakv/mvcc [-- --quick]: operations a second over the memory engine, on the sources.
+// npm run bench -w @stratakv/mvcc [-- --quick]: operations per second on the memory engine, run from source.
 
 const { values: args } = parseArgs({ options: { quick: { type: 'boolean' } } })
 const scale = args.quick === true ? 0.02 : 1

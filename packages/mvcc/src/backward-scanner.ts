@@ -8,13 +8,16 @@ import { descendTo, seekVersion, timestampSuffix, visiblePut } from './version-c
 import { decodeWrite, isFenced } from './write-record.ts'
 
 /**
- * A descending scan meets the versions of a key from old to new. After this many versions it seeks the newest
- * visible one instead of stepping on. The limit is twice `stepsBeforeSeek`: each step may already find the
- * answer here, and after a seek the cursor has to come back (TiKV `reader/scanner/backward.rs`).
+ * A descending scan sees the versions of a key from oldest to newest. After this many, it seeks to the newest visible
+ * one instead of stepping. The limit is twice `stepsBeforeSeek`, because any step may find the result, and after a seek
+ * the cursor has to move back (TiKV `reader/scanner/backward.rs`).
  */
 export const stepsBeforeSeekBackward = 16
 
-/** Scans keys in descending order. The write cursor meets the oldest version of a key first, and moves on to the newest visible one. */
+/**
+ * Scans keys in descending order. The write cursor reaches the oldest version of a key first, and moves on to the
+ * newest visible one.
+ */
 export class BackwardScanner extends Scanner {
   private readonly suffix: Uint8Array
   private leaving: Uint8Array | undefined
@@ -72,7 +75,7 @@ export class BackwardScanner extends Scanner {
         return newest
       }
       const write = decodeWrite(writes.value)
-      // Each record overrules the older ones. A delete or a fenced record means that the key is absent.
+      // Each record overrides the older ones. A delete or a fenced record means that the key is absent.
       if (isFenced(write, this.options.readTs) || write.kind === 'delete') newest = undefined
       else if (write.kind === 'put') newest = write
       const moved = writes.prev()

@@ -3,7 +3,10 @@ import { StrataError, toHex } from '@stratakv/core'
 /** What the corrupted bytes should have been. */
 export type RecordKind = 'key' | 'lock record' | 'write record'
 
-/** A stored key or record cannot be decoded. The cause is the disk, a bug or another program that wrote the data, never the client. */
+/**
+ * A stored key or record cannot be decoded. The cause is the disk, a bug or another process that wrote the data, never
+ * the client.
+ */
 export class MvccCorruptionError extends StrataError {
   readonly code = 'MVCC_CORRUPTED_RECORD'
   readonly record: RecordKind

@@ -18,7 +18,7 @@ export abstract class MvccError extends StrataError {
   abstract readonly variant: string
 }
 
-/** Another transaction's lock is in the way. Protocol: `locked`. */
+/** The key is locked by another transaction. Protocol: `locked`. */
 export class KeyIsLockedError extends MvccError {
   readonly code = 'MVCC_KEY_IS_LOCKED'
   readonly variant = 'KeyIsLocked'
@@ -162,7 +162,7 @@ export class CommitTsTooLargeError extends MvccError {
   }
 }
 
-/** Whether the client expects the key to exist before the mutation; `none`: it does not say. */
+/** Whether the client expects the key to exist before the mutation; `none`: no assertion. */
 export type MutationAssertion = 'none' | 'exist' | 'not-exist'
 
 /** The client was wrong about the key's existence. Protocol: `assertion_failed`. */
@@ -222,18 +222,18 @@ export class PessimisticLockRolledBackError extends MvccError {
   }
 }
 
-/** The transaction and others wait for each other's locks in a circle, and this one has to give up. Protocol: `deadlock`. */
+/** The transaction is part of a cycle of lock waits and must abort. Protocol: `deadlock`. */
 export class DeadlockError extends MvccError {
   readonly code = 'MVCC_DEADLOCK'
   readonly variant = 'Deadlock'
   readonly startTs: Timestamp
   /** Start timestamp of the transaction that has the lock on `key`. */
   readonly lockTs: Timestamp
-  /** The key that the transaction asked for. */
+  /** The key that the transaction tried to lock. */
   readonly key: Uint8Array
-  /** Hash of a key that the transaction has locked, and that another one in the circle waits for. */
+  /** Hash of a key that the transaction has locked, and that another one in the cycle waits for. */
   readonly heldKeyHash: bigint
-  /** The circle. It begins with the owner of the lock on `key`, and ends with this transaction's wait for it. */
+  /** The wait chain. It starts with the holder of the lock on `key` and ends with this transaction's wait for it. */
   readonly chain: readonly WaitForEdge[]
 
   constructor(
@@ -332,7 +332,10 @@ export class KeyTooLargeError extends MvccError {
   }
 }
 
-/** The request contradicts itself. TiKV answers such a request with free text, or not at all. Protocol: `abort`. */
+/**
+ * The request is inconsistent. TiKV responds to such a request with a free-form message, or not at all. Protocol:
+ * `abort`.
+ */
 export class InvalidTxnRequestError extends MvccError {
   readonly code = 'MVCC_INVALID_TXN_REQUEST'
   readonly variant = 'Other'

@@ -6,7 +6,7 @@ import { runSteps, type Steps, wait } from './steps.ts'
 import type { ValueHolder } from './value.ts'
 import { descendTo, leaveForward, plainPut, timestampSuffix, visiblePut } from './version-cursor.ts'
 
-/** Scans keys in ascending order. The write cursor meets the newest version of a key first. */
+/** Scans keys in ascending order. The write cursor reaches the newest version of a key first. */
 export class ForwardScanner extends Scanner {
   private readonly suffix: Uint8Array
   private leaving: Uint8Array | undefined

@@ -19,16 +19,16 @@ export interface GarbageScan {
   /** Encoded key, exclusive; empty is unbounded. */
   readonly end: Uint8Array
   readonly safePoint: Timestamp
-  /** Greatest number of keys to look at, with or without garbage. It limits how long the scan blocks the event loop. */
+  /** Maximum number of keys to scan, with or without garbage. Limits how long the scan blocks the event loop. */
   readonly maxKeyCount: number
   /** Default: the write records of transactions. */
   readonly versions?: VersionsToScan
 }
 
-/** Versions of keys in one column family, stored as {@link appendTs} has them. */
+/** Versions of keys in one column family, stored in the format of {@link appendTs}. */
 export interface VersionsToScan {
   readonly cf: ColumnFamily
-  /** True when the record is a value that somebody can read, so that it has to stay if it is the newest at the safe point. */
+  /** True if the record is a readable value, which must be kept if it is the newest at the safe point. */
   isLive(record: Uint8Array): boolean
 }
 

@@ -12,7 +12,7 @@ import { type Lock, lockCheck } from './lock-record.ts'
  */
 export type IsolationLevel = 'si' | 'rc' | 'rc-check-ts'
 
-/** The moment that a read sees, and its isolation level. */
+/** The timestamp and isolation level of a read. */
 export interface ReadView {
   readonly readTs: Timestamp
   readonly isolation: IsolationLevel

@@ -14,7 +14,7 @@ import { MvccReader } from './reader.ts'
 import { runSteps, type Steps, settle, wait } from './steps.ts'
 import { decodeWrite, type VersionedWrite } from './write-record.ts'
 
-/** Everything stored about one key. Answers the MvccGetByKey request, which people use for debugging. */
+/** Everything stored for one key: the response to the MvccGetByKey debug request. */
 export interface KeyHistory {
   readonly lock: Lock | undefined
   /** Newest first. */

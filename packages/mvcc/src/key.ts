@@ -12,7 +12,7 @@ export function encodeKey(rawKey: Uint8Array): Uint8Array {
   return encodeBytes(rawKey)
 }
 
-/** Decodes an encoded key that has no timestamp behind it. Returns a new array. @throws MvccCorruptionError */
+/** Decodes an encoded key that has no timestamp suffix. Returns a new array. @throws MvccCorruptionError */
 export function decodeKey(key: Uint8Array): Uint8Array {
   checkBytes('key', key)
   try {
@@ -22,7 +22,7 @@ export function decodeKey(key: Uint8Array): Uint8Array {
     if (!(cause instanceof MemcomparableError)) throw cause
     throw new MvccCorruptionError('key', key, cause.reason, { cause })
   }
-  throw new MvccCorruptionError('key', key, 'bytes behind the encoding')
+  throw new MvccCorruptionError('key', key, 'trailing bytes after the encoded key')
 }
 
 /** True when `key` is the encoding of `rawKey`. */
@@ -46,7 +46,7 @@ export function appendTs(key: Uint8Array, timestamp: Timestamp): Uint8Array {
 export function tsOf(versionedKey: Uint8Array): Timestamp {
   checkBytes('versionedKey', versionedKey)
   if (versionedKey.length < timestampBytes)
-    throw new MvccCorruptionError('key', versionedKey, 'no room for a timestamp')
+    throw new MvccCorruptionError('key', versionedKey, 'too short for a timestamp')
   return readUint64Descending(versionedKey, versionedKey.length - timestampBytes)
 }
 
@@ -54,7 +54,7 @@ export function tsOf(versionedKey: Uint8Array): Timestamp {
 export function keyOf(versionedKey: Uint8Array): Uint8Array {
   checkBytes('versionedKey', versionedKey)
   if (versionedKey.length < timestampBytes)
-    throw new MvccCorruptionError('key', versionedKey, 'no room for a timestamp')
+    throw new MvccCorruptionError('key', versionedKey, 'too short for a timestamp')
   return versionedKey.subarray(0, versionedKey.length - timestampBytes)
 }
 

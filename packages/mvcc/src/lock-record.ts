@@ -28,7 +28,7 @@ export interface Lock {
   readonly secondaries: readonly Uint8Array[]
   /**
    * Start timestamps of other transactions that were rolled back on this key while it was locked. If this lock commits
-   * at one of them, its write record has to stand for that rollback too: see `hasOverlappedRollback` in write-record.ts.
+   * at one of them, its write record must represent that rollback too: see `hasOverlappedRollback` in write-record.ts.
    */
   readonly rollbackTs: readonly Timestamp[]
 }
@@ -207,7 +207,7 @@ export function decodeLock(record: Uint8Array): Lock {
       case asyncCommitTag: {
         useAsyncCommit = true
         secondaries = []
-        // A wrong count does no harm: each round reads at least one byte, or throws at the end of the record.
+        // A wrong count does no harm: each iteration reads at least one byte, or throws at the end of the record.
         for (let count = reader.varintNumber(); count > 0; count--) secondaries.push(reader.compactBytes())
         break
       }

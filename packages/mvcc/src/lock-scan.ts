@@ -47,9 +47,10 @@ const lockScanCheck = is.having<LockScan>({
 const memoryLocksCheck = is.implementing('MemoryLocks', 'get', 'scan')
 
 /**
- * Finds locks, in key order: those on disk, and with `memoryLocks` also those that are in memory only. Locks in memory are read as they
- * are during the scan. So a lock that is prewritten meanwhile may be missing, as if it had been taken after the scan.
- * @throws MvccCorruptionError, and what `memoryLocks` throw
+ * Finds locks, in key order: those on disk, and with `memoryLocks` also those that are in memory only. Locks in memory
+ * are read as they are during the scan. So a lock that is prewritten meanwhile may be missing, as if it had been taken
+ * after the scan.
+ * @throws MvccCorruptionError, and errors from `memoryLocks`
  */
 export function scanLocks(source: EngineReader, scan: LockScan, memoryLocks?: MemoryLocks): MaybePromise<LockScanPage> {
   checkArgument('source', source, is.engineReader)
@@ -105,8 +106,9 @@ function* locksInMemory(memoryLocks: MemoryLocks, { start, end }: LockScan): Gen
 }
 
 /**
- * Returns the lock that counts when a key has one on disk and one in memory. A transaction that has locked a key on disk may lock the key again
- * in memory. When the transaction prewrites the key, the new lock is on disk a moment before the one in memory goes.
+ * Returns the effective lock of a key that has one on disk and one in memory. A transaction that has locked a key on
+ * disk may lock it again in memory. When it prewrites the key, the new lock reaches the disk shortly before the
+ * in-memory one is removed.
  */
 function newerOf(onDisk: LockedKey | undefined, inMemory: LockedKey | undefined): LockedKey {
   if (onDisk === undefined) return inMemory!

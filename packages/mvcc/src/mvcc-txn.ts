@@ -17,8 +17,8 @@ interface DeferredLock {
 export const mvccTxnCheck = is.implementing('MvccTxn', 'putLock', 'unlock')
 
 /**
- * Collects the changes that a command makes for one transaction, in the form that the engine takes. Keys are
- * encoded. Keys and values are not copied, so do not modify them until the changes are applied.
+ * Collects the changes that a command makes for one transaction, in the form that the engine accepts. Keys are encoded.
+ * Keys and values are not copied, so do not modify them until the changes are applied.
  */
 export class MvccTxn {
   readonly startTs: Timestamp
@@ -81,7 +81,7 @@ export class MvccTxn {
     this.delete('default', appendTs(key, startTs))
   }
 
-  /** Keeps a lock back until {@link commitDeferred} or {@link putDeferred} decides what it becomes. */
+  /** Defers a lock until {@link commitDeferred} or {@link putDeferred} is called. */
   deferLock(key: Uint8Array, lock: Lock, replacesPessimistic: boolean): void {
     checkBytes('key', key)
     checkArgument('lock', lock, lockCheck)
@@ -90,8 +90,9 @@ export class MvccTxn {
   }
 
   /**
-   * Completes a one-phase commit: the deferred locks become commit records, without ever having been written as locks. A pessimistic lock is
-   * removed before the record is put, while a commit in two phases removes its lock afterwards. Change capture tells the two apart by this.
+   * Completes a one-phase commit: the deferred locks become commit records, without ever having been written as locks.
+   * A pessimistic lock is removed before the record is put, whereas a two-phase commit removes its lock afterwards. CDC
+   * uses this order to distinguish them.
    */
   commitDeferred(commitTs: Timestamp): void {
     checkArgument('commitTs', commitTs, is.bigint)
@@ -102,13 +103,16 @@ export class MvccTxn {
     this.deferred = []
   }
 
-  /** Gives up a one-phase commit: the deferred locks become ordinary locks, which the client commits in a second phase. */
+  /**
+   * Falls back from one-phase commit: the deferred locks become ordinary locks, which the client commits in a second
+   * phase.
+   */
   putDeferred(): void {
     for (const { key, lock } of this.deferred) this.putLock(key, { ...lock, useAsyncCommit: false, secondaries: [] })
     this.deferred = []
   }
 
-  /** Forgets everything collected. */
+  /** Discards all collected changes. */
   clear(): void {
     this.pending = []
     this.deferred = []

@@ -18,11 +18,14 @@ import { loadValue, type ValueHolder, valueHolderCheck } from './value.ts'
 import { decidingWrite, seekVersion, versionAt } from './version-cursor.ts'
 import { isFenced, type VersionedWrite, versionedWriteCheck, type Write } from './write-record.ts'
 
-/** What became of one transaction on one key. */
+/** The outcome of one transaction on one key. */
 export type CommitRecord =
   /** The transaction has its own write record: it was committed, or rolled back when `write.kind` is `rollback`. */
   | { readonly type: 'record'; readonly commitTs: Timestamp; readonly write: Write }
-  /** The transaction was rolled back. The write record of another transaction, which committed at this one's start timestamp, says so. */
+  /**
+   * The transaction was rolled back, as recorded in the write record of another transaction that committed at this
+   * one's start timestamp.
+   */
   | { readonly type: 'overlapped-rollback'; readonly commitTs: Timestamp }
   /**
    * The key has no record of the transaction. `overlapped` is the record of another transaction that committed
@@ -40,15 +43,17 @@ export const mvccReaderCheck = is.implementing('MvccReader', 'loadLock', 'seekWr
 const memoryLocksCheck = is.implementing('MemoryLocks', 'get', 'scan')
 
 /**
- * Reads locks and write records for the transaction actions. Locks do not stop it: what to do about a lock is up
- * to the action. All calls share one write cursor, so each must end before the next begins. Keys are encoded.
+ * Reads locks and write records for the transaction actions. Locks do not block it; the action decides how to handle
+ * them. All calls share one write cursor, so each must end before the next begins. Keys are encoded.
  */
 export class MvccReader {
   private readonly source: EngineReader
   private readonly memoryLocks: MemoryLocks | undefined
   private cursor: EngineIterator | undefined
 
-  /** @param memoryLocks pessimistic locks of the region that are in memory only; absent: only locks on disk are read */
+  /**
+   * @param memoryLocks pessimistic locks of the region that are in memory only; if omitted, only locks on disk are read
+   */
   constructor(source: EngineReader, memoryLocks?: MemoryLocks) {
     checkArgument('source', source, is.engineReader)
     if (memoryLocks !== undefined) checkArgument('memoryLocks', memoryLocks, memoryLocksCheck)
@@ -118,7 +123,7 @@ export class MvccReader {
     return loadValue(this.source, key, record)
   }
 
-  /** Finds out what became of the transaction that started at `startTs` on `key`. Reads all newer records of the key. */
+  /** Finds the outcome of the transaction that started at `startTs` on `key`. Reads all newer records of the key. */
   commitRecord(key: Uint8Array, startTs: Timestamp): MaybePromise<CommitRecord> {
     checkBytes('key', key)
     checkArgument('startTs', startTs, is.bigint)

@@ -24,19 +24,19 @@ export class RecordReader {
   }
 
   byte(): number {
-    if (this.at >= this.source.length) throw this.corrupted('cut short')
+    if (this.at >= this.source.length) throw this.corrupted('truncated')
     return this.source[this.at++]!
   }
 
   bytes(length: number): Uint8Array {
-    if (length > this.source.length - this.at) throw this.corrupted('cut short')
+    if (length > this.source.length - this.at) throw this.corrupted('truncated')
     const view = this.source.subarray(this.at, this.at + length)
     this.at += length
     return view
   }
 
   uint64(): bigint {
-    if (this.source.length - this.at < 8) throw this.corrupted('cut short')
+    if (this.source.length - this.at < 8) throw this.corrupted('truncated')
     const value = readUint64(this.source, this.at)
     this.at += 8
     return value
@@ -53,14 +53,17 @@ export class RecordReader {
       if (index < 4) low |= bits << (7 * index)
       else if (index < 8) middle |= bits << (7 * (index - 4))
       else if (index === 8) high = bits
-      else if (byte > 1) throw this.corrupted('a varint passes 64 bits')
+      else if (byte > 1) throw this.corrupted('varint exceeds 64 bits')
       else high |= bits << 7
       if (byte < 0x80) return join((middle >>> 4) | (high << 24), low | (middle << 28))
     }
-    throw this.corrupted('a varint passes 64 bits')
+    throw this.corrupted('varint exceeds 64 bits')
   }
 
-  /** Reads a varint as a number. Values above 2^53 - 1 are returned as 2^53 - 1: for a time to live or a count, both mean "without end". */
+  /**
+   * Reads a varint as a number. Values above 2^53 - 1 are returned as 2^53 - 1: for a time to live or a count, both
+   * mean "unlimited".
+   */
   varintNumber(): number {
     return clamp(this.varint())
   }

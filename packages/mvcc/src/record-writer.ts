@@ -65,7 +65,7 @@ export class RecordWriter {
 
   /** LEB128 of a safe integer that is not negative. */
   varintNumber(value: number): void {
-    assert(Number.isSafeInteger(value) && value >= 0, 'a varint is a whole number that is not negative')
+    assert(Number.isSafeInteger(value) && value >= 0, 'a varint is a non-negative integer')
     let rest = value
     while (rest > 0x7f) {
       this.byte((rest % 0x80) | 0x80)

@@ -20,7 +20,8 @@ export interface ScanOptions extends ReadView {
 }
 
 /**
- * A key and its value, or a key that could not be read and the error; the scan goes on behind it. Keys are raw and belong to the caller.
+ * A key and its value, or a key that could not be read and the error; the scan continues past it. Keys are raw and
+ * belong to the caller.
  */
 export type ScanEntry =
   | { readonly key: Uint8Array; readonly value: Uint8Array; readonly error?: never }
@@ -34,8 +35,8 @@ export interface ScanLimits {
 const noValue = new Uint8Array(0)
 
 /**
- * Walks the lock and the write column family side by side. There is a subclass for each direction: it says
- * which of two keys comes first, and how to find the visible version of a key.
+ * Walks the lock and the write column family side by side. There is a subclass for each direction: it defines which of
+ * two keys comes first, and how to find the visible version of a key.
  */
 export abstract class Scanner {
   protected readonly source: EngineReader
@@ -146,7 +147,7 @@ export abstract class Scanner {
   protected abstract compare(left: Uint8Array, right: Uint8Array): number
   /** Finds the visible put of `key`. The write cursor must be at the first version of the key in scan order. Also does what `skip` does. */
   protected abstract visible(key: Uint8Array): Steps<ValueHolder | undefined>
-  /** Notes that `key` is done, so that `settleWrites` moves past it. */
+  /** Marks `key` as done, so that `settleWrites` moves past it. */
   protected abstract skip(key: Uint8Array): void
   protected abstract nextLock(): MaybePromise<boolean>
 }

@@ -2,8 +2,9 @@ import { isPromise, type MaybePromise } from '@stratakv/core'
 
 /**
  * A computation that may have to wait for the engine, written as a generator: it yields each promise and gets back its
- * value. When the engine returns values instead of promises, the steps run to their end in one go, as fast as a plain
- * function. Use `chain` of core for a line or two; for branches and loops over many reads, steps are easier to follow.
+ * value. When the engine returns values instead of promises, the steps run to completion synchronously, as fast as a
+ * plain function. Use `chain` of core for a line or two; for branches and loops over many reads, steps are easier to
+ * follow.
  */
 export type Steps<T> = Generator<Promise<unknown>, T, unknown>
 
@@ -18,8 +19,8 @@ export function* wait<T>(value: MaybePromise<T>): Steps<T> {
 }
 
 /**
- * Runs `steps` to their end. Returns the result itself if there was nothing to wait for, and a promise
- * otherwise; errors are thrown or reject the promise accordingly.
+ * Runs `steps` to completion. Returns the result itself if there was nothing to wait for, and a promise otherwise;
+ * errors are thrown or reject the promise accordingly.
  */
 export function runSteps<T>(steps: Steps<T>): MaybePromise<T> {
   const first = steps.next()

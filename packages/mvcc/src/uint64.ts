@@ -17,7 +17,7 @@ export function split(value: bigint, into: Halves): void {
   into.low = scratch.getUint32(4)
 }
 
-/** Joins two halves into one value. Only the low 32 bits of each count. */
+/** Joins two halves into one value. Only the low 32 bits of each are used. */
 export function join(high: number, low: number): bigint {
   scratch.setUint32(0, high)
   scratch.setUint32(4, low)

@@ -4,8 +4,8 @@ import { type Steps, settle } from './steps.ts'
 import { decodeWrite, isFenced, type VersionedWrite, type Write } from './write-record.ts'
 
 /**
- * A cursor on its way to a version takes this many single steps before it seeks. A step costs a fraction of a
- * seek, and most keys have few versions. (TiKV also uses 8.)
+ * Number of `next` calls a cursor tries before it seeks. A step costs a fraction of a seek, and most keys have few
+ * versions. (TiKV's `SEEK_BOUND` is also 8.)
  */
 export const stepsBeforeSeek = 8
 
@@ -68,7 +68,7 @@ export function plainPut(cursor: EngineIterator, key: Uint8Array): Write | undef
   return write.kind === 'put' && write.gcFence === undefined ? write : undefined
 }
 
-/** Same as {@link decidingWrite}, but a delete also gives `undefined`. */
+/** Same as {@link decidingWrite}, but a delete also returns `undefined`. */
 export function* visiblePut(cursor: EngineIterator, key: Uint8Array, readTs: Timestamp): Steps<Write | undefined> {
   while (cursor.valid && isVersionOf(cursor.key, key)) {
     const write = decodeWrite(cursor.value)

@@ -11,8 +11,8 @@ export interface Write {
   readonly startTs: Timestamp
   readonly shortValue: Uint8Array | undefined
   /**
-   * Another transaction started at this record's commit timestamp and was rolled back. Its rollback record
-   * would have the same key as this one, so this record stands for both.
+   * Another transaction started at this record's commit timestamp and was rolled back. Its rollback record would have
+   * the same key as this one, so this record represents both.
    */
   readonly hasOverlappedRollback: boolean
   /**
@@ -60,7 +60,7 @@ export function isProtectedRollback(write: Write): boolean {
   return write.kind === 'rollback' && write.shortValue?.length === 1 && write.shortValue[0] === protectedMark
 }
 
-/** Lets `write` stand for a rollback at its commit timestamp too: see {@link Write.hasOverlappedRollback}. */
+/** Marks `write` as also representing a rollback at its commit timestamp: see {@link Write.hasOverlappedRollback}. */
 export function withOverlappedRollback(write: Write, gcFence: Timestamp | undefined): Write {
   checkArgument('write', write, writeCheck)
   if (gcFence !== undefined) checkArgument('gcFence', gcFence, is.bigint)

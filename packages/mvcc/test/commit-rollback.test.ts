@@ -28,7 +28,7 @@ describe('a commit', () => {
     }
   })
 
-  it('waits for the smallest timestamp that readers were promised', async () => {
+  it('must not be below min_commit_ts', async () => {
     const store = new PercolatorStore()
     await store.put(5n, 'a', 'x', { minCommitTs: 10n })
     await expect(store.commit(5n, 9n, 'a')).rejects.toBeInstanceOf(CommitTsExpiredError)
@@ -41,7 +41,7 @@ describe('a commit', () => {
     expect(await store.commit(5n, 10n, 'a')).toBe('committed')
   })
 
-  it('without lock or record fails, whoever else holds a lock', async () => {
+  it('without a lock or record fails, even if another transaction holds a lock', async () => {
     const store = new PercolatorStore()
     await expect(store.commit(5n, 9n, 'a')).rejects.toBeInstanceOf(TxnLockNotFoundError)
     await store.rollback(5n, 'a')
@@ -51,7 +51,7 @@ describe('a commit', () => {
     expect(store.lock('a')?.startTs).toBe(7n)
   })
 
-  it('names the key in its text as TiDB looks for it', async () => {
+  it('includes the key in its error message in the format TiDB parses', async () => {
     const store = new PercolatorStore()
     await expect(store.commit(5n, 9n, 'ab')).rejects.toThrow(/TxnLockNotFound .*\[97, 98\]/)
   })
@@ -75,7 +75,7 @@ describe('a commit', () => {
 })
 
 describe('a rollback', () => {
-  it('takes lock and value away and leaves a record', async () => {
+  it('removes the lock and value and leaves a record', async () => {
     const store = new PercolatorStore()
     await store.put(5n, 'a', longValue('a'))
     expect(await store.rollback(5n, 'a')).toBe('rolled-back')
@@ -86,7 +86,7 @@ describe('a rollback', () => {
     expect(await store.rollback(5n, 'a')).toBe('already-rolled-back')
   })
 
-  it('of a transaction that never came stops it from coming', async () => {
+  it('of a transaction that has not prewritten blocks its late prewrite', async () => {
     const store = new PercolatorStore()
     expect(await store.rollback(5n, 'a')).toBe('rolled-back')
     expect(await store.history('a')).toEqual(['R@5<5'])
@@ -131,7 +131,7 @@ describe('a rollback', () => {
     expect(await store.history('q')).toEqual(['R@5<5'])
   })
 
-  it('looks at the clock when given one', async () => {
+  it('checks the TTL if given a current timestamp', async () => {
     const store = new PercolatorStore()
     const at = (ms: bigint) => ms << 18n
     await store.put(at(100n), 'a', 'x', { lockTtlMs: 10 })
@@ -157,7 +157,7 @@ describe('a rollback at the commit timestamp of another transaction', () => {
     expect(await store.rollback(9n, 'b', 'protected')).toBe('already-rolled-back')
   })
 
-  it('keeps its lock from staying', async () => {
+  it('removes its lock', async () => {
     const store = new PercolatorStore()
     await store.placeWrite('a', 9n, createWrite('put', 5n, bytes('v')))
     await store.placeLock('a', { startTs: 9n })
@@ -166,7 +166,7 @@ describe('a rollback at the commit timestamp of another transaction', () => {
     expect(await store.history('a')).toEqual(['P@9<5 overlapped fence 0'])
   })
 
-  it('that is still to be calculated is noted in the lock', async () => {
+  it('that is not calculated yet is recorded in the lock', async () => {
     const store = new PercolatorStore()
     await store.placeLock('a', { startTs: 5n, useAsyncCommit: true, minCommitTs: 9n, shortValue: bytes('v') })
     await store.rollback(8n, 'a', 'protected')
@@ -179,7 +179,7 @@ describe('a rollback at the commit timestamp of another transaction', () => {
     await expect(store.put(10n, 'a')).rejects.toMatchObject({ variant: 'WriteConflict' })
   })
 
-  it('is not noted in a lock whose owner asks for its timestamp', async () => {
+  it('is not recorded in a two-phase lock', async () => {
     const store = new PercolatorStore()
     const plain = await store.placeLock('a', { startTs: 5n, minCommitTs: 6n })
     await store.rollback(10n, 'a', 'protected')
@@ -203,7 +203,7 @@ describe('a pessimistic rollback', () => {
     expect(await store.history('a')).toEqual([])
   })
 
-  it('of nothing', async () => {
+  it('without a lock', async () => {
     const store = new PercolatorStore()
     expect(await store.act(5n, (reader, txn) => rollbackPessimisticLock(reader, txn, key('a'), 9n))).toBe('left')
   })

@@ -27,7 +27,7 @@ describe('gc of a key', () => {
     expect(await store.history('a')).toEqual([])
   })
 
-  it('in rounds never uncovers what a delete hides', async () => {
+  it('over several rounds never exposes versions hidden by a delete', async () => {
     const store = new PercolatorStore()
     for (let ts = 1n; ts < 20n; ts += 2n) await store.putCommitted(ts, ts + 1n, 'a')
     await store.deleteCommitted(30n, 31n, 'a')

@@ -9,7 +9,7 @@ import { deliverAgain, readAll, resolveAll, SimulatedTxn, type World } from './s
 const seeds = Array.from({ length: 25 }, (_, index) => 5000 + index)
 
 describe('histories of many clients', () => {
-  // Every read is compared with a model that knows only who committed when. A difference means that a commit
+  // Every read is compared with a model that knows only the committed transactions. A difference means that a commit
   // appeared below an earlier read, that a value was lost or came back, or that part of a transaction is visible.
   it.each(seeds)('are snapshot isolated, seed %i', async (seed) => {
     const random = seededRandom(seed)
@@ -27,7 +27,7 @@ describe('histories of many clients', () => {
         reads.push({ readTs, seen: await readAll(world, readTs, random) })
         if (random.uint32() % 2 === 0) await deliverAgain(world, random, safePoint)
       } else if (dice === 18 && running.length > 0) {
-        // This client dies. Its locks stay.
+        // This client crashes. Its locks stay.
         running.splice(random.uint32() % running.length, 1)
       } else safePoint = await collectGarbage(world, running, safePoint)
       for (const txn of running.filter(({ isOver }) => isOver)) running.splice(running.indexOf(txn), 1)

@@ -26,7 +26,7 @@ describe('stored keys', () => {
     expect(toHex(appendTs(new Uint8Array(0), 0x0102030405060708n))).toBe('FEFDFCFBFAF9F8F7')
   })
 
-  it('come back, and sort by key and then from new to old', () => {
+  it('round-trip, and sort by key and then from newest to oldest', () => {
     const random = seededRandom(7)
     for (let round = 0; round < 500; round++) {
       const [left, right] = [randomKey(random), randomKey(random)]

@@ -8,7 +8,7 @@ const keyFor = (number: number) => appendTs(encodeKey(Uint8Array.of(number >>> 1
 const valueFor = (number: number) => new Uint8Array(100 + (number % 50)).fill(number)
 
 describe('newest records', () => {
-  it('keep what is in use and forget the rest when their memory is full', () => {
+  it('keep entries in use and evict the rest when full', () => {
     const records = new NewestRecords({ timestampBytes: 8, maxBytes: KiB(256) })
     const used = keyFor(0)
     const slotOfUsed = records.slotOf(used)
@@ -17,7 +17,7 @@ describe('newest records', () => {
     const count = 5000
     for (let number = 1; number <= count; number++) {
       const slot = records.slotOf(keyFor(number))
-      // Three keys with the same two slots would push each other out.
+      // Three keys with the same two slots would evict each other.
       if ((slot ^ slotOfUsed) > 1) records.learn(slot, keyFor(number), valueFor(number))
       expect(records.find(slotOfUsed, used)).not.toBe('unknown')
     }
@@ -32,7 +32,7 @@ describe('newest records', () => {
     expect(knownCount).toBeLessThan(KiB(256) / 100)
   })
 
-  it('are for no snapshot without the last range delete, also when an earlier write fails during it', () => {
+  it('are not served to snapshots older than the last range delete, even if an earlier write fails during it', () => {
     const records = new NewestRecords({ timestampBytes: 0, maxBytes: KiB(256) })
     const [failed, rangeDelete] = [1, 2]
     records.forgetAll(rangeDelete)
@@ -41,12 +41,12 @@ describe('newest records', () => {
     expect(records.isUnchangedSince(rangeDelete, 0)).toBe(true)
   })
 
-  it('do not take a piece of another value for an entry that was overwritten', () => {
+  it('do not mistake part of another value for an overwritten entry', () => {
     const ring = new RecordRing(0, KiB(64))
     const key = Uint8Array.of(1, 2, 3)
     ring.add(new Uint8Array(9), undefined)
     const position = ring.add(key, Uint8Array.of(4))
-    // What an entry looks like in the buffer, all over a value that comes to lie there.
+    // Fill the value that overwrites the entry with bytes that look like an entry.
     const copies = new Uint8Array(2048)
     const value = Uint8Array.of(0, 3, 0, 1, 1, 2, 3, 5)
     for (let shift = 0; shift < 8; shift++) {
@@ -56,7 +56,7 @@ describe('newest records', () => {
     }
   })
 
-  it('learn a put alone only if nothing newer can be there', () => {
+  it('cache a put on write only if no newer record can exist', () => {
     const records = new NewestRecords({ timestampBytes: 8, maxBytes: KiB(256), learnsWrites: true })
     const key = encodeKey(Uint8Array.of(1))
     const known = (timestamp: bigint) => {
@@ -66,7 +66,7 @@ describe('newest records', () => {
       return typeof found === 'string' ? found : found.key
     }
     const start = 1n << 58n
-    // Nobody has said yet which timestamps are new.
+    // `cacheWritesAbove` has not been called yet.
     expect(known(start + 1024n)).toBe('unknown')
     records.learnWritesAbove(start)
     expect(known(start - 1024n)).toBe('unknown')
@@ -77,7 +77,7 @@ describe('newest records', () => {
     expect(known(start + 2048n)).toEqual(appendTs(key, start + 4096n))
   })
 
-  it('forget a record that is too long to keep', () => {
+  it('drop a record that is too large to cache', () => {
     const records = new NewestRecords({ timestampBytes: 0, maxBytes: KiB(256) })
     const key = encodeKey(Uint8Array.of(1))
     const slot = records.slotOf(key)

@@ -14,7 +14,7 @@ import {
 } from '../src/index.ts'
 import { bytes, key, longValue, PercolatorStore } from './support/percolator-store.ts'
 
-/** Asks for a lock on `name` and writes it to the store. */
+/** Requests a lock on `name` and writes it to the store. */
 function lock(
   store: PercolatorStore,
   startTs: Timestamp,
@@ -38,7 +38,7 @@ function lock(
 }
 
 describe('a pessimistic lock', () => {
-  it('is taken on a free key', async () => {
+  it('is acquired on a free key', async () => {
     const store = new PercolatorStore()
     await store.putCommitted(1n, 4n, 'a')
     await lock(store, 5n, 'a', { forUpdateTs: 7n, minCommitTs: 8n, lockTtlMs: 50 })
@@ -64,7 +64,7 @@ describe('a pessimistic lock', () => {
     await expect(lock(store, 5n, 'b')).rejects.toMatchObject({ lockInfo: { startTs: 9n, ttlMs: 70 } })
   })
 
-  it('is not taken on a key that the transaction has prewritten', async () => {
+  it('is not acquired on a key that the transaction has prewritten', async () => {
     const store = new PercolatorStore()
     await store.put(5n, 'a')
     const attempt = lock(store, 5n, 'a')
@@ -116,7 +116,7 @@ describe('a pessimistic lock', () => {
     expect(store.maxTs).toBe(8n)
   })
 
-  it('tells what the key has, and counts as a read then', async () => {
+  it('returns the state of the key, which counts as a read', async () => {
     const store = new PercolatorStore()
     const prepared: Record<string, Uint8Array | undefined> = {
       short: bytes('v'),
@@ -135,7 +135,7 @@ describe('a pessimistic lock', () => {
     for (const [name, value] of Object.entries(prepared)) {
       const exists = value !== undefined
       store.maxTs = 0n
-      // The second question meets the transaction's own lock.
+      // The second request finds the transaction's own lock.
       expect(await lock(store, 5n, name, { question: 'value' })).toMatchObject({ exists, value })
       expect(await lock(store, 5n, name, { question: 'existence' })).toMatchObject({ exists, value: undefined })
       expect(store.maxTs).toBe(5n)
@@ -143,7 +143,7 @@ describe('a pessimistic lock', () => {
     }
   })
 
-  it('is taken again only by a later statement, and keeps what others have raised', async () => {
+  it('is updated only by a later statement, and keeps a raised TTL and min_commit_ts', async () => {
     const store = new PercolatorStore()
     const placed = { startTs: 5n, kind: 'pessimistic', forUpdateTs: 7n, ttlMs: 9000, minCommitTs: 40n } as const
     await store.placeLock('a', placed)

@@ -31,7 +31,7 @@ const pessimistic = (forUpdateTs: bigint, isRetryRequest = false): { mode: Prewr
 const unchecked: { mode: PrewriteMode } = { mode: { type: 'optimistic', skipsConstraintCheck: true } }
 
 describe('an optimistic prewrite', () => {
-  it('locks, with a short value in the lock and a long one beside it', async () => {
+  it('stores a short value in the lock and a long one in the default column family', async () => {
     const store = new PercolatorStore()
     expect(await store.put(5n, 'a', 'short', { primary: bytes('p'), lockTtlMs: 9, txnSize: 2, minCommitTs: 6n })).toBe(
       0n,
@@ -66,7 +66,7 @@ describe('an optimistic prewrite', () => {
     }
   })
 
-  it('again changes nothing', async () => {
+  it('is idempotent', async () => {
     const store = new PercolatorStore()
     await store.put(5n, 'a', 'first')
     expect(await store.put(5n, 'a', 'second')).toBe(0n)
@@ -99,7 +99,7 @@ describe('an optimistic prewrite', () => {
     expect(await store.put(10n, 'c')).toBe(0n)
   })
 
-  it('skips the check when told so', async () => {
+  it('skips the constraint check on request', async () => {
     const store = new PercolatorStore()
     await store.putCommitted(5n, 8n, 'a')
     expect(await store.put(7n, 'a', 'x', unchecked)).toBe(0n)
@@ -159,7 +159,7 @@ describe('an insert', () => {
     }
   })
 
-  it('check alone has no place in a pessimistic transaction', async () => {
+  it('check-only is rejected in a pessimistic transaction', async () => {
     const store = new PercolatorStore()
     const attempt = store.prewrite(9n, { name: 'a', kind: 'check-not-exists' }, pessimistic(9n))
     await expect(attempt).rejects.toBeInstanceOf(InvalidTxnRequestError)
@@ -169,7 +169,7 @@ describe('an insert', () => {
 describe('a pessimistic prewrite', () => {
   const locked = { isPessimisticLock: true }
 
-  it('takes over its lock, with what others have pushed on it', async () => {
+  it('replaces its lock, keeping the raised TTL and min_commit_ts', async () => {
     const store = new PercolatorStore()
     await store.placeLock('a', { startTs: 5n, kind: 'pessimistic', forUpdateTs: 8n, ttlMs: 9000, minCommitTs: 40n })
     await store.prewrite(
@@ -191,7 +191,7 @@ describe('a pessimistic prewrite', () => {
     })
   })
 
-  it('makes up for a lost lock unless somebody has committed since the start', async () => {
+  it('amends a lost lock unless the key was committed since the start', async () => {
     const store = new PercolatorStore()
     await store.putCommitted(1n, 4n, 'a')
     await store.prewrite(5n, { name: 'a', ...locked }, pessimistic(9n))
@@ -263,14 +263,14 @@ describe('assertions', () => {
     }
   })
 
-  it('give way to the conflict that broke them', async () => {
+  it('yield to the conflict that caused their failure', async () => {
     const store = new PercolatorStore()
     await store.deleteCommitted(10n, 11n, 'a')
     const attempt = store.prewrite(9n, { name: 'a', ...exist }, { assertionLevel: 'strict', ...unchecked })
     await expect(attempt).rejects.toBeInstanceOf(WriteConflictError)
   })
 
-  it('are checked when a lost pessimistic lock is made up for', async () => {
+  it('are checked when a lost pessimistic lock is amended', async () => {
     const store = new PercolatorStore()
     const attempt = store.prewrite(
       9n,
@@ -284,7 +284,7 @@ describe('assertions', () => {
 describe('a calculated commit timestamp', () => {
   const asynchronous = { commitKind: { type: 'async', maxCommitTs: 0n } as const }
 
-  it('is above every read and the transaction itself, and readers are shown the lock', async () => {
+  it('is above every read and the start timestamp, and the lock is visible to readers', async () => {
     const store = new PercolatorStore()
     store.maxTs = 20n
     expect(await store.prewrite(5n, { name: 'a' }, asynchronous, [bytes('b')])).toBe(21n)

@@ -24,7 +24,7 @@ import { bytes, key, late, text } from './support/percolator-store.ts'
 
 const seeds = Array.from({ length: 40 }, (_, index) => 1000 + index)
 
-describe.each(seeds)('readers against the naive one, seed %i', (seed) => {
+describe.each(seeds)('readers compared with the reference implementation, seed %i', (seed) => {
   const random = seededRandom(seed)
   const data = randomData(random.fork('data'))
   const views = Array.from({ length: 12 }, () => randomView(random))
@@ -171,7 +171,9 @@ function randomBound(random: SeededRandom): string {
   return random.uint32() % 4 === 0 ? '' : `k${String(random.uint32() % 25).padStart(2, '0')}`
 }
 
-/** The expected entries as text: `key=value` or `key!error`. If an error ends the scan, only `thrown` and its name. */
+/**
+ * The expected entries as strings: `key=value` or `key!error`. If an error ends the scan, only `thrown` and its name.
+ */
 function naiveScan(data: readonly NaiveKey[], view: ReadView): string[] {
   const lines: string[] = []
   for (const each of data) {

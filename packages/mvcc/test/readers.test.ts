@@ -22,7 +22,7 @@ import { bytes, key, late, longValue, PercolatorStore, text } from './support/pe
 const at = (readTs: bigint): ReadView => ({ readTs, isolation: 'si' })
 
 describe('a point get', () => {
-  it('answers without a promise when the engine does', async () => {
+  it('returns synchronously if the engine does', async () => {
     const store = new PercolatorStore()
     await store.putCommitted(5n, 7n, 'a', longValue('a'))
     expect(isPromise(pointGet(store.engine, key('a'), at(7n)))).toBe(false)
@@ -32,7 +32,7 @@ describe('a point get', () => {
     scanner.close()
   })
 
-  it('tells everything about the lock in its way', async () => {
+  it('reports all details of a blocking lock', async () => {
     const store = new PercolatorStore()
     await store.put(5n, 'a', 'x', { primary: bytes('p'), lockTtlMs: 77, txnSize: 3, minCommitTs: 6n })
     const error = await failure(() => pointGet(store.engine, key('a'), at(9n)))
@@ -51,7 +51,7 @@ describe('a point get', () => {
     })
   })
 
-  it('under RCCheckTS names the newer version it met', async () => {
+  it('reports the newer version under RCCheckTS', async () => {
     const store = new PercolatorStore()
     await store.placeWrite('a', 9n, createRollback(9n, false))
     const error = await failure(() => pointGet(store.engine, key('a'), { readTs: 8n, isolation: 'rc-check-ts' }))
@@ -73,7 +73,7 @@ describe('a point get', () => {
 })
 
 describe('a scan', () => {
-  it('counts locked keys against the limit and goes on behind them', async () => {
+  it('counts locked keys against the limit and continues past them', async () => {
     const store = new PercolatorStore()
     for (const name of ['a', 'c', 'e']) await store.putCommitted(5n, 7n, name)
     await store.put(8n, 'b')
@@ -116,7 +116,7 @@ describe('a scan', () => {
     }
   })
 
-  it('is over for good at its end, and after close', async () => {
+  it('stays finished at its end and after close', async () => {
     const store = new PercolatorStore()
     await store.putCommitted(5n, 7n, 'a')
     const scanner = openScanner(store.engine, { ...at(9n), order: 'descending' })
@@ -129,7 +129,7 @@ describe('a scan', () => {
   })
 })
 
-describe('the reader of the actions', () => {
+describe('MvccReader', () => {
   it('finds a transaction by its start', async () => {
     const store = new PercolatorStore()
     await store.placeWrite('a', 5n, createRollback(5n, false))
@@ -163,7 +163,7 @@ describe('the reader of the actions', () => {
     expect(await reader.loadLock(key('b'))).toBeUndefined()
   })
 
-  it('knows whether a range has any writes', async () => {
+  it('reports whether a range has any writes', async () => {
     const store = new PercolatorStore()
     await store.placeWrite('b', 5n, createRollback(5n, false))
     for (const source of [store.engine, late(store.engine)]) {
@@ -175,7 +175,7 @@ describe('the reader of the actions', () => {
 })
 
 describe('a scan for locks', () => {
-  it('takes range, highest timestamp, limit and a further condition', async () => {
+  it('applies the range, maximum timestamp, limit and filter', async () => {
     const store = new PercolatorStore()
     for (const [index, name] of ['a', 'b', 'c', 'd'].entries()) {
       await store.placeLock(name, { startTs: BigInt(index + 1), kind: index % 2 === 0 ? 'put' : 'pessimistic' })
@@ -210,7 +210,7 @@ describe('a scan for locks on disk and in memory', () => {
   it('merges both in key order, within range and limit', async () => {
     const store = new PercolatorStore()
     const locks = plainMemoryLocks()
-    // More than one page of locks in memory, with those on disk before, between and behind them.
+    // More than one page of locks in memory, with those on disk before, between and after them.
     const names = Array.from({ length: 600 }, (_, index) => String(index).padStart(3, '0'))
     for (const [index, name] of names.entries()) {
       if (index % 100 === 0 || index > 595) await store.placeLock(name, { startTs: BigInt(index) })

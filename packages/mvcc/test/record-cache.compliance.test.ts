@@ -24,7 +24,7 @@ describe.each([
   )
 })
 
-it('passes on what the engine says about its debt', () => {
+it("passes through the engine's flow control signals", () => {
   const flowSignals = scriptedFlowSignals()
   const engine = Object.assign(createMemoryEngine(), { flowSignals })
   const cache = openRecordCache({ engine, telemetry: noTelemetry() }, { maxBytes: 100_000 })

@@ -16,7 +16,7 @@ import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { InjectedFailure, SlowEngine } from './support/slow-engine.ts'
 
-/** Few keys and timestamps, so that most operations meet. The cache has room for some hundred records. */
+/** Few keys and timestamps, so that most operations overlap. The cache holds a few hundred records. */
 const keys = Array.from({ length: 10 }, (_, index) => encodeKey(Uint8Array.of(0x6b, index)))
 /** The first keys are raw: their versions are in the column family `default`. */
 const rawVersions = { start: keys[0]!, end: keys[6]! }
@@ -137,7 +137,7 @@ async function runHistory(random: SeededRandom, failurePercent: number): Promise
   // The engine is empty, so any timestamp is greater than those that it has.
   if (below(random, 2) === 0) cache.learnRawWritesAbove(0n)
   const snapshots: { readonly cached: EngineSnapshot; readonly plain: EngineSnapshot }[] = []
-  /** Writes and reads that go on while later operations run. */
+  /** Writes and reads that stay in flight while later operations run. */
   const running: Promise<void>[] = []
   const ignoreInjected = (error: unknown) => {
     if (!(error instanceof InjectedFailure)) throw error
@@ -168,8 +168,8 @@ async function runHistory(random: SeededRandom, failurePercent: number): Promise
   await cache.close()
 }
 
-describe('the record cache answers as the engine does', () => {
-  it('while writes and range deletes go on', () => forSeeds(80, (_, random) => runHistory(random, 0)))
+describe('the record cache returns the same results as the engine', () => {
+  it('during concurrent writes and range deletes', () => forSeeds(80, (_, random) => runHistory(random, 0)))
 
   it('when some writes fail, with or without an effect', () => forSeeds(40, (_, random) => runHistory(random, 20)))
 })

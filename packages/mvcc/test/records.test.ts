@@ -81,11 +81,11 @@ describe('lock records', () => {
     expect(decodeLock(hex('50 04706B 05'))).toEqual({ ...plain, ttlMs: 0 })
   })
 
-  it('end at a tag that a newer writer put there', () => {
+  it('stop decoding at an unknown tag', () => {
     expect(decodeLock(hex('50 04706B 05 0A 7A 76 03 FF'))).toEqual(plain)
   })
 
-  it('come back whole', () => {
+  it('round-trip', () => {
     const random = seededRandom(11)
     for (let round = 0; round < 2000; round++) {
       const lock = randomLock(random)
@@ -93,29 +93,29 @@ describe('lock records', () => {
     }
   })
 
-  it('hold a time to live without end', () => {
+  it('can hold an unlimited TTL', () => {
     expect(decodeLock(hex('50 04706B 05 FFFFFFFFFFFFFFFFFF01')).ttlMs).toBe(Number.MAX_SAFE_INTEGER)
   })
 
   it.each([
     ['nothing', ''],
     ['unknown type', '51 04706B 05 0A'],
-    ['primary cut short', '50 06706B'],
+    ['truncated primary', '50 06706B'],
     ['negative length', '50 01'],
     ['length beyond memory', '50 FEFFFFFFFFFFFFFFFF01'],
-    ['start cut short', '50 04706B 85'],
+    ['truncated start timestamp', '50 04706B 85'],
     ['varint of eleven bytes', '50 04706B 8080808080808080808001'],
     ['varint beyond 64 bits', '50 04706B 80808080808080808002'],
-    ['short value cut short', '50 04706B 05 0A 76 03 7661'],
+    ['truncated short value', '50 04706B 05 0A 76 03 7661'],
     ['short value without length', '50 04706B 05 0A 76'],
-    ['number cut short', '50 04706B 05 0A 66 00000000000000'],
+    ['truncated number', '50 04706B 05 0A 66 00000000000000'],
     ['more secondaries than bytes', '50 04706B 05 0A 61 FFFFFFFFFFFFFFFFFF01 0261'],
     ['more rollbacks than bytes', '50 04706B 05 0A 72 FFFFFFFFFFFFFFFFFF01 0000000000000001'],
   ])('%s is corruption', (_name, malformed) => {
     expect(() => decodeLock(hex(malformed))).toThrow(MvccCorruptionError)
   })
 
-  it('made of noise either parse or are corruption', () => {
+  it('of random bytes either parse or throw a corruption error', () => {
     fuzz(21, goldenLocks, decodeLock, (random) => encodeLock(randomLock(random)))
   })
 })
@@ -126,11 +126,11 @@ describe('write records', () => {
     expect(decodeWrite(hex(golden))).toEqual(write)
   })
 
-  it('end at a tag that a newer writer put there', () => {
+  it('stop decoding at an unknown tag', () => {
     expect(decodeWrite(hex('50 05 76 01 78 6C 52'))).toEqual(createWrite('put', 5n, bytes('x')))
   })
 
-  it('come back whole', () => {
+  it('round-trip', () => {
     const random = seededRandom(12)
     for (let round = 0; round < 2000; round++) {
       const write = randomWrite(random)
@@ -142,17 +142,17 @@ describe('write records', () => {
     ['nothing', ''],
     ['unknown type', '53 05'],
     ['no start', '50'],
-    ['short value cut short', '50 05 76 02 78'],
-    ['fence cut short', '50 05 52 46 00'],
+    ['truncated short value', '50 05 76 02 78'],
+    ['truncated fence', '50 05 52 46 00'],
   ])('%s is corruption', (_name, malformed) => {
     expect(() => decodeWrite(hex(malformed))).toThrow(MvccCorruptionError)
   })
 
-  it('made of noise either parse or are corruption', () => {
+  it('of random bytes either parse or throw a corruption error', () => {
     fuzz(22, goldenWrites, decodeWrite, (random) => encodeWrite(randomWrite(random)))
   })
 
-  it('know a protected rollback by its mark', () => {
+  it('identify a protected rollback by its marker', () => {
     expect(isProtectedRollback(createRollback(5n, true))).toBe(true)
     expect(isProtectedRollback(createRollback(5n, false))).toBe(false)
     expect(isProtectedRollback(createWrite('put', 5n, bytes('p')))).toBe(false)
@@ -217,8 +217,8 @@ function randomWrite(random: SeededRandom): Write {
 }
 
 /**
- * Damages records at random and decodes each twice, with different bytes around it. If a reader looks beyond
- * its record, the two results differ.
+ * Corrupts records at random and decodes each twice, with different bytes around it. If a reader reads beyond its
+ * record, the two results differ.
  */
 function fuzz(
   seed: number,

@@ -13,13 +13,13 @@ describe('steps', () => {
     expect(runSteps(sum(1, 2, 3))).toBe(6)
   })
 
-  it('answer with a promise from the first wait on', async () => {
+  it('return a promise once they wait', async () => {
     const answer = runSteps(sum(1, Promise.resolve(2), 3, Promise.resolve(4)))
     expect(isPromise(answer)).toBe(true)
     expect(await answer).toBe(10)
   })
 
-  it('throw at once what goes wrong at once, and reject later', async () => {
+  it('throw synchronously before the first wait, and reject after it', async () => {
     const failing = function* (before: number | Promise<number>): Steps<void> {
       yield* wait(before)
       throw new Error('wrong')
@@ -28,7 +28,7 @@ describe('steps', () => {
     await expect(runSteps(failing(Promise.resolve(1)))).rejects.toThrow('wrong')
   })
 
-  it('can catch a wait that fails, and clean up behind one', async () => {
+  it('can catch a failed wait and clean up after it', async () => {
     const log: string[] = []
     const careful = function* (): Steps<string> {
       try {

@@ -34,7 +34,7 @@ const lockedStore = async (fields: Parameters<PercolatorStore['placeLock']>[1] |
   return store
 }
 
-describe('the status of a transaction that lives', () => {
+describe('the status of a live transaction', () => {
   it('with async commit is left to its secondaries, expired or not', async () => {
     const store = await lockedStore({ useAsyncCommit: true, minCommitTs: at(100) + 1n })
     const before = store.lock('p')
@@ -46,7 +46,7 @@ describe('the status of a transaction that lives', () => {
     expect(store.lock('p')).toEqual(before)
   })
 
-  it('with async commit given up is judged like any other', async () => {
+  it('with forceSyncCommit is checked like any other', async () => {
     const store = await lockedStore({ useAsyncCommit: true })
     expect(await ask(store, { currentTs: at(500), forceSyncCommit: true })).toEqual({ type: 'expired' })
   })
@@ -58,13 +58,13 @@ describe('the status of a transaction that lives', () => {
   })
 
   it.each([
-    ['no promise in the lock', 0n, at(105), at(106), 0n, 'unchanged'],
-    ['a caller below the promise', at(104), at(103), at(106), at(104), 'pushed'],
-    ['a caller at the promise', at(104), at(104), 0n, at(104) + 1n, 'pushed'],
-    ['a caller above the promise', at(104), at(105), at(104), at(105) + 1n, 'pushed'],
-    ['a present above the caller', at(104), at(105), at(107), at(107), 'pushed'],
+    ['no min_commit_ts in the lock', 0n, at(105), at(106), 0n, 'unchanged'],
+    ['a caller below min_commit_ts', at(104), at(103), at(106), at(104), 'pushed'],
+    ['a caller at min_commit_ts', at(104), at(104), 0n, at(104) + 1n, 'pushed'],
+    ['a caller above min_commit_ts', at(104), at(105), at(104), at(105) + 1n, 'pushed'],
+    ['a current timestamp above the caller', at(104), at(105), at(107), at(107), 'pushed'],
     ['a caller that reads the newest', at(104), maxTimestamp, at(107), at(104), 'pushed'],
-    ['a caller that reads the newest, no promise', 0n, maxTimestamp, at(107), 0n, 'pushed'],
+    ['a caller that reads the newest, no min_commit_ts', 0n, maxTimestamp, at(107), 0n, 'pushed'],
     ['no caller', at(104), 0n, at(107), at(104), 'unchanged'],
   ] as const)('pushes for %s', async (_name, minCommitTs, callerStartTs, currentTs, after, outcome) => {
     const store = await lockedStore({ minCommitTs })
@@ -74,7 +74,7 @@ describe('the status of a transaction that lives', () => {
   })
 })
 
-describe('the status of a transaction whose time is over', () => {
+describe('the status of an expired transaction', () => {
   it('is a rollback', async () => {
     const store = await lockedStore()
     expect(await ask(store, { currentTs: at(200) })).toEqual({ type: 'expired' })
@@ -88,7 +88,7 @@ describe('the status of a transaction whose time is over', () => {
     expect(await store.history('p')).toEqual([`R@${startTs}<${startTs} protected`])
   })
 
-  it('is no more than an unlock for a pessimistic lock that another pessimistic lock asks about', async () => {
+  it('only unlocks a pessimistic lock when resolving a pessimistic lock', async () => {
     const store = await lockedStore({ kind: 'pessimistic', forUpdateTs: startTs, shortValue: undefined })
     expect(await ask(store, { currentTs: at(200), resolvingPessimisticLock: true })).toEqual({
       type: 'pessimistic-rolled-back',
@@ -97,7 +97,7 @@ describe('the status of a transaction whose time is over', () => {
     expect(await store.history('p')).toEqual([])
   })
 
-  it('is a rollback for a pessimistic lock that anybody else asks about', async () => {
+  it('is a rollback of a pessimistic lock in all other cases', async () => {
     const store = await lockedStore({ kind: 'pessimistic', forUpdateTs: startTs, shortValue: undefined })
     expect(await ask(store, { currentTs: at(200) })).toEqual({ type: 'expired' })
     expect(await store.history('p')).toEqual([`R@${startTs}<${startTs} protected`])
@@ -126,7 +126,7 @@ describe('the status of a transaction without a lock', () => {
     await expect(ask(store)).rejects.toMatchObject({ startTs, key: bytes('p') })
   })
 
-  it('becomes a rollback if asked for', async () => {
+  it('becomes a rollback with rollbackIfNotExist', async () => {
     const store = new PercolatorStore()
     await store.placeWrite('p', 5n, createRollback(5n, false))
     expect(await ask(store, { rollbackIfNotExist: true })).toEqual({ type: 'lock-not-exist' })
@@ -134,14 +134,14 @@ describe('the status of a transaction without a lock', () => {
     expect(await ask(store, { rollbackIfNotExist: true })).toEqual({ type: 'rolled-back' })
   })
 
-  it('leaves everything alone when it is about a pessimistic lock', async () => {
+  it('changes nothing when resolving a pessimistic lock', async () => {
     const store = new PercolatorStore()
     const question = { rollbackIfNotExist: true, resolvingPessimisticLock: true }
     expect(await ask(store, question)).toEqual({ type: 'lock-not-exist-do-nothing' })
     expect(await store.history('p')).toEqual([])
   })
 
-  it('is told to the async-commit lock that may commit over the rollback', async () => {
+  it('is recorded in an async-commit lock that may overwrite the rollback', async () => {
     const store = new PercolatorStore()
     await store.placeLock('p', { startTs: at(90), useAsyncCommit: true, minCommitTs: at(95) })
     await ask(store, { rollbackIfNotExist: true })
@@ -197,7 +197,7 @@ describe('a heartbeat', () => {
   const beat = (store: PercolatorStore, adviseTtlMs: number) =>
     store.act(startTs, (reader, txn) => heartbeat(reader, txn, key('p'), adviseTtlMs))
 
-  it('only ever lengthens a life', async () => {
+  it('only extends the TTL', async () => {
     const store = await lockedStore({ ttlMs: 10, kind: 'pessimistic', forUpdateTs: startTs })
     expect(await beat(store, 5)).toBe(10)
     expect(store.lock('p')?.ttlMs).toBe(10)

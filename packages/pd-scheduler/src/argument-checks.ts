@@ -9,7 +9,7 @@ import {
   type StoreStats,
 } from '@stratakv/core'
 
-/** For a value whose range is checked later, with a more specific error. */
+/** Type check only: the range is validated later, with a more specific error. */
 export const isNumber = is.satisfying('a number', (value) => typeof value === 'number')
 export const isBigint = is.satisfying('a bigint', (value) => typeof value === 'bigint')
 export const isId = is.integer(0)

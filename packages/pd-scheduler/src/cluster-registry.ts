@@ -38,15 +38,15 @@ export interface ClusterRegistryDeps {
   readonly metadata: Metadata
   readonly values: PersistedValues
   readonly clock: Clock
-  /** Gets the first region, and tells which stores are empty. */
+  /** Receives the first region, and is used to find empty stores. */
   readonly regions: ReportedRegions
-  /** The present options. */
+  /** Returns the current config. */
   readonly placement: () => PlacementConfig
 }
 
 /**
- * The cluster's bootstrap time, its version and its stores. {@link StoreBook} decides about changes. They are durable here before they take
- * effect. The asynchronous methods must not overlap: the caller runs them one at a time.
+ * Holds the cluster's bootstrap time, version and stores. {@link StoresInfo} validates changes, and this class persists
+ * them before they take effect. The caller must not run the asynchronous methods concurrently.
  */
 export class ClusterRegistry {
   readonly stores = new StoreBook()
@@ -64,7 +64,7 @@ export class ClusterRegistry {
       this.stores.configure(id, settings)
   }
 
-  /** Unix ms; `undefined` until there is a cluster. */
+  /** Unix ms; `undefined` until the cluster is bootstrapped. */
   get bootstrapTimeMs(): number | undefined {
     return this.#bootstrapTimeMs
   }
@@ -105,7 +105,9 @@ export class ClusterRegistry {
     return 'bootstrapped'
   }
 
-  /** The cluster version rises with the version of the oldest store. It never falls, because stores that have joined rely on it. */
+  /**
+   * The cluster version follows the lowest store version. It never decreases here, because running stores rely on it.
+   */
   async putStore(store: StoreMeta): Promise<void> {
     this.checkBootstrapped()
     const meta = this.stores.planPut(store, this.#version)
@@ -130,7 +132,7 @@ export class ClusterRegistry {
       .filter((store) => store.meta.state === 'up' && canHoldVoters(store.meta)).length
     const { maxReplicas } = this.#deps.placement()
     if (meta.state === 'up' && canHoldVoters(meta) && !options.force && upCount - 1 < maxReplicas) {
-      throw new InvalidStoreError(id, `only ${upCount - 1} stores would be up, a region has ${maxReplicas} replicas`)
+      throw new InvalidStoreError(id, `only ${upCount - 1} stores would remain up, but max-replicas is ${maxReplicas}; add a store first`)
     }
     const offline: StoreMeta = { ...meta, state: 'offline' }
     const settings = { ...settingsOf(record), isDestroyed: options.force }
@@ -143,7 +145,7 @@ export class ClusterRegistry {
     await this.buryEmptyStores()
   }
 
-  /** Takes back the removal of a store that still has replicas. */
+  /** Sets an offline store back to up. */
   async reviveStore(id: StoreId): Promise<void> {
     this.checkBootstrapped()
     const { meta, isDestroyed } = this.liveStore(id)
@@ -153,7 +155,7 @@ export class ClusterRegistry {
 
   /**
    * Changes the labels of a store. A label with an empty value is removed.
-   * @param options.replace removes all labels that are not named
+   * @param options.replace removes all labels that are not in `labels`
    */
   async setStoreLabels(
     id: StoreId,
@@ -164,26 +166,26 @@ export class ClusterRegistry {
     const { meta } = this.liveStore(id)
     const wrong = labels.find(({ key, value }) => !isLabelKey(key) || !isLabelValue(value))
     if (wrong !== undefined) {
-      const rule = 'labels take letters, digits and - _ . /, and their names begin and end with a letter or digit'
-      throw new InvalidStoreError(id, `"${wrong.key}=${wrong.value}" is no label: ${rule}`)
+      const rule = 'labels may contain only letters, digits and - _ . /, and keys must start and end with a letter or digit'
+      throw new InvalidStoreError(id, `"${wrong.key}=${wrong.value}" is not a valid label: ${rule}`)
     }
     const changed = { ...meta, labels: mergeLabels(options.replace ? [] : meta.labels, labels) }
     this.#checkLabels(changed)
     await this.#save(changed)
   }
 
-  /** Sets the version of the cluster, also to an older one. */
+  /** Sets the cluster version. Downgrades are allowed. */
   async setVersion(version: SemanticVersion): Promise<void> {
     const lowest = this.stores.lowestVersion()
     if (lowest !== undefined && !mayJoin(version, lowest)) {
-      const reason = `would keep stores of version ${formatVersion(lowest)} from restarting: upgrade them first`
+      const reason = `would prevent stores of version ${formatVersion(lowest)} from restarting: upgrade them first`
       throw new InvalidVersionError(formatVersion(version), reason)
     }
     await this.#deps.metadata.commit(versionChange(version))
     this.#version = version
   }
 
-  /** Changes what operators have set for these stores: for all of them or for none. */
+  /** Atomically changes the settings of these stores. */
   async configureStores(ids: readonly StoreId[], change: (old: StoreSettings) => StoreSettings): Promise<void> {
     this.checkBootstrapped()
     const changed = ids.map((id) => ({ id, settings: change(settingsOf(this.liveStore(id))) }))
@@ -194,7 +196,7 @@ export class ClusterRegistry {
     for (const { id, settings } of changed) this.stores.configure(id, settings)
   }
 
-  /** Offline stores on which no region has a peer any more. */
+  /** Offline stores that no longer hold any peer. */
   emptyOfflineStores(): StoreMeta[] {
     return this.stores
       .all({ includeTombstones: false })
@@ -220,7 +222,7 @@ export class ClusterRegistry {
     for (const { meta } of gone) this.stores.remove(meta.id)
   }
 
-  /** Refuses labels that do not agree with `location-labels`, if `strictly-match-label` is on. @throws InvalidStoreError */
+  /** Rejects labels that do not match `location-labels`, if `strictly-match-label` is on. @throws InvalidStoreError */
   #checkLabels({ id, labels }: StoreMeta): void {
     const { strictlyMatchLabel, locationLabels } = this.#deps.placement()
     if (!strictlyMatchLabel) return

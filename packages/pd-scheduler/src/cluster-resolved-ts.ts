@@ -1,20 +1,22 @@
 import type { StoreId, Timestamp } from '@stratakv/core'
 
 /**
- * The timestamp up to which the data of the whole cluster is complete: the lowest one of all stores, as they report it. It never goes back.
+ * The cluster's minimum resolved timestamp: the lowest one reported by any store. It never decreases.
  *
- * This timestamp is not saved. After a restart it is 0, which means "not known", until all stores have reported again.
+ * It is not persisted. After a restart it is 0 (unknown) until all stores have reported again.
  */
 export class ClusterResolvedTs {
   readonly #reports = new Map<StoreId, Timestamp>()
   #lowest: Timestamp = 0n
 
-  /** @param timestamp 0: the store does not know it for all of its replicas */
+  /** @param timestamp 0 if the store has no resolved timestamp for some of its replicas */
   report(storeId: StoreId, timestamp: Timestamp): void {
     this.#reports.set(storeId, timestamp)
   }
 
-  /** @param leadingIds the stores that lead a region. The reports of others do not count, because no data is written there. */
+  /**
+   * @param leadingIds the stores that have a region leader. Other stores are ignored, because they accept no writes.
+   */
   lowest(leadingIds: readonly StoreId[]): Timestamp {
     let lowest: Timestamp | undefined
     for (const id of leadingIds) {

@@ -1,6 +1,6 @@
 /**
- * CRC-32 (IEEE 802.3, as in zlib) of a record of the metadata file. The `Checksum` seam is not used: the file gets about a hundred bytes
- * every few seconds, and a placement driver should open without one.
+ * CRC-32 (IEEE 802.3, as in zlib) of a metadata record. The `Checksum` interface is not used: PD writes only about a
+ * hundred bytes every few seconds, and should open without that dependency.
  */
 export function crc32(bytes: Uint8Array): number {
   let register = 0xffff_ffff

@@ -1,6 +1,9 @@
 import { type FileSystem, parentDirectory } from '@stratakv/core'
 
-/** Makes the directory and its missing parents, and syncs their names so that they survive a power cut. */
+/**
+ * Creates the directory and its missing parents, and syncs their directory entries so that they survive a power
+ * failure.
+ */
 export async function createDurableDirectory(fs: FileSystem, directory: string): Promise<void> {
   const missing: string[] = []
   for (let path = directory; path !== '.' && (await fs.stat(path)) === undefined; path = parentDirectory(path))

@@ -1,17 +1,17 @@
 import { formatEpoch, type RegionEpoch, type RegionId, type StoreId, StrataError, type Timestamp } from '@stratakv/core'
 
-/** The metadata file is damaged. Nothing was changed on disk, and the placement driver does not start. */
+/** The metadata file is corrupted. PD does not start, and nothing was changed on disk. */
 export class MetadataCorruptionError extends StrataError {
   readonly code = 'PD_METADATA_CORRUPTION'
   readonly path: string
-  /** Position of the damage, in bytes from the start of the file. */
+  /** Byte offset of the corruption in the file. */
   readonly offset: number
   readonly reason: string
   constructor(path: string, offset: number, reason: string, options?: ErrorOptions) {
     super(
-      `${path} is damaged at byte ${offset}: ${reason}. Starting without it could repeat timestamps and ids that were ` +
-        'given out before, so the placement driver refuses to. Restore the file from a copy taken after the last clean ' +
-        'stop, or, if the data of every store may be given up too, remove the whole data directory of the cluster.',
+      `${path} is corrupted at byte ${offset}: ${reason}. PD cannot start, because it could reissue timestamps and ` +
+        'ids. Restore the file from a copy taken after the last clean shutdown. If the data of all stores can be ' +
+        'discarded too, you can instead remove the whole data directory of the cluster.',
       options,
     )
     this.path = path
@@ -28,8 +28,8 @@ export class MetadataValueError extends StrataError {
   readonly reason: string
   constructor(path: string, key: string, reason: string, options?: ErrorOptions) {
     super(
-      `${path} holds an unusable entry "${key}": ${reason}. Guessing could repeat timestamps and ids that were given out ` +
-        'before, so the placement driver does not start. Restore the file from a copy taken after the last clean stop.',
+      `${path} has an invalid entry "${key}": ${reason}. PD cannot start, because it could reissue timestamps and ` +
+        'ids. Restore the file from a copy taken after the last clean shutdown.',
       options,
     )
     this.path = path
@@ -56,7 +56,7 @@ export class MetadataVersionError extends StrataError {
   readonly supported: number
   constructor(path: string, found: number, supported: number) {
     super(
-      `${path} has format version ${found}, this build reads up to ${supported}: use the build that wrote it, or newer`,
+      `${path} has format version ${found}, but this build supports up to ${supported}: use the build that wrote it, or a newer one`,
     )
     this.path = path
     this.found = found
@@ -65,19 +65,20 @@ export class MetadataVersionError extends StrataError {
 }
 
 /**
- * An earlier write or sync of the metadata file failed, so it is unknown what reached the disk. A second fsync may report success for pages
- * that the first one lost. Nothing more is acknowledged until a restart reads the file again.
+ * An earlier write or sync of the metadata file failed, so it is unknown what reached the disk. A second fsync may
+ * report success for pages that the first one lost. No further writes are acknowledged until PD restarts and rereads
+ * the file.
  */
 export class MetadataPoisonedError extends StrataError {
   readonly code = 'PD_METADATA_POISONED'
   readonly path: string
   constructor(path: string, options: ErrorOptions) {
-    super(`a write to ${path} failed; the placement driver must be restarted`, options)
+    super(`a write to ${path} failed; PD must be restarted`, options)
     this.path = path
   }
 }
 
-/** Too many calls wait for the same thing. Nothing was done; the caller may try again. */
+/** A request queue is full. The request had no effect and may be retried. */
 export class PdBusyError extends StrataError {
   readonly code = 'PD_BUSY'
   /** E.g. `timestamp requests`. */
@@ -90,35 +91,35 @@ export class PdBusyError extends StrataError {
   }
 }
 
-/** The number asked for is out of range. */
+/** The requested count is out of range. */
 export class InvalidCountError extends StrataError {
   readonly code = 'PD_INVALID_COUNT'
   readonly what: string
   readonly count: number
   readonly maxCount: number
   constructor(what: string, count: number, maxCount: number) {
-    super(`${what} count should be a whole number from 1 to ${maxCount}, got ${count}`)
+    super(`${what} count must be an integer from 1 to ${maxCount}, got ${count}`)
     this.what = what
     this.count = count
     this.maxCount = maxCount
   }
 }
 
-/** Timestamps cannot be moved there. They never go back, and do not run far ahead of the clock. */
+/** The TSO cannot be reset to this timestamp: it is in the past, or too far ahead of the clock. */
 export class InvalidTimestampError extends StrataError {
   readonly code = 'PD_INVALID_TIMESTAMP'
   readonly timestamp: Timestamp
   constructor(timestamp: Timestamp, violated: string) {
-    super(`timestamps cannot move to ${timestamp}: ${violated}`)
+    super(`cannot reset the TSO to ${timestamp}: ${violated}`)
     this.timestamp = timestamp
   }
 }
 
-/** The text is no version of a cluster. */
+/** The string is not a valid cluster version. */
 export class InvalidVersionError extends StrataError {
   readonly code = 'PD_INVALID_VERSION'
   readonly text: string
-  constructor(text: string, reason = 'is no semantic version such as 6.1.0') {
+  constructor(text: string, reason = 'is not a semantic version such as 6.1.0') {
     super(`"${text}" ${reason}`)
     this.text = text
   }
@@ -132,7 +133,7 @@ export class NotBootstrappedError extends StrataError {
   }
 }
 
-/** The first store and region do not fit the rules; nothing was changed. */
+/** The first store or region is invalid. Nothing was changed. */
 export class InvalidBootstrapError extends StrataError {
   readonly code = 'PD_INVALID_BOOTSTRAP'
   readonly violated: string
@@ -142,13 +143,13 @@ export class InvalidBootstrapError extends StrataError {
   }
 }
 
-/** The description of a store, or a change that was asked for, breaks a rule. Nothing was changed. */
+/** The store's metadata, or a requested change to it, is invalid. Nothing was changed. */
 export class InvalidStoreError extends StrataError {
   readonly code = 'PD_INVALID_STORE'
   readonly storeId: StoreId
   readonly violated: string
   constructor(storeId: StoreId, violated: string) {
-    super(`store ${storeId} is refused: ${violated}`)
+    super(`invalid request for store ${storeId}: ${violated}`)
     this.storeId = storeId
     this.violated = violated
   }
@@ -161,10 +162,10 @@ export class DuplicateStoreAddressError extends StrataError {
   readonly holderId: StoreId
   readonly address: string
   constructor(storeId: StoreId, holderId: StoreId, address: string) {
-    // PD's words come first, because tools look for them.
+    // The message starts like PD's, because tools match on it.
     super(
       `duplicated store address: store ${storeId} at ${address}, already registered by store ${holderId}. Start this store with ` +
-        `another server.advertise-addr; if store ${holderId} is gone for good, remove it first: DELETE /pd/api/v1/store/${holderId}?force=true`,
+        `another server.advertise-addr; if store ${holderId} is permanently lost, remove it first: DELETE /pd/api/v1/store/${holderId}?force=true`,
     )
     this.storeId = storeId
     this.holderId = holderId
@@ -172,7 +173,7 @@ export class DuplicateStoreAddressError extends StrataError {
   }
 }
 
-/** The store was removed for good and must not come back under this id. */
+/** The store was permanently removed and cannot rejoin with this id. */
 export class StoreTombstoneError extends StrataError {
   readonly code = 'PD_STORE_TOMBSTONE'
   readonly storeId: StoreId
@@ -182,7 +183,7 @@ export class StoreTombstoneError extends StrataError {
   }
 }
 
-/** The store was declared lost for good. It cannot return to service. */
+/** The store was declared physically destroyed and cannot return to service. */
 export class StoreDestroyedError extends StrataError {
   readonly code = 'PD_STORE_DESTROYED'
   readonly storeId: StoreId
@@ -192,7 +193,7 @@ export class StoreDestroyedError extends StrataError {
   }
 }
 
-/** No store has this id. Clients recognise the text. */
+/** No store has this id. Clients match on the message. */
 export class StoreNotFoundError extends StrataError {
   readonly code = 'PD_STORE_NOT_FOUND'
   readonly storeId: StoreId
@@ -202,7 +203,7 @@ export class StoreNotFoundError extends StrataError {
   }
 }
 
-/** A region report is invalid. */
+/** A region heartbeat is invalid. */
 export class InvalidRegionError extends StrataError {
   readonly code = 'PD_INVALID_REGION'
   readonly regionId: RegionId
@@ -214,7 +215,7 @@ export class InvalidRegionError extends StrataError {
   }
 }
 
-/** A region report is older than what is known; nothing was changed. */
+/** A region heartbeat is older than the cached region. Nothing was changed. */
 export class StaleRegionError extends StrataError {
   readonly code = 'PD_STALE_REGION'
   readonly regionId: RegionId
@@ -242,33 +243,33 @@ export class UnknownRegionError extends StrataError {
   }
 }
 
-/** A safe point or a GC barrier cannot have the timestamp that was asked for. */
+/** The requested timestamp is not valid for a safe point or GC barrier. */
 export class InvalidSafePointError extends StrataError {
   readonly code = 'PD_INVALID_SAFE_POINT'
   readonly asked: Timestamp
   readonly bound: Timestamp
   constructor(asked: Timestamp, bound: Timestamp, violated: string) {
-    super(`${violated}: asked for ${asked}, bound is ${bound}`)
+    super(`${violated}: requested ${asked}, bound is ${bound}`)
     this.asked = asked
     this.bound = bound
   }
 }
 
-/** There are too many of something, or a request is too large. The whole request was refused. */
+/** A count or size limit was exceeded. The whole request was rejected. */
 export class PdLimitError extends StrataError {
   readonly code = 'PD_LIMIT'
   readonly what: string
   readonly limit: number
   readonly asked: number
   constructor(what: string, limit: number, asked: number) {
-    super(`${what}: ${asked} is over the limit of ${limit}`)
+    super(`${what}: ${asked} exceeds the limit of ${limit}`)
     this.what = what
     this.limit = limit
     this.asked = asked
   }
 }
 
-/** The request needs a part of etcd that is not supported here, or etcd itself would refuse it. */
+/** The request uses an unsupported etcd feature, or etcd itself would reject it. */
 export class InvalidEtcdRequestError extends StrataError {
   readonly code = 'PD_INVALID_ETCD_REQUEST'
   readonly violated: string
@@ -300,7 +301,7 @@ export class SchedulerNotFoundError extends StrataError {
   }
 }
 
-/** No rule for the labels of regions has this id. */
+/** No region label rule has this id. */
 export class RegionLabelNotFoundError extends StrataError {
   readonly code = 'PD_REGION_LABEL_NOT_FOUND'
   readonly ruleId: string
@@ -320,7 +321,7 @@ export class CheckerNotFoundError extends StrataError {
   }
 }
 
-/** There is no kind of scheduler with this name. */
+/** There is no scheduler type with this name. */
 export class UnknownSchedulerTypeError extends StrataError {
   readonly code = 'PD_UNKNOWN_SCHEDULER_TYPE'
   readonly scheduler: string
@@ -342,7 +343,7 @@ export class InvalidSchedulerError extends StrataError {
   }
 }
 
-/** The scheduler is there already, and a second one of its name cannot be added. */
+/** A scheduler with this name already exists. */
 export class SchedulerExistsError extends StrataError {
   readonly code = 'PD_SCHEDULER_EXISTS'
   readonly scheduler: string
@@ -352,13 +353,13 @@ export class SchedulerExistsError extends StrataError {
   }
 }
 
-/** The settings of the scheduler do not name the store. */
+/** The store is not in the scheduler's settings. */
 export class SchedulerStoreNotFoundError extends StrataError {
   readonly code = 'PD_SCHEDULER_STORE_NOT_FOUND'
   readonly scheduler: string
   readonly storeId: StoreId
   constructor(scheduler: string, storeId: StoreId) {
-    // PD's words, because tools show them.
+    // PD's message, which tools display.
     super('the config does not exist')
     this.scheduler = scheduler
     this.storeId = storeId

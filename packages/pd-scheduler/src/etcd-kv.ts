@@ -5,7 +5,7 @@ import type { Metadata, MetadataChange } from './metadata.ts'
 import { encodeDecimal, encodeJson, isCount, metadataKeys, type PersistedValues } from './persisted-values.ts'
 import type { SerialQueue } from './serial-queue.ts'
 
-/** One key, as etcd shows it. */
+/** A key-value pair with etcd's revision fields. */
 export interface EtcdKeyValue {
   readonly key: Uint8Array
   readonly value: Uint8Array
@@ -23,9 +23,9 @@ export interface EtcdRange {
 }
 
 export interface EtcdRangeAnswer {
-  /** At most as many as the limit, in key order. */
+  /** In key order, truncated to the limit. */
   readonly entries: readonly EtcdKeyValue[]
-  /** Number of all entries that match. */
+  /** Total number of matching entries, ignoring the limit. */
   readonly count: number
 }
 
@@ -56,16 +56,16 @@ export interface EtcdTransaction {
   readonly failure: readonly EtcdOperation[]
 }
 
-/** Most keys that can be stored. TiDB needs a handful. */
+/** Maximum number of stored keys. TiDB needs only a few. */
 export const maxEtcdKeys = 10_000
-/** Most bytes in one request, as in etcd (`--max-request-bytes`). */
+/** Maximum request size, as in etcd (`--max-request-bytes`). */
 export const maxEtcdRequestBytes = 1.5 * 1024 * 1024
-/** Most operations in one transaction, as in etcd (`--max-txn-ops`). */
+/** Maximum operations per transaction, as in etcd (`--max-txn-ops`). */
 export const maxEtcdTransactionOperations = 128
 
 /**
- * The part of etcd's key-value store that TiKV clients use on a placement driver's address. It has only the current revision, no leases and
- * no watches. Writes are durable when they resolve, and each raises the revision by one.
+ * The subset of etcd's key-value store that TiKV clients use at PD's address. It keeps only the current revision, and
+ * has no leases or watches. Writes are durable when they resolve, and each increments the revision.
  */
 export class EtcdKv {
   readonly #metadata: Metadata
@@ -75,7 +75,7 @@ export class EtcdKv {
   #ordered: string[] | undefined
   #revision: number
 
-  /** @param queue runs all changes that must not overlap with these writes */
+  /** @param queue serializes these writes with other metadata changes */
   constructor(metadata: Metadata, values: PersistedValues, queue: SerialQueue) {
     this.#metadata = metadata
     this.#queue = queue
@@ -101,7 +101,7 @@ export class EtcdKv {
     return rangeOf(this.#matching(range, new Map()), limit)
   }
 
-  /** @throws PdLimitError, and what the metadata store throws */
+  /** @throws PdLimitError, and errors of the metadata store */
   async put(key: Uint8Array, value: Uint8Array): Promise<EtcdKeyValue | undefined> {
     checkArgument('key', key, is.bytes)
     checkArgument('value', value, is.bytes)
@@ -118,7 +118,10 @@ export class EtcdKv {
     return answer?.kind === 'delete' ? answer.previous : []
   }
 
-  /** Compares and acts in one atomic, durable step. @throws PdLimitError, InvalidEtcdRequestError, and what the metadata store throws */
+  /**
+   * Runs a transaction atomically and durably. @throws PdLimitError, InvalidEtcdRequestError, and errors of the
+   * metadata store
+   */
   async transact(
     transaction: EtcdTransaction,
   ): Promise<{ succeeded: boolean; answers: readonly EtcdAnswer[]; revision: number }> {
@@ -126,7 +129,7 @@ export class EtcdKv {
     return this.#queue.run(() => this.commitInQueue(transaction))
   }
 
-  /** As {@link EtcdKv.transact}, for a caller that runs in the queue already. @internal */
+  /** Like {@link EtcdKv.transact}, for callers that already run in the queue. @internal */
   async commitInQueue(
     transaction: EtcdTransaction,
     alongside: readonly MetadataChange[] = [],
@@ -265,7 +268,7 @@ function encodeEntry(entry: EtcdKeyValue): Uint8Array {
 
 /** @throws TypeError, InvalidHexError */
 export function decodeEntry(json: EntryJson, hexKey: string): EtcdKeyValue {
-  if (![json.create, json.mod, json.version].every(isCount)) throw new TypeError('its revisions are no numbers')
+  if (![json.create, json.mod, json.version].every(isCount)) throw new TypeError('its revisions are not numbers')
   return {
     key: fromHex(hexKey),
     value: fromHex(json.value),

@@ -6,7 +6,10 @@ const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 const noBytes = new Uint8Array(0)
 
-/** {@link ClusterRecords} of a placement driver in this process. They are the same as those that `PdClient.records` finds in its etcd. */
+/**
+ * {@link ClusterRecords} backed by an in-process PD. These are the same records that `PdClient.records` reads through
+ * the etcd API.
+ */
 export function etcdRecords(etcd: EtcdKv): ClusterRecords {
   checkArgument('etcd', etcd, is.implementing('EtcdKv', 'range', 'transact'))
   return {

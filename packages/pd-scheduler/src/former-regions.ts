@@ -2,23 +2,24 @@ import { compareBytes, type Region, type RegionId } from '@stratakv/core'
 import type { RegionState } from './region-state.ts'
 import { type HasRegion, RegionTree } from './region-tree.ts'
 
-/** Finds regions for clients. */
+/** Region lookups for client routing. */
 export interface RegionRoutes {
   byId(id: RegionId): RegionState | undefined
   /** The region that holds `key`. */
   byKey(key: Uint8Array): RegionState | undefined
-  /** The neighbour before the region that holds `key`. */
+  /** The region before the one that holds `key`. */
   previousByKey(key: Uint8Array): RegionState | undefined
   /** Regions that overlap `[start, end)`. An empty `end` means no limit; a `limit` of 0 means all. */
   scan(start: Uint8Array, end: Uint8Array, limit: number): RegionState[]
 }
 
 /**
- * Regions for keys that no report covers at the moment. After a split, each part is reported by its own leader, in any order, and the new
- * part has to elect one first. Until then, clients are sent to the region that held the key before. The store there knows the present
- * regions and tells the client. Without an answer the client would have to wait and ask again.
+ * Routes keys in a hole of the region tree to the region that last covered them. After a split, the parts send their
+ * heartbeats in any order, and the new part must first elect a leader. Until then, clients are sent to the previous
+ * region, whose store knows the current regions and redirects them. With an empty response, the client would have to
+ * back off and retry.
  *
- * Only clients see these regions. Scheduling sees the regions as they were reported.
+ * Only clients see these entries. Scheduling sees only reported regions.
  */
 export class FormerRegions implements RegionRoutes {
   readonly #reported: RegionTree<RegionState>
@@ -32,8 +33,8 @@ export class FormerRegions implements RegionRoutes {
   }
 
   /**
-   * Updates the uncovered parts after `region` was reported. `old` are the regions that it has replaced,
-   * and its own earlier form if the range has changed.
+   * Updates the uncovered parts after a heartbeat for `region`. `old` are the regions that it replaced, including its
+   * own previous version if its range changed.
    */
   replaced(region: Region, old: readonly RegionState[]): void {
     if (old.length === 0 && this.#uncovered.count === 0) return

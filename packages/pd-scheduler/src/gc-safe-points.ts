@@ -21,7 +21,7 @@ import {
 } from './persisted-values.ts'
 import type { SerialQueue } from './serial-queue.ts'
 
-/** A service needs all versions from `safePoint` on until `expiresAt`. */
+/** A service needs all MVCC versions from `safePoint` onward, until `expiresAt`. */
 export interface ServiceSafePointRecord {
   readonly serviceId: string
   readonly safePoint: Timestamp
@@ -29,18 +29,21 @@ export interface ServiceSafePointRecord {
   readonly expiresAt: bigint
 }
 
-/** A service safe point in the form of the newer calls. */
+/** A service safe point as the GC state API represents it. */
 export interface GcBarrier {
   readonly id: string
   readonly timestamp: Timestamp
-  /** Seconds left; {@link neverExpires} = no end. */
+  /** Remaining seconds, or {@link neverExpires}. */
   readonly ttlSeconds: bigint
 }
 
 export interface GcState {
   /** No transaction may start below this timestamp. */
   readonly txnSafePoint: Timestamp
-  /** Versions below this timestamp may have been dropped. Never above `txnSafePoint` if both are moved by the newer calls. */
+  /**
+   * Versions below this timestamp may have been dropped. Never above `txnSafePoint` if both are advanced through the GC
+   * state API.
+   */
   readonly gcSafePoint: Timestamp
   readonly barriers: readonly GcBarrier[]
 }
@@ -55,32 +58,33 @@ export interface TxnSafePointAdvance {
 export const neverExpires = 2n ** 63n - 1n
 /** The service whose safe point always exists and never expires. */
 export const gcWorkerServiceId = 'gc_worker'
-/** Key in etcd under which TiDB and TiKV clients look up the transaction safe point, as decimal text. */
+/** Key in etcd under which TiDB and TiKV clients look up the transaction safe point, as a decimal string. */
 export const savedSafePointKey: Uint8Array = encodeText('/tidb/store/gcworker/saved_safe_point')
 const externalKey = encodeText(externalGcRecord)
 /** Applications may derive a safe point from their own clock. */
 const maxClockSkewMs = 3000
-/** Most services and barriers together. */
+/** Maximum number of service safe points and barriers combined. */
 export const maxServices = 4096
-/** Longest name of a service or barrier, in UTF-16 units. */
+/** Maximum length of a service or barrier id, in UTF-16 code units. */
 export const maxServiceIdLength = 1024
 
 export interface GcSafePointsDeps {
   readonly metadata: Metadata
   readonly values: PersistedValues
   readonly etcd: EtcdKv
-  /** The same queue as that of `etcd`, because the transaction safe point is one of etcd's keys. */
+  /** Must be the queue that `etcd` uses, because the transaction safe point is an etcd key. */
   readonly queue: SerialQueue
-  /** Unix ms, never behind a timestamp that was given out. */
+  /** Unix ms, never behind an issued timestamp. */
   unixMs(): number
 }
 
 /**
- * Decides how far garbage collection may go in the whole cluster (the "null keyspace"). Everything that is read here is durable.
+ * Manages the cluster-wide (null keyspace) GC safe points. Reads return only durable state.
  *
- * Three generations of clients meet here. TiKV 6.1 uses the GC safe point and service safe points. TiDB and older client-go use an etcd key
- * for the transaction safe point. The newest client-go uses GC states with barriers. All of them see the same data: a barrier is stored as
- * a service safe point, and the transaction safe point is always that etcd key.
+ * It serves three generations of clients. TiKV 6.1 uses the GC safe point and service safe points. TiDB and older
+ * client-go use an etcd key for the transaction safe point. The newest client-go uses GC states with barriers. All of
+ * them see the same data: a barrier is stored as a service safe point, and the transaction safe point is always that
+ * etcd key.
  */
 export class GcSafePoints {
   readonly #deps: GcSafePointsDeps
@@ -99,7 +103,7 @@ export class GcSafePoints {
     return this.#gcSafePoint
   }
 
-  /** 0 until somebody has set it. */
+  /** 0 until it is first set. */
   get txnSafePoint(): Timestamp {
     const bytes = this.#deps.etcd.get(savedSafePointKey)
     const text = bytes === undefined ? '' : new TextDecoder().decode(bytes)
@@ -107,18 +111,23 @@ export class GcSafePoints {
     return /^\d{1,20}$/.test(text) ? BigInt(text) : 0n
   }
 
-  /** True once an application has set a safe point. Built-in GC cannot move the GC safe point then. */
+  /** True once an application has set a safe point. Built-in GC can then no longer advance the GC safe point. */
   get isExternal(): boolean {
     return this.#deps.etcd.get(externalKey) !== undefined
   }
 
-  /** Hands the safe point to the application, or back to built-in GC. Resolves when that is durable. */
+  /**
+   * Passes control of the safe point to the application, or back to built-in GC. Resolves when the change is durable.
+   */
   async setExternal(isExternal: boolean): Promise<void> {
     checkArgument('isExternal', isExternal, is.boolean)
     return this.#deps.queue.run(() => this.#saveExternal(isExternal))
   }
 
-  /** Resolves to the safe point in force. See `PlacementDriver.updateGcSafePoint` for `caller`. @throws InvalidSafePointError if it is in the future */
+  /**
+   * Resolves to the effective safe point. See `PlacementDriver.updateGcSafePoint` for `caller`. @throws
+   * InvalidSafePointError if it is in the future
+   */
   async updateGcSafePoint(asked: Timestamp, caller?: string): Promise<Timestamp> {
     checkArgument('asked', asked, is.uint64)
     checkArgument('caller', caller, is.optional(is.string))
@@ -141,9 +150,9 @@ export class GcSafePoints {
   }
 
   /**
-   * Sets a service's safe point for `ttlSeconds`; 0 or less removes it. A safe point below the lowest one in force is ignored,
-   * because the versions that it needs may be gone already.
-   * @returns the lowest safe point in force after the call, and its remaining time
+   * Sets a service's safe point for `ttlSeconds`; 0 or less removes it. A safe point below the current minimum is
+   * ignored, because the versions that it needs may already be collected.
+   * @returns the minimum service safe point after the call, and its remaining TTL
    * @throws InvalidServiceError, PdLimitError
    */
   async updateService(
@@ -180,7 +189,10 @@ export class GcSafePoints {
     })
   }
 
-  /** Safe points never go back, and stores reject transactions below them. One in the future would make the cluster unusable until then. */
+  /**
+   * Safe points never decrease, and stores reject transactions below them. One in the future would make the cluster
+   * unusable until then.
+   */
   #checkNotInFuture(safePoint: Timestamp): void {
     const bound = composeTimestamp(this.#deps.unixMs() + maxClockSkewMs, 0)
     if (safePoint > bound) throw new InvalidSafePointError(safePoint, bound, 'a safe point cannot be in the future')
@@ -191,8 +203,8 @@ export class GcSafePoints {
   }
 
   /**
-   * Moves the transaction safe point to `target`, or as far as the barriers let it.
-   * @throws InvalidSafePointError when `target` is below the present one
+   * Advances the transaction safe point to `target`, or as far as the barriers allow.
+   * @throws InvalidSafePointError if `target` is below the current value
    */
   async advanceTxnSafePoint(target: Timestamp): Promise<TxnSafePointAdvance> {
     checkArgument('target', target, is.uint64)
@@ -200,7 +212,7 @@ export class GcSafePoints {
     return this.#deps.queue.run(async () => {
       const oldTxnSafePoint = this.txnSafePoint
       if (target < oldTxnSafePoint)
-        throw new InvalidSafePointError(target, oldTxnSafePoint, 'the transaction safe point cannot go back')
+        throw new InvalidSafePointError(target, oldTxnSafePoint, 'the transaction safe point cannot decrease')
       let newTxnSafePoint = target
       let blocker = ''
       for (const { id, timestamp, ttlSeconds } of this.#barriers()) {
@@ -208,7 +220,7 @@ export class GcSafePoints {
         newTxnSafePoint = timestamp
         blocker = `BarrierID: ${JSON.stringify(id)}, BarrierTS: ${timestamp}, TTL: ${ttlSeconds} s`
       }
-      // An older call may have set a barrier below the safe point. Such a barrier came too late to hold the safe point back.
+      // The older API may have set a barrier below the safe point. Such a barrier cannot move the safe point backward.
       if (newTxnSafePoint < oldTxnSafePoint) newTxnSafePoint = oldTxnSafePoint
       if (newTxnSafePoint > oldTxnSafePoint) {
         const put = { kind: 'put', key: savedSafePointKey, value: encodeDecimal(newTxnSafePoint) } as const
@@ -219,8 +231,8 @@ export class GcSafePoints {
   }
 
   /**
-   * As `updateGcSafePoint`, in the form of the newer calls.
-   * @throws InvalidSafePointError when `target` is below the present safe point, or above the transaction safe point
+   * The GC state API's form of `updateGcSafePoint`.
+   * @throws InvalidSafePointError if `target` is below the current safe point or above the transaction safe point
    */
   async advanceGcSafePoint(target: Timestamp): Promise<{ oldGcSafePoint: Timestamp; newGcSafePoint: Timestamp }> {
     checkArgument('target', target, is.uint64)
@@ -229,12 +241,12 @@ export class GcSafePoints {
       if (target > 0n) await this.#saveExternal(true)
       const oldGcSafePoint = this.#gcSafePoint
       if (target < oldGcSafePoint)
-        throw new InvalidSafePointError(target, oldGcSafePoint, 'the GC safe point cannot go back')
+        throw new InvalidSafePointError(target, oldGcSafePoint, 'the GC safe point cannot decrease')
       if (target > this.txnSafePoint) {
         throw new InvalidSafePointError(
           target,
           this.txnSafePoint,
-          'the GC safe point cannot pass the transaction safe point',
+          'the GC safe point cannot exceed the transaction safe point',
         )
       }
       if (target > oldGcSafePoint) await this.#saveGcSafePoint(target)
@@ -249,7 +261,7 @@ export class GcSafePoints {
     checkArgument('ttlSeconds', ttlSeconds, isBigint)
     return this.#deps.queue.run(async () => {
       checkBarrierId(id)
-      if (ttlSeconds <= 0n) throw new InvalidServiceError(id, 'its time to live must be positive')
+      if (ttlSeconds <= 0n) throw new InvalidServiceError(id, 'its TTL must be positive')
       if (timestamp < this.txnSafePoint) {
         throw new InvalidSafePointError(
           timestamp,
@@ -339,10 +351,10 @@ function checkServiceId(id: string): void {
 
 function checkBarrierId(id: string): void {
   checkServiceId(id)
-  if (id === gcWorkerServiceId) throw new InvalidServiceError(id, 'the name is taken by garbage collection itself')
+  if (id === gcWorkerServiceId) throw new InvalidServiceError(id, 'the name is reserved for the GC worker')
 }
 
-/** The lowest safe point. Of equal ones it is the first by name, so that the answer does not depend on the order of the calls. */
+/** The lowest safe point. Ties are broken by name, so that the result does not depend on the order of the calls. */
 function lowestOf(services: ReadonlyMap<string, ServiceSafePointRecord>): ServiceSafePointRecord | undefined {
   let lowest: ServiceSafePointRecord | undefined
   for (const service of services.values()) {

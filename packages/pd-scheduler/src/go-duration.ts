@@ -1,8 +1,8 @@
-/** The units of Go, and days, which TiKV's configuration has. */
+/** Go's duration units, plus days, which TiKV's configuration allows. */
 const unitMs = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000, ms: 1, us: 1e-3, µs: 1e-3, ns: 1e-6 } as const
 const part = /(\d+(?:\.\d+)?)(d|h|ms|m|s|us|µs|ns)/g
 
-/** Milliseconds as Go prints them: `1h2m3.5s`. */
+/** Formats milliseconds as a Go duration: `1h2m3.5s`. */
 export function goDuration(ms: number): string {
   if (ms > 0 && ms < 1000) return `${Number(ms.toFixed(6))}ms`
   const hours = Math.floor(ms / 3_600_000)
@@ -12,7 +12,7 @@ export function goDuration(ms: number): string {
   return minutes > 0 ? `${minutes}m${seconds}` : seconds
 }
 
-/** Milliseconds of a text such as `1h30m` or `1.5s`. `undefined` when it is no duration, or a negative one. */
+/** Parses a duration such as `1h30m` or `1.5s` to milliseconds. Returns `undefined` if it is invalid or negative. */
 export function parseGoDuration(text: string): number | undefined {
   if (text === '0') return 0
   if (text === '' || text.replace(part, '') !== '') return undefined

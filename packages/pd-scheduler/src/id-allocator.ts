@@ -3,12 +3,12 @@ import { InvalidCountError } from './errors.ts'
 
 /** Number of ids in a window. The disk is written once for each window, and a crash skips at most this many ids. */
 export const idWindowCount = 1000
-/** Most ids that one call may ask for. */
+/** Maximum number of ids per call. */
 export const maxIdCount = 1_000_000
 
 /**
- * Gives out ids for stores, regions and peers, which all share one sequence. Ids are taken from a window whose end is durable. A restart
- * goes on behind that end, so no id is given out twice.
+ * Allocates ids for stores, regions and peers from one shared sequence. Ids come from a window whose end is persisted.
+ * After a restart, allocation resumes past that end, so no id is allocated twice.
  */
 export class IdAllocator {
   readonly #saveEnd: (end: number) => Promise<void>
@@ -28,7 +28,8 @@ export class IdAllocator {
   }
 
   /**
-   * As {@link IdAllocator.take}, if the window has enough ids left. `undefined`: no id was taken, because the disk has to be written first.
+   * Synchronous fast path of {@link IdAllocator.allocate}. Returns `undefined`, and allocates nothing, if a new window
+   * must be persisted first.
    */
   tryTake(count: number): number | undefined {
     if (this.#next + count - 1 > this.#savedEnd) return undefined
@@ -37,21 +38,24 @@ export class IdAllocator {
     return first
   }
 
-  /** The first of `count` consecutive ids. @throws InvalidCountError, and the errors of saving; the ids are then skipped */
+  /**
+   * Returns the first of `count` consecutive ids. @throws InvalidCountError, or a write error, in which case the ids
+   * are skipped
+   */
   async take(count: number): Promise<number> {
     if (!Number.isInteger(count) || count < 1 || count > maxIdCount)
       throw new InvalidCountError('id', count, maxIdCount)
-    // Taken before the first `await`, so that two callers never see the same `#next`.
+    // Reserved before the first `await`, so that two callers never see the same `#next`.
     const first = this.#next
     const last = first + count - 1
-    assert(Number.isSafeInteger(last + idWindowCount), 'the id space is not used up')
+    assert(Number.isSafeInteger(last + idWindowCount), 'the id space is not exhausted')
     this.#next = last + 1
     while (last > this.#savedEnd) await (this.#saving ?? this.#extend())
     return first
   }
 
   #extend(): Promise<void> {
-    // The new end covers all callers that wait already, in whole windows.
+    // Extend by enough whole windows to cover all waiting callers.
     const end = this.#savedEnd + Math.ceil((this.#next - 1 - this.#savedEnd) / idWindowCount) * idWindowCount
     this.#saving = this.#saveEnd(end).then(
       () => {

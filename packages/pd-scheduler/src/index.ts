@@ -1,7 +1,8 @@
 /**
- * A placement driver inside this process. It keeps the cluster's identity, ids, timestamps, stores, regions and safe points, durable on a
- * `FileSystem`. It also repairs regions that lack replicas and balances the stores. It is a single member that always leads, and is not
- * replicated. Its gRPC services and HTTP paths are in `@stratakv/pd-scheduler/edge`.
+ * An embeddable Placement Driver (PD). It manages the cluster id, id allocation, timestamps, stores, regions and safe
+ * points, and persists them on a `FileSystem`. It also repairs under-replicated regions and balances the stores. It
+ * runs standalone ({@link openPlacementDriver}) or as one of several Raft-replicated members
+ * ({@link PlacementDriverMember}). Its gRPC services and HTTP API are in `@stratakv/pd-scheduler/service`.
  *
  * @packageDocumentation
  */

@@ -10,8 +10,8 @@ const modes = { raw: 0x72, txn: 0x78 } as const
 const groupMarker = 0xfb
 
 /**
- * The label rule of a keyspace. Regions are split at the borders of label rules and not merged across them, so each region lies within one
- * keyspace. PD 8 has the same rules, but only for one of the two ranges (pkg/keyspace/util.go).
+ * The label rule of a keyspace. Regions are split at label rule boundaries and never merged across them, so each region
+ * is within one keyspace. PD 8 has the same rules, but only for one of the two ranges (pkg/keyspace/util.go).
  */
 export function keyspaceLabelRule(id: number): RegionLabelRule {
   const label = { key: 'id', value: String(id), ttl: '', startedAtMs: 0, expiresAtMs: Number.POSITIVE_INFINITY }
@@ -32,7 +32,7 @@ function rangeOf(mode: number, id: number): KeyRange {
   return { startKey: border(mode, id), endKey }
 }
 
-/** The key's first four bytes in memcomparable form, in which regions have their borders. */
+/** The four-byte keyspace prefix in memcomparable encoding, which region boundaries use. */
 function border(mode: number, id: number): Uint8Array {
   return Uint8Array.of(mode, id >>> 16, (id >>> 8) & 0xff, id & 0xff, 0, 0, 0, 0, groupMarker)
 }

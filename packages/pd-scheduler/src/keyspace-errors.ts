@@ -20,7 +20,7 @@ export class KeyspaceExistsError extends StrataError {
   }
 }
 
-/** A name, id or setting that no keyspace can have. Nothing was changed. */
+/** A keyspace name, id or config entry is invalid. Nothing was changed. */
 export class InvalidKeyspaceError extends StrataError {
   readonly code = 'PD_INVALID_KEYSPACE'
   readonly violated: string
@@ -42,7 +42,7 @@ export class KeyspaceStateError extends StrataError {
   }
 }
 
-/** The state of the keyspace `DEFAULT` cannot be changed, because clients without a keyspace of their own use it. */
+/** The state of the keyspace `DEFAULT` cannot be changed, because clients that specify no keyspace use it. */
 export class DefaultKeyspaceError extends StrataError {
   readonly code = 'PD_DEFAULT_KEYSPACE'
   constructor() {
@@ -50,7 +50,7 @@ export class DefaultKeyspaceError extends StrataError {
   }
 }
 
-/** The settings of a keyspace are not what the caller expects. Nothing was changed. */
+/** A precondition of a keyspace config change failed. Nothing was changed. */
 export class KeyspaceConfigConflictError extends StrataError {
   readonly code = 'PD_KEYSPACE_CONFIG_CONFLICT'
   readonly key: string

@@ -2,8 +2,8 @@ import { maxKeyspaceId } from './keyspace-borders.ts'
 import { isCount } from './persisted-values.ts'
 
 /**
- * Clients use only enabled keyspaces, and look at the state when they connect. An archived keyspace waits for its data to be deleted. That of
- * a tombstone is gone.
+ * Clients check the state when they connect, and use only enabled keyspaces. An archived keyspace is waiting for its
+ * data to be deleted; a tombstone's data is gone.
  */
 export type KeyspaceState = 'enabled' | 'disabled' | 'archived' | 'tombstone'
 
@@ -24,12 +24,12 @@ export interface Keyspace {
   readonly config: KeyspaceConfig
 }
 
-/** `undefined`: the text names no state. */
+/** Returns `undefined` for an unknown state. */
 export function keyspaceStateNamed(text: string): KeyspaceState | undefined {
   return keyspaceStates.find((state) => state === text.toLowerCase())
 }
 
-/** Reads a saved keyspace. @throws TypeError */
+/** Decodes a persisted keyspace. @throws TypeError */
 export function decodeKeyspace(json: Keyspace): Keyspace {
   const isSound =
     [json.id, json.createdAt, json.stateChangedAt].every(isCount) &&
@@ -38,6 +38,6 @@ export function decodeKeyspace(json: Keyspace): Keyspace {
     keyspaceStates.includes(json.state) &&
     typeof json.config === 'object' &&
     Object.values(json.config ?? {}).every((value) => typeof value === 'string')
-  if (!isSound) throw new TypeError('it does not describe a keyspace')
+  if (!isSound) throw new TypeError('not a valid keyspace record')
   return json
 }

@@ -27,20 +27,20 @@ const isConfigChange = is.satisfying(
     map instanceof Map && [...map].every(([key, value = '']) => typeof key === 'string' && typeof value === 'string'),
 )
 
-/** The id that stands for "no keyspace" in requests about safe points: API V1 and TiDB without keyspaces. */
+/** The id that means "no keyspace" in safe point requests, used by API V1 and by TiDB without keyspaces. */
 export const nullKeyspaceId = 0xffff_ffff
 
-/** The keyspace of clients that name none. It always exists, and it is always enabled. */
+/** The keyspace of clients that specify none. It always exists and is always enabled. */
 const defaultId = 0
 const defaultName = 'DEFAULT'
 
-/** Most keyspaces of a cluster, with those that are tombstones. Their records are never deleted, so that no id is given twice. */
+/** Maximum number of keyspaces, including tombstones. Records are never deleted, so that ids are not reused. */
 const maxKeyspaces = 100_000
-/** Longest config of a keyspace: its keys and values as JSON. */
+/** Maximum length of a keyspace's config as JSON. */
 const maxConfigLength = 65_536
 const namePattern = /^[-A-Za-z0-9_]{1,20}$/
 
-/** The states that can follow each state. */
+/** Allowed state transitions. */
 const nextStates: Readonly<Record<KeyspaceState, readonly KeyspaceState[]>> = {
   enabled: ['disabled'],
   disabled: ['enabled', 'archived'],
@@ -53,16 +53,16 @@ export interface KeyspacesDeps {
   readonly values: PersistedValues
   readonly queue: SerialQueue
   readonly labels: RegionLabelBook
-  /** Unix ms. `DEFAULT` is as old as the cluster. */
+  /** Unix ms. Used as the creation time of `DEFAULT`. */
   clusterSinceMs(): number
   /** Called when regions from this key on may have to be split. */
   onBorders(startKey: Uint8Array): void
 }
 
-/** What `create` needs to know. */
+/** Arguments of `create`. */
 export interface NewKeyspace {
   readonly name: string
-  /** Absent: the lowest free id. */
+  /** Default: the lowest free id. */
   readonly id?: number
   readonly config?: KeyspaceConfig
 }
@@ -71,15 +71,15 @@ export interface NewKeyspace {
 export type KeyspaceConfigChange = ReadonlyMap<string, string | undefined>
 
 /**
- * The keyspaces of the cluster: named, disjoint parts of the key space of API V2. Changes are durable before they are answered. The rules are
- * those of PD 8 (pkg/keyspace/keyspace.go).
+ * Manages the cluster's keyspaces: named, disjoint parts of the API V2 key space. Changes are durable before they are
+ * acknowledged. The semantics are those of PD 8 (pkg/keyspace/keyspace.go).
  */
 export class Keyspaces {
   readonly #deps: KeyspacesDeps
   readonly #byId: Map<number, Keyspace>
   readonly #idOfName = new Map<string, number>()
   readonly #followers = new Set<(changed: Keyspace) => void>()
-  /** In the order of their ids; `undefined` after a change. */
+  /** Cache sorted by id; reset on each change. */
   #sorted: readonly Keyspace[] | undefined
   /** No lower id is free. */
   #freeFrom = defaultId + 1
@@ -113,8 +113,9 @@ export class Keyspaces {
   }
 
   /**
-   * What a client does before it uses a keyspace: finds it, and has regions split at its borders. The regions of a keyspace are split when it is
-   * created, and those of `DEFAULT` when a client first opens it, or with the first other keyspace. So a cluster without API V2 has no regions for it.
+   * Loads a keyspace for a client. A keyspace's regions are split at its boundaries when it is created. For `DEFAULT`
+   * this is deferred until a client first opens it or another keyspace is created, so a cluster that does not use API
+   * V2 gets no extra regions.
    */
   async open(name: string): Promise<Keyspace | undefined> {
     if (name === defaultName) await this.#drawDefaultBorders()
@@ -149,8 +150,8 @@ export class Keyspaces {
   }
 
   /**
-   * A keyspace goes from enabled to disabled and back, and from disabled over archived to tombstone. Changing to the present state does
-   * nothing. The borders of a tombstone are given up.
+   * Allowed transitions: between enabled and disabled, and from disabled through archived to tombstone. Setting the
+   * current state is a no-op. A tombstone's region boundaries are released.
    * @throws KeyspaceNotFoundError, KeyspaceStateError, DefaultKeyspaceError
    */
   async setState(id: number, state: KeyspaceState): Promise<Keyspace> {
@@ -167,8 +168,8 @@ export class Keyspaces {
   }
 
   /**
-   * Changes entries of the config. They are for clients and tools; the placement driver does not read them.
-   * @param expected entries that must have these values before; `undefined`: that must be absent. Else nothing is changed
+   * Changes config entries. They are for clients and tools; PD does not read them.
+   * @param expected preconditions: the value that each entry must currently have, or `undefined` if it must be absent
    * @throws KeyspaceNotFoundError, KeyspaceStateError, KeyspaceConfigConflictError, InvalidKeyspaceError
    */
   async changeConfig(
@@ -197,14 +198,16 @@ export class Keyspaces {
     })
   }
 
-  /** Calls `listen` with each keyspace that was created or changed, when that is durable. Returns a function that ends this. */
+  /**
+   * Calls `listener` with each created or changed keyspace once the change is durable. Returns an unsubscribe function.
+   */
   follow(listen: (changed: Keyspace) => void): () => void {
     checkArgument('listen', listen, is.function)
     this.#followers.add(listen)
     return () => this.#followers.delete(listen)
   }
 
-  /** Saves a keyspace together with its label rule: after a crash, both are there or neither. */
+  /** Persists a keyspace and its label rule atomically. */
   async #save(keyspace: Keyspace): Promise<void> {
     const { id, name, state } = keyspace
     const isNew = this.byId(id) === undefined
@@ -223,7 +226,7 @@ export class Keyspaces {
     await this.#deps.queue.run(() => this.#drawBorders([defaultId], [], []))
   }
 
-  /** Gives keyspaces label rules, unless they have them. Runs in the queue. */
+  /** Adds the label rules of keyspaces that lack them. Must run in the queue. */
   async #drawBorders(
     ids: readonly number[],
     removed: readonly string[],
@@ -260,7 +263,7 @@ export class Keyspaces {
 
   #checkFree(id: number): number {
     if (!Number.isInteger(id) || id < 0 || id > maxKeyspaceId)
-      throw new InvalidKeyspaceError(`its id should be a whole number up to ${maxKeyspaceId}, not ${id}`)
+      throw new InvalidKeyspaceError(`its id must be an integer from 0 to ${maxKeyspaceId}, got ${id}`)
     if (this.byId(id) !== undefined) throw new KeyspaceExistsError(id)
     return id
   }
@@ -272,15 +275,16 @@ export class Keyspaces {
 
 function checkName(name: string): void {
   if (!namePattern.test(name))
-    throw new InvalidKeyspaceError(`its name should be 1 to 20 letters, digits, - and _, not ${JSON.stringify(name)}`)
+    throw new InvalidKeyspaceError(`its name must be 1 to 20 letters, digits, - and _, got ${JSON.stringify(name)}`)
 }
 
 function checkConfig(config: KeyspaceConfig): void {
   const { length } = JSON.stringify(config)
   if (length > maxConfigLength) throw new PdLimitError('length of the config of a keyspace', maxConfigLength, length)
-  // With this entry PD lets a keyspace collect its own garbage. Accepting it would promise safe points that do not exist here.
+  // In PD, this entry enables keyspace-level GC. Accepting it would promise per-keyspace safe points, which are not
+  // implemented.
   if (config.gc_management_type === 'keyspace_level')
     throw new InvalidKeyspaceError(
-      'gc_management_type=keyspace_level is not supported, garbage is collected for all together',
+      'gc_management_type=keyspace_level is not supported: all keyspaces share one GC safe point',
     )
 }

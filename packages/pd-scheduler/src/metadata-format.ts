@@ -2,11 +2,11 @@ import { crc32 } from './crc32.ts'
 import { MetadataCorruptionError, MetadataVersionError } from './errors.ts'
 
 /**
- * Reads and writes the bytes of the metadata file. Its grammar and a worked example are in `FORMAT.md` beside the package's README.
- * Numbers that are on disk never get another meaning.
+ * Encodes and decodes the metadata file. The package's `FORMAT.md` has the grammar and a worked example. Numbers that
+ * appear on disk must never change their meaning.
  */
 
-/** One change of a key. An absent `value` deletes. */
+/** A put, or a delete if `value` is `undefined`. */
 export interface MetadataChange {
   readonly key: string
   readonly value: Uint8Array | undefined
@@ -15,7 +15,7 @@ export interface MetadataChange {
 export const formatVersion = 1
 export const headerBytes = 32
 export const recordHeaderBytes = 16
-/** Longest record, including its header. An incomplete record can begin at most this far from the end of the file. */
+/** Maximum record size, including the header. A torn record starts at most this far from the end of the file. */
 export const maxRecordBytes = 16 * 1024 * 1024
 export const maxKeyBytes = 65_535
 
@@ -27,7 +27,7 @@ const opDelete = 2
 const encoder = new TextEncoder()
 const decoder = new TextDecoder('utf-8', { fatal: true })
 
-/** @param snapshotBytes length of the records that were synced before the file got its name */
+/** @param snapshotBytes length of the records that were synced before the file was renamed into place */
 export function encodeHeader(snapshotBytes: number): Uint8Array {
   const header = new Uint8Array(headerBytes)
   const view = new DataView(header.buffer)
@@ -38,13 +38,13 @@ export function encodeHeader(snapshotBytes: number): Uint8Array {
   return header
 }
 
-/** Most bytes that a change can take in a record. */
+/** Upper bound of the encoded size of a change. */
 export function changeBytes(change: MetadataChange): number {
-  // Counts 3 bytes for each UTF-16 unit, which is the most that UTF-8 needs. So the key is not encoded twice.
+  // Assumes the UTF-8 worst case of 3 bytes per UTF-16 code unit, to avoid encoding the key twice.
   return 1 + 2 + change.key.length * 3 + (change.value === undefined ? 0 : 4 + change.value.length)
 }
 
-/** Encodes one record. It must be appended in one write, so that it is recovered whole or not at all. */
+/** Encodes one record. It must be appended in one write, so that it is recovered atomically. */
 export function encodeRecord(sequence: bigint, changes: readonly MetadataChange[]): Uint8Array {
   let bound = recordHeaderBytes
   for (const change of changes) bound += changeBytes(change)
@@ -74,7 +74,7 @@ export interface RecoveredMetadata {
   readonly state: Map<string, Uint8Array>
   /** Sequence of the last valid record; 0n when there is none. */
   readonly sequence: bigint
-  /** Length of the valid part. It is shorter than the file when a crash has cut off the last record. */
+  /** Length of the valid part. It is shorter than the file when a crash has torn the last record. */
   readonly soundBytes: number
   readonly snapshotBytes: number
 }
@@ -82,8 +82,8 @@ export interface RecoveredMetadata {
 /**
  * Replays a file. Values are views of `file`.
  *
- * At most one record is unsynced at any time, so a crash can damage only the last record. A valid record behind a damaged one, or damage
- * in the snapshot, has another cause and is refused.
+ * At most one record is unsynced at any time, so a crash can tear only the last record. A valid record after an invalid
+ * one, or an invalid record in the snapshot, is reported as corruption.
  * @throws MetadataCorruptionError, MetadataVersionError
  */
 export function recoverMetadata(path: string, file: Uint8Array): RecoveredMetadata {
@@ -96,20 +96,20 @@ export function recoverMetadata(path: string, file: Uint8Array): RecoveredMetada
     const end = recordEnd(file, at, sequence + 1n)
     if (end === undefined) {
       if (at < snapshotEnd)
-        throw new MetadataCorruptionError(path, at, 'a record of the snapshot does not match its checksum')
+        throw new MetadataCorruptionError(path, at, 'checksum mismatch in a snapshot record')
       const next = nextSound(file, at + 1, sequence)
       if (next !== undefined) {
         throw new MetadataCorruptionError(
           path,
           at,
-          `a record does not match its checksum, yet one at byte ${next} does`,
+          `checksum mismatch in a record that is followed by a valid record at byte ${next}`,
         )
       }
       if (file.length - at > maxRecordBytes) {
         throw new MetadataCorruptionError(
           path,
           at,
-          `${file.length - at} unreadable bytes are more than one torn record`,
+          `${file.length - at} unreadable bytes exceed the size of one torn record`,
         )
       }
       break
@@ -121,7 +121,7 @@ export function recoverMetadata(path: string, file: Uint8Array): RecoveredMetada
     sequence += 1n
     at = end
   }
-  if (at < snapshotEnd) throw new MetadataCorruptionError(path, at, 'the snapshot is cut short')
+  if (at < snapshotEnd) throw new MetadataCorruptionError(path, at, 'the snapshot is truncated')
   return { state, sequence, soundBytes: at, snapshotBytes }
 }
 
@@ -132,7 +132,7 @@ export function recoverMetadata(path: string, file: Uint8Array): RecoveredMetada
  */
 export function decodeRecord(source: string, record: Uint8Array): MetadataChange[] {
   if (recordEnd(record, 0, 0n) !== record.length) {
-    throw new MetadataCorruptionError(source, 0, 'a record does not match its checksum')
+    throw new MetadataCorruptionError(source, 0, 'record checksum mismatch')
   }
   const changes: MetadataChange[] = []
   readChanges(source, record, recordHeaderBytes, record.length, (key, value) => changes.push({ key, value }))
@@ -143,11 +143,11 @@ function decodeHeader(path: string, file: Uint8Array): number {
   if (file.length < headerBytes)
     throw new MetadataCorruptionError(path, 0, `the file has ${file.length} bytes, less than its header`)
   for (let at = 0; at < magic.length; at++) {
-    if (file[at] !== magic[at]) throw new MetadataCorruptionError(path, at, 'it does not begin as a metadata file')
+    if (file[at] !== magic[at]) throw new MetadataCorruptionError(path, at, 'bad magic number')
   }
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength)
   if (view.getUint32(24, true) !== crc32(file.subarray(0, 24))) {
-    throw new MetadataCorruptionError(path, 0, 'the header does not match its checksum')
+    throw new MetadataCorruptionError(path, 0, 'header checksum mismatch')
   }
   const version = view.getUint32(8, true)
   if (version !== formatVersion) throw new MetadataVersionError(path, version, formatVersion)
@@ -199,7 +199,7 @@ function readChanges(
       take(key, file.subarray(keyEnd + 4, valueEnd))
       at = valueEnd
     } else {
-      throw new MetadataCorruptionError(path, at, `unknown kind of change ${op}`)
+      throw new MetadataCorruptionError(path, at, `unknown change type ${op}`)
     }
   }
 }

@@ -13,7 +13,7 @@ import { recoverMetadata } from './metadata-format.ts'
 import { metadataFileName } from './metadata-store.ts'
 import { decodeRegion, decodeStore, type EntrySource, metadataKeys, PersistedValues } from './persisted-values.ts'
 
-/** What a stopped placement driver has saved. */
+/** The persisted state of a stopped PD. */
 export interface PlacementDriverRecords {
   readonly clusterId: ClusterId
   readonly isBootstrapped: boolean
@@ -25,8 +25,8 @@ export interface PlacementDriverRecords {
 }
 
 /**
- * Reads the file of a placement driver without opening the placement driver, so that nothing is changed. `undefined`: there is no file, or
- * it is that of a member that does not belong to a cluster yet.
+ * Reads PD's metadata file without opening PD or modifying anything. Returns `undefined` if there is no file, or if it
+ * belongs to a member that has not joined a cluster yet.
  *
  * @throws MetadataCorruptionError, MetadataVersionError, MetadataValueError
  */

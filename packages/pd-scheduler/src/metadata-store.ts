@@ -20,13 +20,13 @@ export interface MetadataStoreOptions {
   /** Directory of the file, which must exist. The caller holds the lock that keeps other processes out. */
   readonly directory: string
   /**
-   * The file is rewritten when its log part is longer than this and than twice its snapshot part. So rewriting costs at
-   * most half as much as the writes in between. Bytes.
+   * The file is rewritten when its log part exceeds both this size and twice its snapshot part, so rewriting costs at
+   * most half as much as the writes in between.
    */
   readonly rewriteAfterBytes: number
 }
 
-/** Most calls of `commit` that may wait for the disk. Further ones fail with {@link PdBusyError}. */
+/** Maximum number of queued commits. Further ones fail with {@link PdBusyError}. */
 const maxWaitingCommits = 65_536
 /** Approximate size of a record in a snapshot, in bytes. Encoding one record must not block the event loop for long. */
 const snapshotRecordBytes = 1024 * 1024
@@ -39,11 +39,11 @@ interface WaitingCommit {
 }
 
 /**
- * A small durable map in one file: a snapshot followed by a log of changes (`FORMAT.md`). All entries are also in memory, and reads never
- * touch the disk. Commits that arrive during a sync share the next one.
+ * A small durable map in one file: a snapshot followed by a log of changes (`FORMAT.md`). All entries are also in
+ * memory, and reads never touch the disk. Commits that arrive during a sync share the next one.
  *
- * Invariant: each append is one record, and is synced before the next one begins. So after a crash only the last record can be
- * incomplete, and a commit is there whole or not at all.
+ * Invariant: each append is one record, and is synced before the next one begins. So after a crash only the last record
+ * can be incomplete, and a commit is atomic.
  */
 export class MetadataStore implements Metadata {
   readonly path: string
@@ -70,7 +70,7 @@ export class MetadataStore implements Metadata {
     this.#sizeBytes = opened.sizeBytes
   }
 
-  /** @throws MetadataCorruptionError, MetadataVersionError, and what the file system throws */
+  /** @throws MetadataCorruptionError, MetadataVersionError, and file system errors */
   static async open(fs: FileSystem, options: MetadataStoreOptions): Promise<MetadataStore> {
     const path = `${options.directory}/${metadataFileName}`
     const temporary = temporaryPath(path)
@@ -83,8 +83,8 @@ export class MetadataStore implements Metadata {
       const read = await file.readAt(bytes, 0)
       const recovered = recoverMetadata(path, bytes.subarray(0, read))
       if (recovered.soundBytes < read) await file.truncate(recovered.soundBytes)
-      // If the last process was killed but the machine was not, the data may only be in the page cache. It is used
-      // from now on, so it must survive a later power cut.
+      // After a process crash, the data may be only in the page cache. PD acts on it from now on, so it must survive a
+      // later power failure.
       await file.sync('all')
       await fs.syncDirectory(options.directory)
       return new MetadataStore(fs, options, path, file, { ...recovered, sizeBytes: recovered.soundBytes })
@@ -127,7 +127,7 @@ export class MetadataStore implements Metadata {
     })
   }
 
-  /** Does nothing: this process alone has the file. */
+  /** No-op: this process has exclusive access to the file. */
   checkCurrent(): void {}
 
   /** A copy of all entries. Later commits do not change it. */
@@ -136,14 +136,14 @@ export class MetadataStore implements Metadata {
   }
 
   /**
-   * Makes `state` the whole content, then resolves. A crash leaves the old entries or the new ones. Must not be called while a commit is
-   * under way. The store owns the values from this call on.
+   * Atomically replaces all entries with `state`. Must not be called while a commit is in flight. The store takes
+   * ownership of the values.
    * @throws MetadataPoisonedError, ClosedError
    */
   async replace(state: ReadonlyMap<string, Uint8Array>): Promise<void> {
     if (this.#closed) throw new ClosedError('metadata store')
     if (this.#poison !== undefined) throw this.#poison
-    assert(this.#writer === undefined, 'no commit is under way')
+    assert(this.#writer === undefined, 'no commit is in flight')
     this.#writer = this.#replace(new Map(state))
     await this.#writer
     if (this.#poison !== undefined) throw this.#poison
@@ -158,7 +158,7 @@ export class MetadataStore implements Metadata {
   }
 
   async #write(): Promise<void> {
-    // Callers at the same moment get into the first record too.
+    // Let commits from the same tick join the first record.
     await Promise.resolve()
     let group: WaitingCommit[] = []
     try {
@@ -219,7 +219,7 @@ export class MetadataStore implements Metadata {
 
   async #rewrite(state: ReadonlyMap<string, Uint8Array>): Promise<void> {
     const written = await writeSnapshot(this.#fs, this.#options.directory, this.path, state)
-    // After the rename the old handle belongs to a file without a name.
+    // After the rename the old handle refers to an unlinked file.
     const file = await this.#fs.open(this.path, 'write')
     await this.#file.close()
     this.#file = file
@@ -241,8 +241,8 @@ function temporaryPath(path: string): string {
 }
 
 /**
- * Replaces the file at `path` by a file with just this state, or makes it. A crash leaves either the old file or the new one, and both are
- * complete: the new file is synced before it gets the name.
+ * Atomically creates or replaces the file at `path` with a snapshot of `state`. The new file is synced before the
+ * rename, so a crash leaves either the complete old file or the complete new one.
  */
 async function writeSnapshot(
   fs: FileSystem,

@@ -61,7 +61,10 @@ const decoders = Object.entries<Decoder>({
   [groupKeys.removedPrefix]: opaque,
 })
 
-/** A member saves its applied index and membership in the same record as a commit, so the commit must leave room for them. */
+/**
+ * A member saves its applied index and membership in the same record as a commit, so the commit must reserve space for
+ * them.
+ */
 export const maxCommitBytes = maxRecordBytes - recordHeaderBytes - 4096
 /** In UTF-16 code units, each of which takes up to 3 bytes. */
 const maxKeyLength = maxKeyBytes / 3

@@ -4,18 +4,19 @@ import type { EntrySource } from './persisted-values.ts'
 export type { MetadataChange } from './metadata-format.ts'
 
 /**
- * The durable state of a placement driver: a small map from text to bytes. Everything that a placement driver must not forget is an entry
- * here. Its implementations are {@link MetadataStore}, a file on one disk, and the replicated map of several members.
+ * PD's durable state: a small map from strings to bytes. It is implemented by {@link MetadataStore} for a standalone
+ * PD, and by a Raft-replicated map for a multi-member PD.
  */
 export interface Metadata extends EntrySource {
   /**
-   * Makes all changes durable together, then resolves. Commits become visible and resolve in the order of the calls. The implementation
-   * owns the values from this call on.
-   * @throws PdBusyError, PdLimitError, ClosedError, and an error of the implementation when nothing can be saved any more
+   * Makes all changes durable together, then resolves. Commits become visible and resolve in the order of the calls.
+   * The implementation owns the values from this call on.
+   * @throws PdBusyError, PdLimitError, ClosedError, or an implementation-specific error if writes are no longer
+   * possible
    */
   commit(changes: readonly MetadataChange[]): Promise<void>
   /**
-   * Checks that no other member of the placement driver may have changed the entries. Cheap: it is called before each timestamp.
+   * Checks that no other PD member can have changed the entries. Must be cheap: it is called for each TSO request.
    * @throws PdNotLeaderError
    */
   checkCurrent(): void

@@ -17,8 +17,8 @@ import {
 import { placementConfig } from './schedule/placement-config.ts'
 
 /**
- * Opens the placement driver in `directory`, or makes a new cluster there. Resolves when all calls can be answered, timestamps without a
- * wait.
+ * Opens a standalone PD in `directory`, creating a new cluster if it is empty. Resolves when PD is ready to serve and
+ * the first TSO window is persisted.
  * @throws FileLockedError when another process has it open
  * @throws GroupDirectoryError when the directory belongs to a member of a group
  * @throws InvalidArgumentError, InvalidPlacementConfigError before anything is written
@@ -40,7 +40,7 @@ export async function openPlacementDriver(
     metadata = await MetadataStore.open(fs, { directory, rewriteAfterBytes })
     if (metadata.get(groupKeys.progress) !== undefined) throw new GroupDirectoryError(directory)
     if (metadata.get(metadataKeys.clusterId) === undefined && metadata.entries('').length === 0) {
-      // All in one commit: if one of these values is found later without the others, something was lost.
+      // One commit, so that finding only some of these values later proves data loss.
       await metadata.commit([
         { key: metadataKeys.clusterId, value: encodeDecimal(createClusterId(clock.unixMs(), random)) },
         { key: metadataKeys.memberId, value: encodeDecimal(createMemberId(random)) },

@@ -3,8 +3,8 @@ import { InvalidMetadataError, MetadataValueError } from './errors.ts'
 import type { StoreSettings } from './stores.ts'
 
 /**
- * Keys and values in the metadata file (`FORMAT.md`). Numbers are decimal text. Everything else is JSON, with keys in hex and 64-bit values
- * as decimal strings. So people can read the file with `strings`.
+ * Keys of the metadata file (`FORMAT.md`). Numbers are stored as decimal strings. Other values are JSON, with keys in
+ * hex and 64-bit values as decimal strings, so the file can be inspected with `strings`.
  */
 export const metadataKeys = {
   clusterId: 'cluster_id',
@@ -18,7 +18,7 @@ export const metadataKeys = {
   clusterVersion: 'cluster_version',
   store: (id: number) => `raft/s/${padded(id)}`,
   storePrefix: 'raft/s/',
-  /** What operators have set for one store. */
+  /** The weights, limits and destroyed flag of one store. */
   storeSettings: (id: number) => `schedule/store/${padded(id)}`,
   storeSettingsPrefix: 'schedule/store/',
   region: (id: number) => `raft/r/${padded(id)}`,
@@ -34,7 +34,7 @@ export const metadataKeys = {
   regionLabelPrefix: 'region_label/',
   keyspace: (id: number) => `keyspaces/meta/${id.toString().padStart(8, '0')}`,
   keyspacePrefix: 'keyspaces/meta/',
-  /** Options of scheduling that were changed at run time. */
+  /** Config options that were changed at run time. */
   config: 'config',
   /** State and settings of one scheduler. */
   scheduler: (name: string) => `scheduler_config/${name}`,
@@ -59,7 +59,7 @@ export function encodeJson(value: unknown): Uint8Array {
   return encodeText(JSON.stringify(value))
 }
 
-/** Source of entries: an open metadata store, or a file that is only looked at. */
+/** Source of entries: an open metadata store, or a file that is read for inspection. */
 export interface EntrySource {
   /** Path of the file, for errors. */
   readonly path: string
@@ -116,7 +116,7 @@ export class PersistedValues {
     return value
   }
 
-  /** Decodes every entry under the prefix. An error of `decode` becomes one that names the entry. */
+  /** Decodes every entry under the prefix. Errors from `decode` are wrapped in an error that names the entry. */
   decodeAll<T>(prefix: string, decode: (json: never, keyRest: string) => T): T[] {
     return this.#store.entries(prefix).map(([key, bytes]) => {
       try {
@@ -132,7 +132,7 @@ export class PersistedValues {
   }
 }
 
-/** Parses decimal text. 64 bits have at most 20 digits. @throws TypeError */
+/** Parses a decimal string. 64 bits have at most 20 digits. @throws TypeError */
 export function parseDecimal(text: string): bigint {
   if (typeof text !== 'string' || !/^\d{1,20}$/.test(text)) throw new TypeError(`"${text}" is not a decimal number`)
   return BigInt(text)
@@ -154,7 +154,7 @@ export function decodeStore(json: StoreMeta): StoreMeta {
     storeTexts.every((name) => typeof json[name] === 'string') &&
     Array.isArray(json.labels) &&
     json.labels.every((label) => typeof label?.key === 'string' && typeof label.value === 'string')
-  if (!isSound) throw new TypeError('it does not describe a store')
+  if (!isSound) throw new TypeError('not a valid store record')
   return json
 }
 
@@ -166,11 +166,11 @@ export function decodeStoreSettings(json: StoreSettings, id: string): { id: numb
     isRate(json.weights.region) &&
     Object.values(json.limits ?? {}).every(isRate) &&
     typeof json.isDestroyed === 'boolean'
-  if (!isSound) throw new TypeError('it does not hold the settings of a store')
+  if (!isSound) throw new TypeError('not a valid store settings record')
   return { id: Number(id), settings: json }
 }
 
-/** True for a whole number of 0 or more, such as an id, a version or a revision. */
+/** True for a non-negative integer, such as an id, a version or a revision. */
 export function isCount(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0
 }
@@ -204,7 +204,7 @@ export function decodeRegion(json: RegionJson): Region {
     [json.id, json.version, json.confVer].every(isCount) &&
     Array.isArray(json.peers) &&
     json.peers.every((peer) => isCount(peer?.[0]) && isCount(peer[1]) && peerRoles.includes(peer[2]))
-  if (!isSound) throw new TypeError('it does not describe a region')
+  if (!isSound) throw new TypeError('not a valid region record')
   return {
     id: json.id,
     startKey: fromHex(json.start),
@@ -219,13 +219,13 @@ export function checkWellFormed(name: string): void {
   if (/\p{Surrogate}/u.test(name)) throw new InvalidMetadataError(name, 'the name is not valid Unicode')
 }
 
-/** Text that operators choose can contain anything. */
+/** User-supplied names may contain any character, so they are hex-encoded. */
 function hexText(text: string): string {
   checkWellFormed(text)
   return toHex(encodeText(text))
 }
 
-/** Decimal with leading zeros, so that text order is number order. */
+/** Zero-padded, so that the keys sort numerically. */
 function padded(id: number): string {
   return id.toString().padStart(20, '0')
 }

@@ -93,36 +93,36 @@ export interface PlacementDriverDeps {
 }
 
 export interface PlacementDriverOptions {
-  /** Directory for the placement driver's state; made when missing. Only one process at a time can use it. */
+  /** PD's data directory, created if missing. Only one process can use it at a time. */
   readonly directory: string
   /**
-   * URLs at which clients and stores reach this placement driver, with scheme: `http://127.0.0.1:2379`. They are in the member list, from
-   * which everybody takes them for further connections.
+   * The advertised client URLs, with scheme: `http://127.0.0.1:2379`. Clients and stores read them from the member list
+   * and use them for further connections.
    */
   readonly clientUrls: readonly string[]
   /** Name in the member list. Default `pd`. */
   readonly name?: string
   /** The metadata file is rewritten when its log part is longer than this and than twice its snapshot. Default 4 MiB. */
   readonly rewriteAfterBytes?: number
-  /** How replicas and leaders are placed. Absent options have PD's defaults. */
+  /** Scheduling and replication options. Omitted options have PD's defaults. */
   readonly placement?: Partial<PlacementConfig>
-  /** How the traffic of keys is remembered. */
+  /** Key Visualizer options. */
   readonly keyHeat?: KeyHeatOptions
 }
 
-/** Most new regions for which one split may ask ids. */
+/** Maximum number of new regions in one AskBatchSplit request. */
 export const maxSplitCount = 10_000
-/** Most durable changes that may wait in line (bootstrap, stores, safe points, etcd writes). */
+/** Maximum number of queued metadata changes (bootstrap, stores, safe points, etcd writes). */
 const maxWaitingChanges = 10_000
-/** From this version on, stores can make several membership changes at once. */
+/** The first version that supports joint consensus. */
 const jointVersion = { major: 5, minor: 0, patch: 0, preRelease: '' }
 export const rewriteAfterBytesDefault = 4 * 1024 * 1024
 
 /**
- * The placement driver inside this process. Stores and clients in the same process use it as a {@link PlacementDriver}.
- * The other members are for the gRPC and HTTP edges.
+ * An in-process PD. Stores and clients in the same process use it as a {@link PlacementDriver}; its other properties
+ * and methods are for the gRPC and HTTP services.
  *
- * Everything is durable before it is answered, except reports of regions and stores, which their senders repeat.
+ * Every change is durable before it is acknowledged, except region and store heartbeats, which are resent periodically.
  */
 export class EmbeddedPlacementDriver implements PlacementDriver {
   readonly name: string
@@ -133,18 +133,18 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   readonly clock: Clock
   /** Unix ms. */
   readonly startedAtMs: number
-  /** Options of scheduling, which can change at run time. */
+  /** Scheduling options, which can change at run time. */
   readonly settings: PlacementSettings
   readonly regions: RegionDirectory
-  /** How many replicas regions should have, and where. */
+  /** Placement rules. */
   readonly rules: PlacementRules
   readonly regionLabels: RegionLabelBook
-  /** Repairs regions, balances stores, and sends orders to the stores. */
+  /** Runs the checkers and schedulers, and dispatches operators to the stores. */
   readonly scheduler: Scheduler
   readonly etcd: EtcdKv
   readonly gc: GcSafePoints
   readonly keyspaces: Keyspaces
-  /** The traffic of all keys in the last weeks. */
+  /** Traffic history by key range. */
   readonly keyHeat: KeyHeat
   readonly #release: () => Promise<void>
   readonly #tso: TsoService
@@ -160,7 +160,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
 
   /**
    * Use {@link openPlacementDriver}.
-   * @param release closes what is behind `metadata`; called once, at the end of `close`
+   * @param release closes the storage behind `metadata`; called once, at the end of `close`
    */
   constructor(
     deps: PlacementDriverDeps,
@@ -247,12 +247,12 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     for (const region of values.decodeAll(metadataKeys.regionPrefix, decodeRegion)) this.#regions.restore(region)
     this.#heartbeats = telemetry.counter({
       name: 'pd_scheduler_region_heartbeat',
-      help: 'Region reports by the store of the leader and outcome.',
+      help: 'Region heartbeats by leader store and outcome.',
       labels: ['store', 'type', 'status'],
     })
   }
 
-  /** How many regions have all their replicas. Looks at every region. */
+  /** Counts the fully replicated regions. Scans every region. */
   replication(): ReplicationProgress {
     return replicationProgress(
       this.regions,
@@ -262,7 +262,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     )
   }
 
-  /** The present options of scheduling. */
+  /** The current scheduling options. */
   get placement(): PlacementConfig {
     return this.settings.current
   }
@@ -277,15 +277,15 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     this.#clientUrls = [...clientUrls]
   }
 
-  /** The lowest version among the stores that have joined; it never goes back. `0.0.0` before the first. */
+  /** Follows the lowest store version, and never decreases on its own. `0.0.0` before the first store has joined. */
   get clusterVersion(): string {
     const { version } = this.#cluster
     return version === undefined ? '0.0.0' : formatVersion(version)
   }
 
   /**
-   * Sets the version of the cluster, which tells stores what they may use. It may be older than the present one; the next store that joins
-   * can raise it again. Resolves when that is durable.
+   * Sets the cluster version, which gates store features. It may be lower than the current one; the next store that
+   * registers can raise it again. Resolves when the change is durable.
    * @throws InvalidVersionError
    */
   async setClusterVersion(text: string): Promise<void> {
@@ -335,10 +335,10 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   /**
-   * Takes a store out of service. It is offline until no region has a peer there any more, and then a tombstone. Resolves when the change
-   * is durable. A store that is already offline stays so.
-   * @param options.force the store is lost for good. It is removed also when fewer stores are left than a region has replicas, it cannot be
-   * revived, and a new store may have its address.
+   * Sets a store offline. It becomes a tombstone once it has no peers left. Resolves when the change is durable.
+   * Idempotent for an offline store.
+   * @param options.force marks the store as physically destroyed: it is removed even if fewer than `max-replicas`
+   * stores remain, it cannot be set up again, and a new store may reuse its address.
    * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, StoreDestroyedError, InvalidStoreError
    */
   async removeStore(id: StoreId, options: { readonly force: boolean }): Promise<void> {
@@ -348,8 +348,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   /**
-   * Returns a store to service that was being removed. It keeps the replicas that have not left yet. Resolves when that is durable. A store
-   * that is up stays so.
+   * Sets an offline store back to up. It keeps the replicas that have not been moved yet. Resolves when the change is
+   * durable. No-op for a store that is up.
    * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, StoreDestroyedError
    */
   async reviveStore(id: StoreId): Promise<void> {
@@ -359,7 +359,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
 
   /**
    * Changes the labels of a store. A label with an empty value is removed. Resolves when that is durable.
-   * @param options.replace also removes all labels that are not named
+   * @param options.replace also removes all labels that are not in `labels`
    * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, InvalidStoreError
    */
   async setStoreLabels(
@@ -373,7 +373,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     return this.#change(() => this.#cluster.setStoreLabels(id, labels, options))
   }
 
-  /** Sets the share of leaders and replicas that a store should have. @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError */
+  /** Sets a store's leader and region weights. @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError */
   async setStoreWeights(id: StoreId, weights: StoreWeights): Promise<void> {
     checkArgument('id', id, isId)
     checkArgument('weights', weights, isExactly({ leader: isAmount, region: isAmount }))
@@ -381,8 +381,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   /**
-   * Limits how many large replicas may be added to a store, or removed from it.
-   * @param stores `all`: also those that join later
+   * Sets the store limit: how many large replicas may be added to or removed from a store per minute.
+   * @param stores `all` also applies to stores that join later
    * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, InvalidPlacementConfigError
    */
   async setStoreLimit(stores: readonly StoreId[] | 'all', flow: StoreFlow, perMinute: number): Promise<void> {
@@ -449,7 +449,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     this.checkBootstrapped()
     this.#cluster.liveStore(report.storeId)
     this.#cluster.stores.report(report, this.clock.unixMs())
-    // Checked with every store's report, because a store that is gone for good sends none itself.
+    // Checked on every store heartbeat, because a dead store sends none itself.
     if (this.#cluster.emptyOfflineStores().length > 0) await this.#change(() => this.#cluster.buryEmptyStores())
   }
 
@@ -463,7 +463,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     this.#resolvedTs.report(storeId, timestamp)
   }
 
-  /** The timestamp up to which the data of the whole cluster is complete. 0: not known. */
+  /** The cluster's minimum resolved timestamp; 0 if unknown. */
   get resolvedTs(): Timestamp {
     const ids = this.storeRecords({ includeTombstones: false }).map(({ meta }) => meta.id)
     return this.#resolvedTs.lowest(ids.filter((id) => this.regions.load(id).leaderCount > 0))
@@ -481,7 +481,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   /**
-   * Accepts a leader's report of its region. The region is saved some seconds later.
+   * Handles a region heartbeat. The region is persisted asynchronously, within a few seconds.
    * @throws NotBootstrappedError, InvalidRegionError, StoreNotFoundError, StoreTombstoneError, StaleRegionError
    */
   reportRegion(report: RegionHeartbeat): AcceptedReport {
@@ -506,8 +506,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   /**
-   * Forgets what is known of a region until its leader reports it again, in case something wrong is known.
-   * @returns false when the region is unknown
+   * Drops a region from the cache until its next heartbeat, to recover from a bad entry.
+   * @returns false if the region is unknown
    */
   forgetRegion(id: RegionId): boolean {
     checkArgument('id', id, isId)
@@ -522,8 +522,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   /**
-   * Regions as clients see them. Keys that no report covers at the moment have their former region here, but
-   * none in {@link EmbeddedPlacementDriver.regions}.
+   * The regions used for client routing. Unlike in {@link EmbeddedPlacementDriver.regions}, keys in a hole map to the
+   * region that last covered them.
    */
   get routes(): RegionRoutes {
     return this.#regions.routes
@@ -556,9 +556,9 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   /**
-   * Ids for `count` new regions cut from `region`, each with as many peers as `region`.
+   * Allocates ids for `count` new regions split from `region`, each with as many peers as `region`.
    * @throws NotBootstrappedError, InvalidCountError
-   * @throws UnknownRegionError, StaleRegionError when the region is unknown, or known in a newer form than the caller's
+   * @throws UnknownRegionError, StaleRegionError if the region is unknown or the caller's epoch is stale
    */
   async askSplit(region: Region, count: number): Promise<SplitIds[]> {
     checkArgument('region', region, isRegion)
@@ -576,7 +576,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
         region.epoch,
         known.id,
         known.epoch,
-        'a split was asked for an older form of it',
+        'the split request has an older epoch',
       )
     }
     const idsEach = 1 + region.peers.length
@@ -594,8 +594,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   /**
-   * The last of `count` timestamps if neither the disk nor the clock has to be waited for, which is nearly always so. `undefined`: call
-   * {@link EmbeddedPlacementDriver.timestamps} instead.
+   * Synchronous fast path: returns the last of `count` timestamps, which nearly always succeeds. Returns `undefined` if
+   * it would have to wait for the disk or the clock; call {@link EmbeddedPlacementDriver.timestamps} then.
    * @throws InvalidCountError, ClosedError
    */
   tryTimestamps(count: number): Timestamp | undefined {
@@ -603,15 +603,16 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   /**
-   * Makes all further timestamps greater than `timestamp`. Tools ask for it after they have restored data from another cluster, whose
-   * timestamps may be ahead. Resolves when it is durable.
-   * @throws InvalidTimestampError when timestamps are already greater, or when it is more than `pd-server.max-gap-reset-ts` ahead
+   * Advances the TSO past `timestamp` (PD's reset-ts). Tools call it after restoring data from another cluster, whose
+   * timestamps may be ahead. Resolves when the change is durable.
+   * @throws InvalidTimestampError if the TSO is already past `timestamp`, or if it is more than
+   * `pd-server.max-gap-reset-ts` ahead
    */
   async skipTimestamps(timestamp: Timestamp): Promise<void> {
     checkArgument('timestamp', timestamp, is.uint64)
     this.#checkOpen()
     const aheadMs = physicalMs(timestamp) - this.#tso.unixMs()
-    if (aheadMs < 0) throw new InvalidTimestampError(timestamp, 'they are already greater')
+    if (aheadMs < 0) throw new InvalidTimestampError(timestamp, 'the current TSO is already greater')
     if (aheadMs >= this.placement.maxResetTsGapMs) {
       throw new InvalidTimestampError(timestamp, 'it is further ahead than pd-server.max-gap-reset-ts allows')
     }
@@ -659,7 +660,10 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     this.#cluster.checkBootstrapped()
   }
 
-  /** Saves pending changes, closes the file and releases the directory. Calls in flight end first. Later calls throw ClosedError. */
+  /**
+   * Saves pending changes, closes the file and releases the directory. Calls in flight complete first. Later calls
+   * throw ClosedError.
+   */
   close(): Promise<void> {
     this.#closing ??= this.#close()
     return this.#closing
@@ -681,7 +685,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     if (this.#closing !== undefined) throw new ClosedError('placement driver')
   }
 
-  /** Runs one change at a time. So what the job has checked still holds when its commit is durable. */
+  /** Serializes changes, so that what a job has validated still holds when its commit is durable. */
   async #change<T>(job: () => Promise<T>): Promise<T> {
     this.#checkOpen()
     return this.#queue.run(job)

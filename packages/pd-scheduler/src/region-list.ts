@@ -1,13 +1,13 @@
 import type { RegionId } from '@stratakv/core'
 
-/** Regions in no order. Any of them can be picked quickly. */
+/** An unordered list of regions with constant-time access by index, for random sampling. */
 export interface RegionList {
   readonly count: number
   /** `index` is from 0 to `count - 1`. Every change of the list may change which region is there. */
   at(index: number): RegionId
 }
 
-/** A set whose members can be picked by number. Adding, deleting and picking take constant time. */
+/** A set with constant-time add, delete and access by index. */
 export class RegionSet implements RegionList {
   readonly #ids: RegionId[] = []
   readonly #positions = new Map<RegionId, number>()

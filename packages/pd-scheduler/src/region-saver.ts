@@ -2,21 +2,21 @@ import type { Clock, Region, RegionId, Timer } from '@stratakv/core'
 import type { Metadata, MetadataChange } from './metadata.ts'
 import { encodeRegion, metadataKeys } from './persisted-values.ts'
 
-/** Changed regions are saved when there are this many, or this long after the first change, as in PD. */
+/** Dirty regions are flushed when there are this many, or this long after the first change, as in PD. */
 const batchCount = 100
 const batchDelayMs = 3000
-/** Limits of one commit. A full commit stays far below the largest record, whatever the keys are. */
+/** Limits of one commit. They keep it far below the maximum record size, regardless of key length. */
 const commitCount = 1000
 const maxCommitBytes = 4 * 1024 * 1024
 
 /**
- * Saves regions some time after they have changed. Losing the newest changes does no harm, because leaders report every region again. So
- * nobody waits for this. The metadata store reports a failure to those who wait for its other commits.
+ * Persists changed regions in the background. Losing the latest changes is harmless, because leaders keep sending
+ * heartbeats, so no caller waits for these writes. A write failure surfaces in the metadata store's other commits.
  */
 export class RegionSaver {
   readonly #metadata: Metadata
   readonly #clock: Clock
-  /** The newest form of each changed region; `undefined` = the region is gone. At most one entry per region. */
+  /** The latest version of each dirty region; `undefined` if the region was removed. */
   readonly #changed = new Map<RegionId, Region | undefined>()
   #timer: Timer | undefined
   #saving: Promise<void> | undefined
@@ -34,7 +34,7 @@ export class RegionSaver {
     this.#note(id, undefined)
   }
 
-  /** Resolves when all noted changes are durable. No timer is left then. @throws the errors of the metadata store */
+  /** Resolves when all pending changes are durable, and cancels the timer. @throws errors of the metadata store */
   async flush(): Promise<void> {
     while (this.#changed.size > 0 || this.#saving !== undefined) await (this.#saving ?? this.#saveSome())
     this.#disarm()
@@ -78,7 +78,7 @@ export class RegionSaver {
         if (this.#changed.size > 0) this.#arm()
       },
       (error) => {
-        // Nothing can be saved any more. The changes are dropped, because keeping them would only fill the memory.
+        // Writes are no longer possible. Drop the changes, which would only accumulate in memory.
         this.#saving = undefined
         this.#changed.clear()
         throw error

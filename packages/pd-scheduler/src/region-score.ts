@@ -1,11 +1,11 @@
-/** A store's disk and the regions on it. */
+/** A store's disk usage and total region size. */
 export interface StoreFill {
   readonly capacityBytes: number
   readonly availableBytes: number
   readonly regionSizeMiB: number
 }
 
-/** The options of scheduling that the score depends on. */
+/** The scheduling options that the score depends on. */
 export interface RegionScoreOptions {
   readonly regionScoreFormulaVersion: 'v1' | 'v2'
   readonly lowSpaceRatio: number
@@ -24,8 +24,8 @@ const lastResort = 1e10
 const fullScore = 2 ** 30
 
 /**
- * How full a store is by PD's formulas (pd v6.1.0, server/core/store.go), without pending changes. The score grows with the data, and
- * steeply when little space is left.
+ * PD's region score (pd v6.1.0, server/core/store.go), without operator influence. It grows with the amount of data,
+ * and steeply when little space is left.
  */
 export function regionScore(store: StoreFill, options: RegionScoreOptions): number {
   return options.regionScoreFormulaVersion === 'v1' ? scoreBySize(store, options) : scoreBySpace(store, options)

@@ -7,21 +7,21 @@ export interface RegionBuckets {
   readonly keys: readonly Uint8Array[]
 }
 
-/** What is known of one region. Immutable: a report makes a new object. */
+/** The cached state of one region (PD's RegionInfo). Immutable: each heartbeat creates a new object. */
 export interface RegionState {
   readonly region: Region
-  /** Absent until a leader has reported. Not kept across restarts. */
+  /** `undefined` until the first heartbeat. Not persisted. */
   readonly leader: Peer | undefined
   readonly term: Term
   readonly downPeers: readonly DownPeer[]
   readonly pendingPeers: readonly Peer[]
-  /** Time that the four counters below cover, s; 0: not known. */
+  /** The interval that the four counters below cover; 0 if unknown. */
   readonly flowSeconds: number
   readonly bytesWritten: number
   readonly keysWritten: number
   readonly bytesRead: number
   readonly keysRead: number
-  /** At least 1 after the first report; 0 before it. */
+  /** At least 1 after the first heartbeat; 0 before it. */
   readonly approximateSizeMiB: number
   readonly approximateKeyCount: number
   readonly buckets: RegionBuckets | undefined

@@ -6,13 +6,13 @@ export interface HasRegion {
 }
 
 /**
- * A leaf is split when it has more entries than this. So an insertion moves at most this many, and a million regions make about 6,000
- * leaves.
+ * A leaf is split when it has more entries than this. This bounds the cost of an insertion, and a million regions need
+ * about 6,000 leaves.
  */
 const maxLeafCount = 256
 
 /**
- * Regions that do not overlap, ordered by start key: a sorted list of sorted leaves. Finding is two binary searches.
+ * Regions that do not overlap, ordered by start key: a sorted list of sorted leaves. A lookup is two binary searches.
  *
  * Invariants: no leaf is empty; entries ascend by start key within and across leaves; no two entries overlap.
  */
@@ -30,7 +30,7 @@ export class RegionTree<T extends HasRegion> {
     return entry !== undefined && holds(entry.region, key) ? entry : undefined
   }
 
-  /** The entry before the one that holds `key`, if there is no gap between the two. As PD's GetPrevRegion. */
+  /** The entry before the one that holds `key`, if there is no gap between the two. Matches PD's GetPrevRegion. */
   findPrevious(key: Uint8Array): T | undefined {
     const entry = this.find(key)
     return entry && this.findEndingAt(entry.region.startKey)

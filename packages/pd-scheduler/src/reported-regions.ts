@@ -13,7 +13,7 @@ import { type RegionList, RegionSet } from './region-list.ts'
 import type { RegionBuckets, RegionState } from './region-state.ts'
 import { RegionTree } from './region-tree.ts'
 
-/** What a store carries, by the newest reports. */
+/** A store's regions and leaders, according to the latest heartbeats. */
 export interface StoreLoad {
   readonly regionCount: number
   readonly regionSizeMiB: number
@@ -33,7 +33,7 @@ export interface AcceptedReport {
 /** A counter at or above this is a wrapped negative number, not traffic. */
 const maxFlow = 2 ** 50
 
-/** Every region by key and by id, as the newest reports describe them. */
+/** Read access to the region cache, by key and by id. */
 export interface RegionDirectory {
   readonly count: number
   byId(id: RegionId): RegionState | undefined
@@ -43,16 +43,16 @@ export interface RegionDirectory {
   previousByKey(key: Uint8Array): RegionState | undefined
   /** Regions that overlap `[start, end)`. An empty `end` means no limit; a `limit` of 0 means all. */
   scan(start: Uint8Array, end: Uint8Array, limit: number): RegionState[]
-  /** All regions that have a peer on the store, in key order. Looks at every region. */
+  /** All regions that have a peer on the store, in key order. Scans every region. */
   onStore(id: StoreId): RegionState[]
   load(id: StoreId): StoreLoad
   /** Regions whose leader is on the store. */
   leadersOn(id: StoreId): RegionList
-  /** Regions with a peer on the store that is not the leader, as far as is known. */
+  /** Regions that have a non-leader peer on the store. */
   followersOn(id: StoreId): RegionList
 }
 
-/** A {@link RegionDirectory} that can be changed. It is kept in memory only. */
+/** The in-memory region cache: a mutable {@link RegionLookup}. */
 export class ReportedRegions implements RegionDirectory {
   readonly #tree = new RegionTree<RegionState>()
   readonly #byId = new Map<RegionId, RegionState>()
@@ -65,7 +65,7 @@ export class ReportedRegions implements RegionDirectory {
     return this.#tree.count
   }
 
-  /** Regions as clients see them: every key that ever had a region still has one. */
+  /** The regions used for client routing: every key that ever had a region still has one. */
   get routes(): RegionRoutes {
     return this.#former
   }
@@ -102,7 +102,10 @@ export class ReportedRegions implements RegionDirectory {
     return this.#followers.get(id) ?? noRegions
   }
 
-  /** Adds a region as it was saved, without leader and statistics. It is ignored if it overlaps a region with a newer version. */
+  /**
+   * Adds a persisted region, which has no leader or statistics. It is ignored if it overlaps a region with a newer
+   * version.
+   */
   restore(region: Region): void {
     if (
       this.#tree.scan(region.startKey, region.endKey, 0).some((old) => old.region.epoch.version > region.epoch.version)
@@ -112,8 +115,8 @@ export class ReportedRegions implements RegionDirectory {
   }
 
   /**
-   * Adds a leader's report that has passed {@link checkReport}.
-   * @throws StaleRegionError; nothing is changed then
+   * Applies a heartbeat that has passed {@link checkReport}.
+   * @throws StaleRegionError, in which case nothing is changed
    */
   report(report: RegionHeartbeat): AcceptedReport {
     const { region } = report
@@ -136,7 +139,9 @@ export class ReportedRegions implements RegionDirectory {
     return { state, removed: this.#put(state), worthSaving: known === undefined || regionChanged(known.region, region) }
   }
 
-  /** Forgets a region until its leader reports it again. Clients are still sent there. @returns false when the region is unknown */
+  /**
+   * Removes a region until its next heartbeat. Clients are still routed to it. @returns false if the region is unknown
+   */
   forget(id: RegionId): boolean {
     const known = this.#byId.get(id)
     if (known === undefined) return false
@@ -157,8 +162,8 @@ export class ReportedRegions implements RegionDirectory {
 
   #checkFresh(report: RegionHeartbeat, known: RegionState | undefined): void {
     const { region, term } = report
-    // Unsafe recovery makes regions that begin again at version 1, and these are accepted. Otherwise only the very first
-    // region has that version, and it covers all keys.
+    // Unsafe recovery creates regions that restart at version 1, and these are accepted. The only other region with
+    // that version is the very first, which covers all keys.
     const wholeRange = region.startKey.length === 0 && region.endKey.length === 0
     if (region.epoch.version === 1 && region.epoch.confVer === 1 && !wholeRange) return
     const stale = (than: RegionState, reason: string) =>
@@ -168,9 +173,9 @@ export class ReportedRegions implements RegionDirectory {
         throw stale(other, 'an overlapping region has a newer version')
     }
     if (known === undefined) return
-    if (known.region.epoch.version > region.epoch.version) throw stale(known, 'its version went back')
-    if (known.region.epoch.confVer > region.epoch.confVer) throw stale(known, 'its conf_ver went back')
-    if (term > 0 && term < known.term) throw stale(known, `its term went back from ${known.term} to ${term}`)
+    if (known.region.epoch.version > region.epoch.version) throw stale(known, 'its version decreased')
+    if (known.region.epoch.confVer > region.epoch.confVer) throw stale(known, 'its conf_ver decreased')
+    if (term > 0 && term < known.term) throw stale(known, `its term decreased from ${known.term} to ${term}`)
   }
 
   #put(state: RegionState): RegionState[] {
@@ -243,7 +248,7 @@ const unreported: Omit<RegionState, 'region'> = {
   buckets: undefined,
 }
 
-/** @throws InvalidRegionError when the report cannot describe a region */
+/** @throws InvalidRegionError if the heartbeat is malformed */
 export function checkReport({ region, leader }: RegionHeartbeat): void {
   const demand = (holds: boolean, violated: string) => {
     if (!holds) throw new InvalidRegionError(region.id, violated)
@@ -251,7 +256,7 @@ export function checkReport({ region, leader }: RegionHeartbeat): void {
   demand(region.id > 0, 'the region id is zero')
   demand(region.peers.length > 0, 'the region has no peers')
   demand(leader.id > 0, 'the region has no leader')
-  demand(region.endKey.length === 0 || compareBytes(region.startKey, region.endKey) < 0, 'the region holds no key')
+  demand(region.endKey.length === 0 || compareBytes(region.startKey, region.endKey) < 0, 'the key range of the region is empty')
 }
 
 function plausible(flow: number): number {
@@ -259,9 +264,9 @@ function plausible(flow: number): number {
 }
 
 /**
- * The size and the number of keys. A store that has read a region knows both. A store that has just begun to lead the region only estimates the
- * size, from what the data take on disk, and says that there are no keys. Neither such an estimate nor a missing size (0) replaces what is known,
- * unless the region was split or merged since. An empty region counts as 1 MiB.
+ * The approximate size and key count. A store that has scanned the region reports both. A new leader only estimates the
+ * size from disk usage and reports zero keys. Such an estimate does not replace scanned values unless the region has
+ * split or merged since, and a missing size (0) never does. An empty region counts as 1 MiB.
  */
 function sizeOf(
   { region, approximateSizeBytes, approximateKeyCount }: RegionHeartbeat,

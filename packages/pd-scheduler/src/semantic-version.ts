@@ -1,4 +1,4 @@
-/** `major.minor.patch[-prerelease]`, as stores report it. Build metadata is dropped: it has no order. */
+/** `major.minor.patch[-prerelease]`, as stores report it. Build metadata is dropped: it does not affect precedence. */
 export interface SemanticVersion {
   readonly major: number
   readonly minor: number
@@ -9,7 +9,7 @@ export interface SemanticVersion {
 
 const pattern = /^v?(\d{1,9})\.(\d{1,9})\.(\d{1,9})(?:-([0-9A-Za-z.-]+))?(?:\+[0-9A-Za-z.-]+)?$/
 
-/** `undefined` when the text is not a version. A leading `v` is allowed. Empty text means 1.0.0, as in PD. */
+/** Returns `undefined` for an invalid version. A leading `v` is allowed. An empty string means 1.0.0, as in PD. */
 export function parseVersion(text: string): SemanticVersion | undefined {
   const match = pattern.exec(text === '' ? '1.0.0' : text)
   if (match === null) return undefined

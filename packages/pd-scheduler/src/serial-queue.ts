@@ -1,8 +1,8 @@
 import { PdBusyError } from './errors.ts'
 
 /**
- * Runs jobs one after another. So what a job has read is still true when its own write is durable. A check
- * before an `await` cannot promise that otherwise.
+ * Runs jobs one at a time, so that what a job has read is still true when its own write is durable. Without it, a check
+ * could be invalidated across an `await`.
  */
 export class SerialQueue {
   readonly #what: string
@@ -10,7 +10,7 @@ export class SerialQueue {
   #waitingCount = 0
   #tail: Promise<unknown> = Promise.resolve()
 
-  /** @param maxWaiting most jobs that may wait; further ones fail with {@link PdBusyError} */
+  /** @param maxWaiting maximum number of queued jobs; further ones fail with {@link PdBusyError} */
   constructor(what: string, maxWaiting: number) {
     this.#what = what
     this.#maxWaiting = maxWaiting
@@ -24,7 +24,7 @@ export class SerialQueue {
     return result
   }
 
-  /** Resolves when the jobs that wait now have ended, with or without an error. */
+  /** Resolves when all currently queued jobs have settled. */
   async idle(): Promise<void> {
     await this.#tail
   }

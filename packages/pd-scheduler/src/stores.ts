@@ -6,7 +6,7 @@ import { compareVersions, mayJoin, parseVersion, type SemanticVersion } from './
 /** A store's newest heartbeat. */
 export type StoreReport = StoreStats
 
-/** How many leaders and replicas a store should have, compared to others. 2 = twice as many. Both are 1 unless an operator has set them. */
+/** A store's relative share of leaders and replicas: 2 means twice as many. Both default to 1. */
 export interface StoreWeights {
   readonly leader: number
   readonly region: number
@@ -14,12 +14,12 @@ export interface StoreWeights {
 
 export const defaultStoreWeights: StoreWeights = { leader: 1, region: 1 }
 
-/** What operators have set for one store. */
+/** The user-configured settings of one store. Persisted as JSON. */
 export interface StoreSettings {
   readonly weights: StoreWeights
-  /** Large replicas per minute that may be added and removed. An absent limit is that of all stores. */
+  /** Large replicas per minute that may be added and removed. An omitted limit defaults to the cluster-wide one. */
   readonly limits: Partial<Readonly<Record<StoreFlow, number>>>
-  /** True when the machine or its disk is lost for good. The store can then not return, and another one may have its address. */
+  /** True if the store was declared physically destroyed. It cannot return, and another store may reuse its address. */
   readonly isDestroyed: boolean
 }
 
@@ -27,21 +27,21 @@ export const defaultStoreSettings: StoreSettings = { weights: defaultStoreWeight
 
 export interface StoreRecord extends StoreSettings {
   readonly meta: StoreMeta
-  /** Newest report; absent before the first, and after a restart of the placement driver. */
+  /** The latest heartbeat; `undefined` if there was none since PD started. */
   readonly report: StoreReport | undefined
-  /** Time of the newest report, Unix ms; 0 = never. Not kept across restarts. */
+  /** Time of the latest heartbeat, Unix ms; 0 if there was none. Not persisted. */
   readonly lastHeartbeatMs: number
 }
 
 /** A store's state as PD shows it. */
 export type StoreStateName = 'Up' | 'Disconnected' | 'Down' | 'Offline' | 'Tombstone'
 
-/** Silence after which a store counts as disconnected, ms. */
+/** A store without a heartbeat for this long counts as disconnected. */
 export const disconnectedAfterMs = 20_000
-/** Silence after which a store counts as down, ms: the default of `max-store-down-time`. */
+/** A store without a heartbeat for this long counts as down: the default of `max-store-down-time`. */
 export const downAfterMs = 30 * 60_000
 
-/** The stores, in order of their ids. It is kept in memory only: the caller makes a change durable before it applies it here. */
+/** The in-memory store registry. The caller persists a change before applying it here. */
 export class StoreBook {
   readonly #records = new Map<StoreId, StoreRecord>()
 
@@ -63,7 +63,7 @@ export class StoreBook {
     })
   }
 
-  /** Changes what operators have set for a store. An unknown store is ignored. */
+  /** Replaces a store's settings. An unknown store is ignored. */
   configure(id: StoreId, settings: StoreSettings): void {
     const known = this.#records.get(id)
     if (known !== undefined) this.#records.set(id, { ...known, ...settings })
@@ -82,8 +82,8 @@ export class StoreBook {
   }
 
   /**
-   * The new entry of a store that announces itself as `incoming`. A known store keeps its state,
-   * and the labels that `incoming` does not mention.
+   * Validates a PutStore request and returns the store's new metadata. A known store keeps its state, and the labels
+   * that `incoming` does not mention.
    * @throws InvalidStoreError, DuplicateStoreAddressError, StoreTombstoneError
    */
   planPut(incoming: StoreMeta, clusterVersion: SemanticVersion | undefined): StoreMeta {
@@ -112,7 +112,7 @@ export class StoreBook {
     }
   }
 
-  /** The lowest version among live stores, with `changed` in place of its present entry. */
+  /** The lowest version among live stores, with `changed` in place of its current entry. */
   lowestVersion(changed?: StoreMeta): SemanticVersion | undefined {
     let lowest: SemanticVersion | undefined
     const consider = (meta: StoreMeta) => {
@@ -135,8 +135,8 @@ export function canHoldVoters({ labels }: StoreMeta): boolean {
 }
 
 /**
- * @param heardSinceMs when this placement driver began to listen, Unix ms; a silence before that does not count
- * @param downMs silence after which a store counts as down
+ * @param startedAtMs when this PD instance started, Unix ms; missed heartbeats before that do not count
+ * @param downMs time without a heartbeat after which a store counts as down
  */
 export function storeStateName(
   record: StoreRecord,
@@ -150,12 +150,12 @@ export function storeStateName(
   return silenceMs > downMs ? 'Down' : silenceMs > disconnectedAfterMs ? 'Disconnected' : 'Up'
 }
 
-/** Stores with this label are TiFlash nodes. They take replicas twice as fast, unless an operator has set a limit. */
+/** Default store limit for TiFlash nodes: twice that of other stores. */
 const tiFlashPerMinute = 30
 
 /**
  * Large replicas per minute that may be added to a store, or removed from it.
- * @param forAll the limits of stores without one of their own
+ * @param forAll the cluster-wide default limits
  */
 export function storeLimit(
   { limits, meta }: StoreRecord,
@@ -177,7 +177,7 @@ export function isLabelValue(text: unknown): text is string {
   return typeof text === 'string' && /^[-\w./]*$/.test(text)
 }
 
-/** Adds `incoming` to the known labels. Keys are compared without case. An empty value deletes the label. */
+/** Adds `incoming` to the known labels. Keys are compared case-insensitively. An empty value deletes the label. */
 export function mergeLabels(known: readonly StoreLabel[], incoming: readonly StoreLabel[]): StoreLabel[] {
   const merged = [...known]
   for (const label of incoming) {

@@ -18,11 +18,13 @@ export interface TsoServiceDeps {
   readonly telemetry: Telemetry
   /** Makes the end of a window durable. The end is in ms since the Unix epoch. */
   saveWindow(endMs: number): Promise<void>
-  /** Called right before timestamps are taken. @throws PdNotLeaderError when another member may give out timestamps now */
+  /**
+   * Called right before timestamps are allocated. @throws PdNotLeaderError if another member may be issuing timestamps
+   */
   checkCurrent(): void
 }
 
-/** Most callers that may wait for a window or for the next millisecond. Further ones get {@link PdBusyError}. */
+/** Maximum number of callers waiting for a window or for the next millisecond. Further ones get {@link PdBusyError}. */
 const maxWaiters = 65_536
 
 interface Waiter {
@@ -31,7 +33,7 @@ interface Waiter {
   reject(error: unknown): void
 }
 
-/** Runs a {@link TsoAllocator}: reads the clock, saves windows, and keeps callers in line meanwhile. */
+/** Runs a {@link TsoAllocator}: reads the clock, saves windows, and queues callers meanwhile. */
 export class TsoService {
   readonly #allocator: TsoAllocator
   readonly #deps: TsoServiceDeps
@@ -48,26 +50,27 @@ export class TsoService {
     this.#deps = deps
     const { telemetry } = deps
     this.#events = telemetry.counter({ name: 'pd_tso_events', help: 'Timestamp allocator events.', labels: ['type'] })
-    this.#physical = telemetry.gauge({ name: 'pd_cluster_tso', help: 'Physical part of the last window saved, ms.' })
+    this.#physical = telemetry.gauge({ name: 'pd_cluster_tso', help: 'End of the last persisted TSO window, in Unix ms.' })
     this.#gap = telemetry.gauge({
       name: 'pd_cluster_tso_gap_millionseconds',
-      help: 'How far the wall clock was from the timestamps when a window was saved, ms.',
+      help: 'Gap between the TSO physical time and the wall clock when a window was last persisted, in ms.',
     })
   }
 
-  /** The present time in Unix ms. Never behind a timestamp that was given out, even if the clock was set back. */
+  /** The current time in Unix ms. Never behind an issued timestamp, even if the clock has stepped backward. */
   unixMs(): number {
     return Math.max(this.#deps.clock.unixMs(), this.#allocator.physicalMs)
   }
 
   /**
-   * The last of `count` timestamps, if nothing has to be waited for. `undefined`: call {@link TsoService.take} instead.
+   * Synchronous fast path: returns the last of `count` timestamps, or `undefined` if the caller must use
+   * {@link TsoService.allocate}.
    * @throws InvalidCountError, ClosedError, PdNotLeaderError
    */
   tryTake(count: number): Timestamp | undefined {
     checkCount(count)
     if (this.#closed) throw new ClosedError('placement driver')
-    // Callers that wait in line came first.
+    // Do not overtake queued callers.
     if (this.#waiters.length > 0) return undefined
     const verdict = this.#ask(count)
     if (verdict.kind !== 'granted') return undefined
@@ -86,21 +89,21 @@ export class TsoService {
     })
   }
 
-  /** Leaves out all timestamps below `physicalMs`. Resolves when that is durable. @throws as {@link TsoService.take} */
+  /** Skips all timestamps below `physicalMs`. Resolves when that is durable. @throws as {@link TsoService.allocate} */
   async skipTo(physicalMs: number): Promise<void> {
     this.#allocator.skipTo(physicalMs, this.#deps.clock.now())
-    // A timestamp is given out only within a durable window, and a restart begins behind that.
+    // Allocating a timestamp forces a durable window, and a restart resumes after that window.
     await this.take(1)
   }
 
-  /** Rejects the callers in line. Resolves when no window is being saved any more. */
+  /** Rejects the queued callers. Resolves when no window write is in flight. */
   async close(): Promise<void> {
     this.#closed = true
     for (const waiter of this.#waiters.splice(0)) waiter.reject(new ClosedError('placement driver'))
     await Promise.allSettled([this.#saving])
   }
 
-  /** Nothing can happen between the check and the grant, because this does not wait. */
+  /** Synchronous, so that nothing can happen between the lease check and the allocation. */
   #ask(count: number): TsoVerdict {
     const { clock, checkCurrent } = this.#deps
     checkCurrent()
@@ -121,7 +124,7 @@ export class TsoService {
           this.#events.add(1, 'wait_window')
           await (this.#saving ?? this.#save(verdict.endMs))
         } else {
-          // The first caller in line waits for at most one forced step, whatever the clock does.
+          // The head of the queue waits for at most one forced step, whatever the clock does.
           this.#events.add(1, 'logical_overflow')
           await sleep(clock, verdict.delayMs)
         }

@@ -2,15 +2,18 @@ import { assert, composeTimestamp, type Instant, logicalCount, type Timestamp } 
 
 export interface TsoOptions {
   /**
-   * How far the durable window reaches ahead of the clock, ms. After a crash timestamps go on behind its end, so they may be this far ahead
-   * of the clock then. A longer window is saved less often.
+   * How far the durable window extends ahead of the clock. After a crash, timestamps resume past its end, so they may
+   * be this far ahead of the clock. A longer window is persisted less often.
    */
   readonly windowMs: number
-  /** The next window is saved in the background when this much of the present one is left, ms. Must be longer than one sync may take. */
+  /**
+   * The next window is persisted in the background when this much of the current one is left. Must exceed the
+   * worst-case sync time.
+   */
   readonly renewAtMs: number
   /**
-   * Shortest time between two steps of the physical part that the clock did not cause, ms. Each such step is 1 ms. This limits how fast
-   * timestamps run away from a clock that stands still or was set back.
+   * Minimum interval between two forced 1 ms steps of the physical part. It limits how fast timestamps drift ahead of a
+   * clock that has stopped or stepped backward.
    */
   readonly forcedStepMs: number
 }
@@ -18,26 +21,27 @@ export interface TsoOptions {
 /** As in PD: 3 s windows (`tso-save-interval`) and a step every 50 ms (`tso-update-physical-interval`). */
 export const defaultTsoOptions: TsoOptions = { windowMs: 3000, renewAtMs: 1000, forcedStepMs: 50 }
 
-/** Most time that is added to a window because saving the one before took longer than it lasted, ms. */
+/** Maximum extension of a window when persisting the previous one took longer than its length. */
 const maxExtraWindowMs = 60_000
 
 export type TsoVerdict =
-  /** `timestamp` is the last of those asked for. */
+  /** `timestamp` is the last of the requested batch. */
   | { readonly kind: 'granted'; readonly timestamp: Timestamp }
-  /** Save a window that ends at `endMs`, report that with `windowSaved`, and ask again. */
+  /** Persist a window that ends at `endMs`, call `windowSaved`, and retry. */
   | { readonly kind: 'window'; readonly endMs: number }
-  /** The logical part is used up: ask again after `delayMs`. */
+  /** The logical part is exhausted: retry after `delayMs`. */
   | { readonly kind: 'wait'; readonly delayMs: number }
 
 /**
- * Decides which timestamps to give out. It does no I/O and reads no clock. `unixMs` may step forward or back; `now` never goes back.
+ * The TSO allocation logic. It does no I/O and reads no clock. `unixMs` may step in either direction; `now` is
+ * monotonic.
  *
- * Invariants: every timestamp is greater than all given before. Its physical part is below the end of a window that was
- * saved first (`physicalMs < windowEndMs`), and a restart begins above that end. So nothing is given out twice, even if the
- * process dies between saving a window and using it.
+ * Invariants: every timestamp is greater than all earlier ones. Its physical part is below the end of an already
+ * persisted window (`physicalMs < windowEndMs`), and a restart resumes above that end. So no timestamp is issued twice,
+ * even if the process crashes between persisting a window and using it.
  *
- * PD moves the physical part by a timer. Here it moves when a timestamp is asked for. So an idle placement driver does not touch
- * the disk, and timestamps are closer to the clock.
+ * PD advances the physical part on a timer. Here it advances on request, so an idle PD does not write to disk, and
+ * timestamps are closer to the clock.
  */
 export class TsoAllocator {
   readonly #options: TsoOptions
@@ -48,15 +52,16 @@ export class TsoAllocator {
   #movedAt: Instant
   /** End of the durable window, exclusive. */
   #windowEndMs: number
-  /** The physical part when a window was first asked for; absent when a timestamp was granted since. */
+  /** The physical part when a new window was first needed; `undefined` if a timestamp was granted since. */
   #unservedSinceMs: number | undefined
 
   /** @param savedWindowEndMs the end of the last window that was saved; 0 when none was */
   constructor(options: TsoOptions, savedWindowEndMs: number, unixMs: number, now: Instant) {
-    assert(options.renewAtMs < options.windowMs, 'a window must be longer than the rest at which it is renewed')
+    assert(options.renewAtMs < options.windowMs, 'renewAtMs must be less than windowMs')
     this.#options = options
     this.#windowEndMs = savedWindowEndMs
-    // Above the saved end, even when the clock was set back: nobody knows how much of that window was used.
+    // Start above the persisted end even if the clock has stepped backward: any part of that window may have been
+    // used.
     this.#physicalMs = unixMs - savedWindowEndMs >= 1 ? unixMs : savedWindowEndMs + 1
     this.#movedAt = now
   }
@@ -66,12 +71,12 @@ export class TsoAllocator {
     return this.#physicalMs
   }
 
-  /** Leaves out all timestamps below `physicalMs`, if it is ahead of the newest ones. */
+  /** Skips all timestamps below `physicalMs`, if it is ahead of the newest ones. */
   skipTo(physicalMs: number, now: Instant): void {
     if (physicalMs > this.#physicalMs) this.#moveTo(physicalMs, now)
   }
 
-  /** @param count a whole number from 1 to 2^18 */
+  /** @param count an integer from 1 to 2^18 */
   take(unixMs: number, now: Instant, count: number): TsoVerdict {
     if (unixMs > this.#physicalMs) this.#moveTo(unixMs, now)
     // The new physical part may be past the end of the window. It is kept, and can be used when the next window is saved. So timestamps
@@ -79,8 +84,8 @@ export class TsoAllocator {
     if (this.#physicalMs >= this.#windowEndMs) return this.#window()
     if (this.#logicalNext + count > logicalCount) {
       const sinceMove = now - this.#movedAt
-      // In the common case the clock is about to move on, and the caller asks again within a millisecond. If the clock was set back,
-      // callers would wait until it has caught up. So the physical part then moves without the clock.
+      // Usually the clock is about to advance, and the caller retries within a millisecond. If the clock has stepped
+      // backward, callers would wait until it catches up, so the physical part is then forced forward.
       if (sinceMove < this.#options.forcedStepMs) {
         const rest = this.#options.forcedStepMs - sinceMove
         return { kind: 'wait', delayMs: this.#physicalMs - unixMs < 1 ? Math.min(1, rest) : rest }
@@ -111,8 +116,8 @@ export class TsoAllocator {
   }
 
   #window(): TsoVerdict {
-    // If a window was over before it was durable, nobody could use it. On such a slow disk another one of that length
-    // would be of no use either, so it is made longer.
+    // If a window expired before it became durable, the disk is too slow for another window of that length, so extend
+    // it.
     this.#unservedSinceMs ??= this.#physicalMs
     const unservedMs = this.#physicalMs - this.#unservedSinceMs
     const extraMs = unservedMs < this.#options.windowMs ? 0 : Math.min(unservedMs, maxExtraWindowMs)

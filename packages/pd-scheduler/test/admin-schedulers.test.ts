@@ -16,7 +16,7 @@ function turn(scheduler: ClusterScheduler, view: SampleView, seed = 1): Schedule
 
 const text = (key: Uint8Array) => new TextDecoder().decode(key)
 
-/** Brings the region to where the plan wants it. */
+/** Applies the plan's target placement to the region. */
 function carryOut(view: SampleView, { state, voters, leader, leaders }: OperatorPlan): void {
   const { id, startKey, endKey, epoch } = state.region
   const now = state.leader!.storeId
@@ -27,7 +27,7 @@ function carryOut(view: SampleView, { state, voters, leader, leaders }: Operator
 }
 
 describe('grant-leader', () => {
-  it('gives a store all leaders that it can have, and others none of its own', () => {
+  it('transfers all possible leaders to the store, and none away from it', () => {
     const view = sampleView(4)
     placed(view, 10, ['a', 'b'], '1 2 3')
     placed(view, 11, ['b', 'c'], '1 2 4')
@@ -55,7 +55,7 @@ describe('shuffle-leader and shuffle-region', () => {
     view.table.set(5, sampleStore(5, { isBusy: true }))
     const leaderTargets = new Set<number>()
     const replicaTargets = new Set<number>()
-    // Always as many: fewer may miss a store.
+    // Use a fixed number of runs: fewer may miss a store.
     for (let seed = 1; seed <= 30; seed++) {
       for (const plan of turn(shuffleLeaderScheduler.create({}), view, seed).plans) leaderTargets.add(plan.leader!)
       const { plans } = turn(shuffleRegionScheduler.create({}), view, seed)
@@ -96,7 +96,7 @@ describe('scatter-range', () => {
   const asked = { range_name: 'orders', start_key: 'm', end_key: 'n' }
   const create = () => scatterRangeScheduler.create(scatterRangeScheduler.change!({}, asked, sampleView(1)))
 
-  it('makes one range even, and moves nothing outside of it', () => {
+  it('balances one range and moves nothing outside it', () => {
     const view = sampleView(6)
     for (let index = 10; index < 40; index++) {
       placed(view, index, [`m${index}`, index === 39 ? 'n' : `m${index + 1}`], '1 2 3')
@@ -119,20 +119,20 @@ describe('scatter-range', () => {
     // 45 replicas have to move. Leaders move with them or after them.
     expect(moveCount).toBeLessThanOrEqual(45 + 25)
     expect(view.regions.byId(55)?.region.peers.map(({ storeId }) => storeId)).toEqual([1, 2, 3])
-    expect(turn(scheduler, view).held).toBe('range orders is even')
+    expect(turn(scheduler, view).held).toBe('range orders is balanced')
   })
 
-  it('plans the next moves when the last ones have ended', () => {
+  it('plans new moves only after the previous ones have finished', () => {
     const view = sampleView(4)
     for (let index = 10; index < 40; index++) placed(view, index, [`m${index}`, `m${index + 1}`], '1 2 3')
     const scheduler = create()
     const first = turn(scheduler, view).plans
     expect(first.length).toBe(16)
     for (const { state } of first) view.busyRegions.add(state.region.id)
-    expect(turn(scheduler, view)).toMatchObject({ plans: [], held: '16 moves are under way' })
+    expect(turn(scheduler, view)).toMatchObject({ plans: [], held: '16 moves are in flight' })
   })
 
-  it('has a name and a range that cannot be left out', () => {
+  it('requires a name and a range', () => {
     const view = sampleView(1)
     expect(create().name).toBe('scatter-range-orders')
     for (const request of [

@@ -10,7 +10,7 @@ import { shuffleHotRegionScheduler } from '../src/schedule/schedulers/shuffle-ho
 import { region, report } from './sample-driver.ts'
 import { peersOf, type SampleView, sampleView } from './sample-view.ts'
 
-/** A region with traffic: bytes and keys for each second. The first peer leads. */
+/** A region with traffic, in bytes and keys per second. The first peer is the leader. */
 interface Busy {
   readonly id: number
   peers: string
@@ -45,10 +45,10 @@ function peersAfter({ state, voters, leader }: OperatorPlan): string {
   return [leads, ...voters.filter((id) => id !== leads)].join(' ')
 }
 
-describe('flows of regions', () => {
+describe('region flows', () => {
   const busy: Busy = { id: 10, peers: '1 2 3', bytes: 1e6, keys: 1000 }
 
-  it('are summed up by store, and follow a region that moves', () => {
+  it('are summed per store, and follow a region that moves', () => {
     const view = withTraffic([busy, { id: 11, peers: '2 1 3', bytes: 5e5, keys: 100, kind: 'read' }])
     const bytes = (kind: FlowKind, role: 'leader' | 'peer') =>
       [1, 2, 3, 4].map((id) => Math.round(view.flows.load(kind, role, id).bytes))
@@ -62,11 +62,11 @@ describe('flows of regions', () => {
     expect(bytes('write', 'peer')).toEqual([0, 0, 0, 0])
   })
 
-  it('make a region hot after several busy reports, until two quiet ones', () => {
+  it('make a region hot after several hot measurements, until two cold ones', () => {
     const view = withTraffic([busy], 3, 2)
     const isHot = () => view.flows.isHot(10, 3)
     expect(isHot()).toBe(false)
-    // Ten seconds are no measurement yet.
+    // Ten seconds are too short for a measurement.
     note(view, busy, 10)
     expect(isHot()).toBe(false)
     note(view, busy)
@@ -78,7 +78,7 @@ describe('flows of regions', () => {
     expect(isHot()).toBe(false)
   })
 
-  it('make no region hot when all have the same', () => {
+  it('make no region hot under uniform load', () => {
     const view = sampleView(3)
     for (let round = 0; round < 5; round++) {
       for (let id = 10; id < 40; id++) note(view, { id, peers: '1 2 3', bytes: 1e6, keys: 1000 })
@@ -88,12 +88,12 @@ describe('flows of regions', () => {
 })
 
 describe('balance-hot-region', () => {
-  /** Lets the scheduler work until it finds nothing more. Moves take effect at once. Returns what has moved. */
+  /** Runs the scheduler until it plans nothing more, applying moves immediately. Returns the moves. */
   function settle(view: SampleView, busy: readonly Busy[], random: SeededRandom): string[] {
     const scheduler = balanceHotRegionScheduler.create({})
     const moves: string[] = []
     for (let turn = 0; turn < 200; turn++) {
-      // The next turn comes after the rest that a moved region gets.
+      // The next run comes after the cooldown of a moved region.
       const { plans } = scheduler.plan(view, { now: turn * 200_000, roomCount: 4, random })
       for (const plan of plans) {
         const moved = busy.find(({ id }) => id === plan.state.region.id)!
@@ -107,7 +107,7 @@ describe('balance-hot-region', () => {
 
   const spread = (loads: readonly number[]) => Math.max(...loads) / Math.min(...loads)
 
-  it('spreads hot leaders, and comes to an end', async () => {
+  it('spreads hot leaders and converges', async () => {
     await forSeeds(20, (_seed, random) => {
       const busy = [10, 11, 12, 13, 14, 15].map((id): Busy => ({ id, peers: '1 2 3', bytes: 1e6, keys: 1000 }))
       const view = withTraffic(busy)
@@ -130,13 +130,13 @@ describe('balance-hot-region', () => {
     })
   })
 
-  it('moves leaders that are read from', () => {
+  it('moves the leaders of read-hot regions', () => {
     const busy = [10, 11].map((id): Busy => ({ id, peers: '1 2 3', bytes: 1e6, keys: 1000, kind: 'read' }))
     const view = withTraffic(busy)
     expect(settle(view, busy, seededRandom(1))).toEqual([expect.stringMatching(/transfer-hot-read-leader$/)])
   })
 
-  it('lets a moved region rest, and counts moves that are under way', () => {
+  it('applies a cooldown to a moved region, and counts moves in flight', () => {
     const busy = [10, 11, 12].map((id): Busy => ({ id, peers: '1 2 3', bytes: 1e6, keys: 1000 }))
     const view = withTraffic(busy)
     const scheduler = balanceHotRegionScheduler.create({})
@@ -152,7 +152,7 @@ describe('balance-hot-region', () => {
     expect(new Set(ids).size).toBe(2)
   })
 
-  it('alone moves hot regions: the other balancers leave them where they are', () => {
+  it('is the only balancer that moves hot regions', () => {
     const view = sampleView(4)
     for (let round = 0; round < 3; round++) {
       for (let id = 50; id < 60; id++) note(view, { id, peers: '1 2 3', bytes: 0, keys: 0 })
@@ -163,7 +163,7 @@ describe('balance-hot-region', () => {
     }
   })
 
-  it('has the settings of PD, and refuses what makes no sense', () => {
+  it("has PD's settings and rejects invalid values", () => {
     const { create } = balanceHotRegionScheduler
     expect(create({ 'src-tolerance-ratio': 1.2 }).settings).toMatchObject({
       'src-tolerance-ratio': 1.2,

@@ -5,7 +5,7 @@ import { noInfluence, type StoreInfluence } from '../src/schedule/cluster-view.t
 import { balanceLeaderScheduler } from '../src/schedule/schedulers/balance-leader.ts'
 import { leadersOf, type SampleView, sampleStore, sampleView, spread } from './sample-view.ts'
 
-/** A scheduler whose plans are under way until the test lets them end. */
+/** A scheduler whose plans stay in flight until the test finishes them. */
 function running(view: SampleView, settings = {}, random: SeededRandom = seededRandom(1)) {
   const scheduler: ClusterScheduler = balanceLeaderScheduler.create(settings)
   const influences = new Map<number, StoreInfluence>()
@@ -38,7 +38,7 @@ function running(view: SampleView, settings = {}, random: SeededRandom = seededR
       now += ended === undefined ? verdict.nextMs : 1
       return verdict
     },
-    /** Ends the oldest transfer. */
+    /** Finishes the oldest transfer. */
     end(): void {
       const { id, source, target } = underWay.shift()!
       view.busyRegions.delete(id)
@@ -57,8 +57,8 @@ function returned(regionCount: number, placement: Parameters<typeof sampleView>[
   return view
 }
 
-describe('adaptive balance of leaders', () => {
-  it('brings a store its leaders back without moving one twice, and looks at the cluster a few times only', async () => {
+describe('adaptive leader balancing', () => {
+  it('restores the leaders of a restarted store with few cluster scans, and moves no leader twice', async () => {
     await forSeeds(10, async (_seed, random) => {
       const view = returned(600)
       const scheduler = running(view, {}, random)
@@ -75,7 +75,7 @@ describe('adaptive balance of leaders', () => {
     })
   })
 
-  it('keeps to a limit, and says how many moves wait', () => {
+  it('respects a limit and reports the pending moves', () => {
     const view = returned(600)
     const scheduler = running(view)
     const verdict = scheduler.turn(4)
@@ -86,7 +86,7 @@ describe('adaptive balance of leaders', () => {
   it('runs more transfers at a time while they are quick', () => {
     const scheduler = running(returned(3000))
     expect(scheduler.turn().plans.length).toBe(8)
-    expect(scheduler.turn().held).toMatch(/at most 8 transfers at a time; 992 moves wait/)
+    expect(scheduler.turn().held).toMatch(/at most 8 transfers at a time; 992 moves pending/)
     for (let count = 0; count < 100; count++) {
       scheduler.end()
       scheduler.turn(undefined, 20)
@@ -94,10 +94,11 @@ describe('adaptive balance of leaders', () => {
     expect(scheduler.underWay.length).toBe(108)
   })
 
-  it('begins when a store is back, however long it has waited for that', () => {
+  it('starts as soon as a store is back, however long it has been idle', () => {
     const view = returned(600)
     view.table.set(3, sampleStore(3, { state: 'Disconnected' }))
-    // Store 1 has more leaders than store 2. None can move, because every region has a replica on the store that is away.
+    // Store 1 has more leaders than store 2. None can move, because every region has a replica on the store that is
+    // down.
     for (let id = 10; id < 60; id++) view.lead(id, 1)
     const scheduler = running(view)
     for (let turn = 0; turn < 40; turn++) scheduler.turn()
@@ -113,19 +114,19 @@ describe('adaptive balance of leaders', () => {
     scheduler.end()
     expect(scheduler.turn().plans).toEqual([])
     view.table.set(3, sampleStore(3))
-    // Another scheduler, or elections, have made the stores even.
+    // Another scheduler, or elections, have balanced the stores.
     for (let id = 10; id < 610; id++) if (!view.busyRegions.has(id)) view.lead(id, 1 + (id % 3))
     while (scheduler.underWay.length > 0) scheduler.end()
     expect(scheduler.turn().plans.length).toBeLessThanOrEqual(8)
   })
 
-  it('does not call the leaders balanced when no store can take any', () => {
+  it('does not report balance when no store can accept leaders', () => {
     const view = returned(60)
     for (const id of [1, 2, 3]) view.table.set(id, sampleStore(id, { isBusy: true }))
-    expect(running(view).turn()).toMatchObject({ plans: [], held: 'no store can take leaders now' })
+    expect(running(view).turn()).toMatchObject({ plans: [], held: 'no store can accept leaders now' })
   })
 
-  it('moves leaders slowly while clients wait longer than usual, and says so', () => {
+  it('throttles transfers while client latency is elevated, and reports it', () => {
     const view = returned(3000)
     const scheduler = running(view)
     const report = (reportedAtMs: number, proposeWaitMs: number) => {
@@ -141,7 +142,7 @@ describe('adaptive balance of leaders', () => {
     scheduler.turn()
     end(100)
     const quickCount = scheduler.underWay.length
-    // This report is also about the time before the first transfers.
+    // This heartbeat also covers the time before the first transfers.
     report(11_000, 80)
     scheduler.turn()
     expect(scheduler.turn().held).not.toMatch(/slow/)
@@ -151,15 +152,15 @@ describe('adaptive balance of leaders', () => {
     end(quickCount)
     expect(scheduler.underWay.length).toBeLessThan(quickCount / 2)
     expect(scheduler.turn().held).toMatch(
-      /^store 1 has become slow \(its writes wait 80 ms, usually 1\d ms\), so at most \d+ transfers run at a time; \d+ moves wait$/,
+      /^store 1 has become slow \(its write wait is 80 ms, usually 1\d ms\), so at most \d+ transfers run at a time; \d+ moves pending$/,
     )
   })
 })
 
-describe('balance of leaders as in PD 6.1', () => {
+describe('batched leader balancing as in PD 6.1', () => {
   const classic = { leaderBalance: 'tikv-6.1' } as const
 
-  it('moves a batch in each turn, 10 ms apart, and waits longer and longer when nothing is to be done', () => {
+  it('moves one batch per run, 10 ms apart, and backs off when idle', () => {
     const view = returned(90, classic)
     const scheduler = running(view)
     const first = scheduler.turn()
@@ -182,7 +183,7 @@ describe('balance of leaders as in PD 6.1', () => {
     expect([leadersOf(view), scheduler.turn().plans.length]).toEqual([[20, 10], 0])
   })
 
-  it('takes from the fullest store again after each planned move (6.1 forgets to sort the first place)', () => {
+  it('picks the most loaded store again after each planned move (6.1 does not re-sort the first position)', () => {
     const view = sampleView(4, { ...classic, maxReplicas: 4 })
     spread(view, 120, (index) => ({ peers: '1 2 3 4', leader: index < 50 ? 1 : index < 99 ? 2 : index < 119 ? 3 : 4 }))
     const scheduler = running(view, { batch: 4 })
@@ -201,13 +202,13 @@ describe('balance of leaders as in PD 6.1', () => {
     expect(running(returned(90, classic)).turn(1).plans.length).toBe(1)
   })
 
-  it('says that scheduler-max-waiting-operator cuts the batch (6.1 cuts it silently)', () => {
+  it('reports that scheduler-max-waiting-operator truncates the batch (6.1 does so silently)', () => {
     const { plans, held } = running(returned(90, { ...classic, leaderScheduleLimit: 20 }), { batch: 10 }).turn()
     expect(plans.length).toBe(5)
-    expect(held).toBe('scheduler-max-waiting-operator 5 cuts the batch of 10; 25 moves wait')
+    expect(held).toBe('scheduler-max-waiting-operator 5 truncates the batch of 10; 25 moves pending')
   })
 
-  it('tolerates more by size, the larger the regions and the more there are', () => {
+  it('scales the size tolerance with the size and number of regions', () => {
     const view = sampleView(2, { ...classic, maxReplicas: 2, leaderSchedulePolicy: 'size' })
     spread(view, 10, (index) => ({ peers: '1 2', leader: index < 6 ? 1 : 2, sizeMiB: 100 }))
     // 600 and 400 MiB: each side may be off by the size of one region.
@@ -218,14 +219,14 @@ describe('balance of leaders as in PD 6.1', () => {
   })
 })
 
-describe('settings of the balance of leaders', () => {
+describe('balance-leader settings', () => {
   it('have PD defaults, also for a batch of 0 that an old version has saved', () => {
     const shown = { ranges: [{ 'start-key': '', 'end-key': '' }], batch: 4 }
     expect(balanceLeaderScheduler.create({}).settings).toEqual(shown)
     expect(balanceLeaderScheduler.create({ batch: 0 }).settings).toEqual(shown)
   })
 
-  it('are refused in the words of PD', () => {
+  it("are rejected with PD's error messages", () => {
     for (const batch of [11, -1, 1.5, '3']) {
       expect(() => balanceLeaderScheduler.create({ batch })).toThrow(
         'invalid batch size which should be an integer between 1 and 10',

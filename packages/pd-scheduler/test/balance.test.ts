@@ -8,7 +8,7 @@ const range = (index: number, count: number) =>
   [index === 0 ? '' : `k${index + 1000}`, index === count - 1 ? '' : `k${index + 1001}`] as const
 
 describe('balance', () => {
-  it('ends even from any start, moves no more than it must, and then does nothing', async () => {
+  it('converges from any start with the minimum number of moves, then stays idle', async () => {
     await forSeeds(150, (_seed, random) => {
       const storeCount = 3 + below(random, 6)
       const regionCount = 1 + below(random, 60)
@@ -45,14 +45,14 @@ describe('balance', () => {
     })
   })
 
-  it('is left to chance in nothing but the region', () => {
+  it('is deterministic except for the choice of region', () => {
     const view = sampleView(4)
     for (let index = 0; index < 10; index++) placed(view, 10 + index, range(index, 10), '1 2 3')
     const plan = balanceRegions(view, seededRandom(1))!
     expect(plan.voters).toContain(4)
   })
 
-  it('gives a store replicas by its weight', () => {
+  it('assigns replicas in proportion to store weight', () => {
     const view = sampleView(4)
     view.table.set(4, sampleStore(4, { weights: { leader: 1, region: 0.25 } }))
     for (let index = 0; index < 13; index++) placed(view, 10 + index, range(index, 13), '1 2 3')
@@ -65,13 +65,13 @@ describe('balance', () => {
     expect(view.stores.map(({ load }) => load.regionCount)).toEqual([12, 12, 12, 3])
   })
 
-  it('tolerates more the more there is', () => {
+  it('scales the tolerance with the number of regions', () => {
     const view = sampleView(4, { tolerantSizeRatio: 0.9 })
     for (let index = 0; index < 8; index++) placed(view, 10 + index, range(index, 8), index < 4 ? '1 2 3' : '2 3 4')
     expect(balanceRegions(view, seededRandom(1))).toBe(undefined)
   })
 
-  it('moves nothing that is not well, busy, or for a store that cannot take it', () => {
+  it('skips unhealthy and busy regions, and stores that cannot accept a replica', () => {
     const view = sampleView(4)
     placed(view, 10, ['', 'b'], '1 2 3', { down: [2] })
     placed(view, 11, ['b', 'c'], '1 2 3', { pending: [3] })

@@ -15,7 +15,7 @@ function recording(): { readonly telemetry: Telemetry; readonly values: Record<s
   return { telemetry: { ...noTelemetry(), gauge }, values }
 }
 
-it('shows stores and regions that need a person', async () => {
+it('reports stores and regions that need attention', async () => {
   const { pd, clock } = await sampleDriver()
   await bootstrap(pd)
   await pd.putStore(storeMeta(3))
@@ -40,7 +40,7 @@ it('shows stores and regions that need a person', async () => {
   await pd.close()
 })
 
-it('counts many regions a thousand at a time, so that others are answered in between', async () => {
+it('scans regions in batches of a thousand, yielding to other requests in between', async () => {
   const { pd, clock } = await sampleDriver()
   await bootstrap(pd)
   const border = (at: number) => (at === 0 || at === 2500 ? '' : String(at).padStart(4, '0'))

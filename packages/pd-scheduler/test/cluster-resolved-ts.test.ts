@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { ClusterResolvedTs } from '../src/cluster-resolved-ts.ts'
 
-describe('the resolved timestamp of a cluster', () => {
-  it('is the lowest one of the stores that lead regions', () => {
+describe('cluster resolved timestamp', () => {
+  it('is the minimum over the stores that have leaders', () => {
     const cluster = new ClusterResolvedTs()
     for (const [id, timestamp] of [
       [1, 30n],
@@ -13,7 +13,7 @@ describe('the resolved timestamp of a cluster', () => {
     expect(cluster.lowest([1, 2])).toBe(20n)
   })
 
-  it('is not known before every such store has reported', () => {
+  it('is unknown until every such store has reported', () => {
     const cluster = new ClusterResolvedTs()
     cluster.report(1, 30n)
     expect(cluster.lowest([1, 2])).toBe(0n)
@@ -23,7 +23,7 @@ describe('the resolved timestamp of a cluster', () => {
     expect(cluster.lowest([1, 2])).toBe(30n)
   })
 
-  it('never goes back', () => {
+  it('never decreases', () => {
     const cluster = new ClusterResolvedTs()
     cluster.report(1, 30n)
     cluster.lowest([1])

@@ -8,7 +8,7 @@ const one = (name: string) => ({ key: key(name), rangeEnd: key('') })
 const shown = ({ entries }: EtcdRangeAnswer) => entries.map((entry) => `${text(entry.key)}=${text(entry.value)}`)
 
 describe('etcd keys', () => {
-  it('carry their revisions, also over a restart', async () => {
+  it('keep their revisions across a restart', async () => {
     const made = await sampleDriver()
     expect(made.pd.etcd.revision).toBe(1)
     expect(await made.pd.etcd.put(key('a'), key('1'))).toBe(undefined)
@@ -40,7 +40,7 @@ describe('etcd keys', () => {
     await pd.close()
   })
 
-  it('compare and change in one step', async () => {
+  it('support atomic compare-and-swap', async () => {
     const { pd } = await sampleDriver()
     const create = () =>
       pd.etcd.transact({
@@ -65,7 +65,7 @@ describe('etcd keys', () => {
     await pd.close()
   })
 
-  it('show a transaction its own changes, under one revision', async () => {
+  it('let a transaction read its own writes, under one revision', async () => {
     const { pd } = await sampleDriver()
     await pd.etcd.put(key('a'), key('old'))
     const { answers, revision } = await pd.etcd.transact({
@@ -84,7 +84,7 @@ describe('etcd keys', () => {
     await pd.close()
   })
 
-  it('have bounds', async () => {
+  it('enforce limits', async () => {
     const { pd } = await sampleDriver()
     await expect(pd.etcd.put(key('a'), new Uint8Array(2 * 2 ** 20))).rejects.toBeInstanceOf(PdLimitError)
     await expect(pd.etcd.put(key(''), key('1'))).rejects.toBeInstanceOf(InvalidEtcdRequestError)

@@ -18,7 +18,7 @@ function planned(view: SampleView, settings: SchedulerSettings, roomCount = 64) 
 }
 
 describe('evict-leader', () => {
-  it('moves all leaders at once, and spreads them over the other stores', () => {
+  it('evicts all leaders concurrently and spreads them over the other stores', () => {
     const view = sampleView(3)
     for (let index = 0; index < 10; index++) placed(view, 10 + index, [`k${index + 10}`, `k${index + 11}`], '1 2 3')
     placed(view, 30, ['m', 'n'], '2 1 3')
@@ -29,7 +29,7 @@ describe('evict-leader', () => {
     expect([wantedCount, held]).toEqual([10, undefined])
   })
 
-  it('chooses only replicas that have caught up, on stores that may lead, and says what holds up the others', () => {
+  it('chooses only caught-up replicas on eligible stores, and reports what blocks the rest', () => {
     const view = sampleView(4)
     view.table.set(4, sampleStore(4, { isBusy: true }))
     placed(view, 10, ['a', 'b'], '1 2 3', { pending: [2] })
@@ -41,13 +41,13 @@ describe('evict-leader', () => {
     const { moves, held } = planned(view, evicting(view, 1))
     expect(moves).toEqual(['10 to 3'])
     expect(held?.split('; ').sort()).toEqual([
-      '1 region has an operator that has to end first',
-      '1 region has its other replicas on stores that may not lead it now',
+      '1 region already has a running operator',
+      '1 region has no follower on a store that can accept leaders',
       '2 regions have no other replica that has caught up',
     ])
   })
 
-  it('uses a store that comes and goes only when there is no other', () => {
+  it('uses a flapping store only as a last resort', () => {
     const view = sampleView(4)
     view.table.set(2, sampleStore(2, { isSteady: false }))
     placed(view, 10, ['a', 'b'], '1 2 3')
@@ -55,7 +55,7 @@ describe('evict-leader', () => {
     expect(planned(view, evicting(view, 1)).moves).toEqual(['10 to 3', '11 to 2'])
   })
 
-  it('says when a store has no leader left', () => {
+  it('reports when a store has no leader left', () => {
     const view = sampleView(3)
     placed(view, 10, ['', ''], '2 1 3')
     expect(planned(view, evicting(view, 1))).toMatchObject({ held: 'store 1 has no leader left', wantedCount: 0 })
@@ -108,7 +108,7 @@ describe('evict-leader', () => {
     await pd.scheduler.schedulers.add('evict-leader-scheduler', { store_id: 1 })
     await clock.advance(1500)
     expect([led(1), led(2), led(3)]).toEqual([0, 1500, 1500])
-    // An election can bring a leader back. It leaves again.
+    // An election can bring a leader back. It is evicted again.
     const back = regions.get(10)!
     leaders.set(10, 1)
     pd.reportRegion(report(back, { leader: back.peers[0]!, term: 9 }))

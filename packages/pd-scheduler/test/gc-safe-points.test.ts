@@ -23,7 +23,7 @@ it('rejects safe points in the future, which could never be lowered again', asyn
 })
 
 describe('service safe points', () => {
-  it('begin with the one of GC itself, at zero and for ever', async () => {
+  it('start with the gc_worker safe point, at zero and without expiry', async () => {
     const { pd } = await sample()
     expect(await pd.gc.updateService('backup', 10n, 100n)).toEqual({
       lowest: { serviceId: 'gc_worker', safePoint: 0n, expiresAt: neverExpires },
@@ -33,7 +33,7 @@ describe('service safe points', () => {
     await pd.close()
   })
 
-  it('answer with the lowest, and ignore one that comes too late', async () => {
+  it('return the minimum, and ignore an update below it', async () => {
     const { pd } = await sample()
     await pd.gc.updateService('gc_worker', 10n, neverExpires)
     const lowest = async (service: string, safePoint: bigint) =>
@@ -47,7 +47,7 @@ describe('service safe points', () => {
     await pd.close()
   })
 
-  it('expire after their time to live, also when it ran out while nobody was there', async () => {
+  it('expire after their TTL, even if it elapsed while PD was down', async () => {
     const made = await sample()
     const { clock } = made
     await made.pd.gc.updateService('gc_worker', 10n, neverExpires)
@@ -65,7 +65,7 @@ describe('service safe points', () => {
     await made.pd.close()
   })
 
-  it('are removed by a time to live of nothing', async () => {
+  it('are removed by a TTL of zero', async () => {
     const { pd } = await sample()
     await pd.gc.updateService('a', 10n, 100n)
     await pd.gc.updateService('a', 10n, 0n)
@@ -76,7 +76,7 @@ describe('service safe points', () => {
     await pd.close()
   })
 
-  it('do not overflow however long they are to live', async () => {
+  it('do not overflow with a very large TTL', async () => {
     const { pd } = await sample()
     await pd.gc.updateService('a', 10n, neverExpires - 5n)
     expect(pd.gc.services()[0]?.expiresAt).toBe(neverExpires)
@@ -85,7 +85,7 @@ describe('service safe points', () => {
 })
 
 describe('GC states', () => {
-  it('move as far as barriers let them, and say which one held them', async () => {
+  it('advance as far as barriers allow, and name the blocking barrier', async () => {
     const { pd } = await sample()
     expect(await pd.gc.setBarrier('backup', 50n, 100n)).toEqual({ id: 'backup', timestamp: 50n, ttlSeconds: 100n })
     const advance = await pd.gc.advanceTxnSafePoint(80n)
@@ -97,7 +97,7 @@ describe('GC states', () => {
     await pd.close()
   })
 
-  it('refuse to go back, and to collect what transactions may still read', async () => {
+  it('never decrease, and never pass the transaction safe point', async () => {
     const { pd } = await sample()
     await pd.gc.advanceTxnSafePoint(80n)
     await expect(pd.gc.advanceTxnSafePoint(79n)).rejects.toBeInstanceOf(InvalidSafePointError)
@@ -109,7 +109,7 @@ describe('GC states', () => {
     await pd.close()
   })
 
-  it('see what the older calls wrote, and the other way round', async () => {
+  it('share their state with the older API in both directions', async () => {
     const made = await sample()
     const { gc } = made.pd
     await gc.updateService('gc_worker', 5n, neverExpires)
@@ -123,7 +123,7 @@ describe('GC states', () => {
     expect(gc.state().gcSafePoint).toBe(60n)
     await made.reopen()
     expect(made.pd.gc.state()).toMatchObject({ txnSafePoint: 77n, gcSafePoint: 60n })
-    // A barrier below the safe point came too late: it neither moves it back nor lets it pass.
+    // A barrier below the safe point neither moves it backward nor lets it advance.
     expect((await made.pd.gc.advanceTxnSafePoint(99n)).newTxnSafePoint).toBe(77n)
     await made.pd.close()
   })

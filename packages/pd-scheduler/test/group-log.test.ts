@@ -16,10 +16,10 @@ async function openEngine(disk: MemoryDisk): Promise<RaftLogEngine> {
 }
 
 const neverAsked = (): Snapshot => {
-  throw new Error('nobody asks for a snapshot here')
+  throw new Error('unexpected snapshot request')
 }
 
-/** What Raft asks to be written: entries from `first` to `last` of a term. */
+/** A Ready with the entries `first` to `last` of a term. */
 function written(term: number, first: number, last: number): NumberedReady {
   const entries = Array.from(
     { length: last - first + 1 },
@@ -42,7 +42,7 @@ function written(term: number, first: number, last: number): NumberedReady {
 
 const progressAt = (index: number, term: number): GroupProgress => ({ ...firstProgress([7]), index, term })
 
-describe('the log of a member', () => {
+describe('member Raft log', () => {
   it('writes no later entries after a write has failed', async () => {
     const engine = await openEngine(createMemoryDisk({ random: seededRandom(1) }))
     await GroupLog.create(engine, firstProgress([7]))
@@ -53,7 +53,7 @@ describe('the log of a member', () => {
     expect((await GroupLog.open(engine, progressAt(1, 1), neverAsked)).storage.lastIndex()).toBe(1)
   })
 
-  it('is as it was, or as the snapshot has it, after a crash while a snapshot replaces it', async () => {
+  it('recovers to the old log or the snapshot after a crash during a snapshot restore', async () => {
     const dice = seededRandom(1)
     const disk = createMemoryDisk({ random: seededRandom(2) })
     const engine = await openEngine(disk)
@@ -75,7 +75,7 @@ describe('the log of a member', () => {
     for (const cut of cuts) {
       const reopened = await openEngine(cut.disk)
       const { storage } = await GroupLog.open(reopened, cut.progress, neverAsked)
-      // Either the old log, or nothing that the snapshot does not fit.
+      // Either the old log, or a state that is consistent with the snapshot.
       if (cut.progress.index === 4) expect([storage.lastIndex(), storage.term(9)]).toEqual([9, 2])
       else expect(storage.term(6)).toBe(3)
       expect(storage.initialState().hardState.term).toBeGreaterThanOrEqual(cut.progress.term)
@@ -85,7 +85,7 @@ describe('the log of a member', () => {
     expect([...ends].sort()).toEqual([6, 8, 9])
   })
 
-  it('does not start when entries are gone that were applied, or the metadata is older than the log', async () => {
+  it('fails to open if applied entries are missing, or the metadata is older than the log', async () => {
     const disk = createMemoryDisk({ random: seededRandom(3) })
     const engine = await openEngine(disk)
     await expect(GroupLog.open(engine, progressAt(5, 2), neverAsked)).rejects.toThrow(MemberLogError)
@@ -100,7 +100,7 @@ describe('the log of a member', () => {
     await engine.close()
   })
 
-  it('of a group that was only about to be made does not count', async () => {
+  it('is discarded if group creation was interrupted', async () => {
     const engine = await openEngine(createMemoryDisk({ random: seededRandom(4) }))
     await GroupLog.create(engine, firstProgress([7]))
     const log = await GroupLog.open(engine, noProgress, neverAsked)

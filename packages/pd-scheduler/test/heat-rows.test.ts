@@ -23,7 +23,7 @@ function shown(rows: HeatRows): string {
   return keys.map((name, at) => `${name}:${bytes![at]}`).join(' ')
 }
 
-describe('the rows of a heat map', () => {
+describe('heatmap rows', () => {
   it('are the regions that have reported', () => {
     expect(
       shown(
@@ -36,7 +36,7 @@ describe('the rows of a heat map', () => {
     ).toBe('-:1 b:2 c:4')
   })
 
-  it('follow a split and a merge, and no traffic gets lost', () => {
+  it('follow a split and a merge without losing traffic', () => {
     expect(
       shown(
         rowsWith([
@@ -62,7 +62,7 @@ describe('the rows of a heat map', () => {
     expect(shown(rows)).toBe('-:6')
   })
 
-  it('go to the busiest regions when there are too many', () => {
+  it('are assigned to the hottest regions at the row limit', () => {
     const rows = new HeatRows([start], 8)
     const names = [...'abcdefghijklmnopqrst']
     for (let column = 0; column < 20; column++) {
@@ -96,7 +96,7 @@ describe('the rows of a heat map', () => {
     )
   })
 
-  it('take long keys without keeping all of them', () => {
+  it('truncate long keys', () => {
     const long = 'x'.repeat(5000)
     const rows = rowsWith([
       ['', long, 1],
@@ -108,16 +108,16 @@ describe('the rows of a heat map', () => {
   })
 })
 
-describe('values that move to other rows', () => {
+describe('row projection', () => {
   const keysOf = (text: string) => [start, ...[...text].map(key)]
 
-  it('are added up, or divided in equal shares', () => {
+  it('sums merged rows and divides split rows equally', () => {
     expect([...projected(keysOf('bd'), Float64Array.of(1, 2, 4), keysOf('d'))]).toEqual([3, 4])
     expect([...projected(keysOf('d'), Float64Array.of(3, 4), keysOf('bcd'))]).toEqual([1, 1, 1, 4])
     expect([...projected(keysOf('c'), Float64Array.of(4, 4), keysOf('bd'))]).toEqual([2, 4, 2])
   })
 
-  it('keep their sum', () => {
+  it('preserves the sum', () => {
     const borders = fc.uniqueArray(fc.constantFrom(...'abcdefghij')).map((list) => keysOf(list.sort().join('')))
     fc.assert(
       fc.property(borders, borders, fc.array(fc.nat(100), { minLength: 11, maxLength: 11 }), (from, to, values) => {
@@ -129,7 +129,7 @@ describe('values that move to other rows', () => {
   })
 })
 
-it('a rate in 16 bits differs by less than a thousandth', () => {
+it('a 16-bit rate has an error below 0.1%', () => {
   for (const rate of [0, 1, 7, 1000, 123_456_789, 2 ** 50]) {
     expect(Math.abs(decodeRate(encodeRate(rate)) - rate)).toBeLessThanOrEqual(rate / 1000)
   }

@@ -7,7 +7,7 @@ import { sampleDriver } from './sample-driver.ts'
 const pagePath = fileURLToPath(new URL('../../../docs/compat.md', import.meta.url))
 const heading = '### Paths of the placement driver\n\n'
 
-// `vitest -u` writes the table anew.
+// `vitest -u` regenerates the table.
 it('docs/compat.md lists every HTTP path with its methods', async () => {
   const { pd } = await sampleDriver()
   const methods = new Map<string, string[]>()
@@ -25,7 +25,7 @@ it('docs/compat.md lists every HTTP path with its methods', async () => {
   await expect(page.slice(0, start) + table + page.slice(end)).toMatchFileSnapshot(pagePath)
 })
 
-/** A table whose columns are as wide as their widest cell. The first row is the head. */
+/** A table whose columns are as wide as their widest cell. The first row is the header. */
 function tableOf(rows: readonly (readonly string[])[]): string {
   const widths = rows[0]!.map((_, column) => Math.max(...rows.map((row) => row[column]!.length)))
   const line = (row: readonly string[]) => `| ${row.map((cell, column) => cell.padEnd(widths[column]!)).join(' | ')} |`

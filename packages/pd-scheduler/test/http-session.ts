@@ -3,9 +3,12 @@ import { pdHttp } from '@stratakv/pd-scheduler/edge'
 import type { ScenarioArgument, ScenarioCommand } from '@stratakv/testkit'
 import { region, report, sampleDriver, stats, storeMeta } from './sample-driver.ts'
 
-/** One scenario file at work: a placement driver with simulated time and chance, and the commands that testdata/http/README.md lists. */
+/**
+ * Runs one scenario file: a PD with a simulated clock and a seeded RNG, and the commands listed in
+ * testdata/http/README.md.
+ */
 export interface HttpSession {
-  /** Carries out one command, and returns what it prints. */
+  /** Executes one command, and returns what it prints. */
   run(command: ScenarioCommand): Promise<string>
   close(): Promise<void>
 }
@@ -29,7 +32,7 @@ export async function openHttpSession(): Promise<HttpSession> {
     const { pathname, searchParams, search } = new URL(textOf(target), 'http://pd')
     const asked = async () => pdHttp(sample.pd)({ method, path: pathname, query: searchParams, search, body: input })
     const answer = await clock.settle(asked(), maxRequestMs)
-    return answer === undefined ? 'not answered' : `${answer.status}\n${answer.body}`
+    return answer === undefined ? 'not handled' : `${answer.status}\n${answer.body}`
   }
 
   const commands: Readonly<Record<string, (command: ScenarioCommand) => string | Promise<string>>> = {
@@ -130,7 +133,7 @@ export async function openHttpSession(): Promise<HttpSession> {
       const carryOut = commands[command.name]
       if (carryOut === undefined) throw new Error(`there is no command ${command.name}`)
       const printed = await carryOut(command)
-      // Work that the command began, such as an order that needs an id from the disk, ends before the next command.
+      // Let work that the command started, such as an operator waiting for an id, finish before the next command.
       await clock.advance(0)
       return printed
     },
@@ -151,7 +154,7 @@ function numberOf(argument: ScenarioArgument | undefined): number {
 }
 
 function wholeNumber(text: string): number {
-  if (!/^\d+$/.test(text)) throw new Error(`${text} is not a whole number`)
+  if (!/^\d+$/.test(text)) throw new Error(`${text} is not an integer`)
   return Number(text)
 }
 

@@ -25,8 +25,8 @@ async function sample(options: { bootstrapped: boolean } = { bootstrapped: true 
   }
 }
 
-describe('HTTP paths', () => {
-  it('answer 404 for a path they do not know, and nothing for one that is not theirs', async () => {
+describe('HTTP routes', () => {
+  it('return 404 for an unknown PD path, and leave other paths unhandled', async () => {
     const { pd, status } = await sample()
     expect(await status('/pd/api/v1/nothing')).toBe(404)
     expect(await status('/pd/api/v1/store/')).toBe(404)
@@ -37,10 +37,10 @@ describe('HTTP paths', () => {
     await pd.close()
   })
 
-  it('tell about the member before there is a cluster, and about the cluster only after', async () => {
+  it('serve member info before bootstrap, and cluster info only after it', async () => {
     const { pd, ask, get, status } = await sample({ bootstrapped: false })
     const members = (await ask('/pd/api/v1/members'))!.body
-    // 64-bit ids are numbers in the text, digit for digit, which JSON.parse would round.
+    // 64-bit ids are exact numbers in the response body, which JSON.parse would round.
     expect(members).toContain(`"cluster_id": ${pd.id}\n`)
     expect(members).toContain(`"member_id": ${pd.memberId},\n`)
     expect((await get('/members')).leader.client_urls).toEqual(['http://127.0.0.1:2379'])
@@ -154,7 +154,7 @@ describe('HTTP paths', () => {
     await pd.close()
   })
 
-  it('stop at 16 regions unless asked for more', async () => {
+  it('return 16 regions by default', async () => {
     const { pd, get } = await sample()
     const name = (index: number) => (index === 0 ? '' : index.toString().padStart(2, '0'))
     for (let index = 0; index < 30; index++) {
@@ -181,7 +181,7 @@ describe('HTTP paths', () => {
     await pd.close()
   })
 
-  it('show what is configured, and nothing that is not there', async () => {
+  it('show the configuration, and nothing unsupported', async () => {
     const { pd, get } = await sample()
     expect((await get('/config')).replication['max-replicas']).toBe(3)
     expect((await get('/config/replicate'))['enable-placement-rules']).toBe('true')
@@ -192,7 +192,7 @@ describe('HTTP paths', () => {
     await pd.close()
   })
 
-  it('do not take a section that is sent back for a choice of all its options', async () => {
+  it('do not mark unchanged options as set when a section is posted back', async () => {
     const { pd } = await sample()
     const handle = pdHttp(pd)
     const request = { method: 'GET', path: '/pd/api/v1/config/schedule', query: new URLSearchParams(), body: '' }
@@ -204,8 +204,8 @@ describe('HTTP paths', () => {
   })
 })
 
-describe('forms', () => {
-  it('write sizes and durations as Go does', () => {
+describe('JSON formatting', () => {
+  it('formats sizes and durations as Go does', () => {
     expect([0, 1023, 1024, 1536, 10 ** 9, 2 ** 60].map(byteSize)).toEqual([
       '0B',
       '1023B',
@@ -223,7 +223,7 @@ describe('forms', () => {
     ])
   })
 
-  it('write any JSON that JSON.parse reads back', () => {
+  it('round-trips any JSON through JSON.parse', () => {
     const value = { a: [1, 'two', null, true, []], b: {}, c: { d: '"\u2028' }, e: undefined }
     expect(JSON.parse(jsonText(value))).toEqual({ a: [1, 'two', null, true, []], b: {}, c: { d: '"\u2028' } })
     expect(jsonText(2n ** 64n - 1n)).toBe('18446744073709551615')

@@ -39,8 +39,8 @@ async function shown(heat: KeyHeat, query = {}): Promise<string> {
   return `${names.join(' ')} | ${columns.map((column) => column?.map(Math.round).join(' ') ?? '?').join(' | ')}`
 }
 
-describe('the heat of keys', () => {
-  it('belongs to the minutes in which regions had traffic, not to those in which they reported', async () => {
+describe('Key Visualizer history', () => {
+  it('attributes traffic to the minutes in which it occurred, not those in which it was reported', async () => {
     const { clock, heat } = await sampleHeat()
     heat.note(range('', ''), written(0), 0)
     await clock.advance(90_000)
@@ -64,11 +64,11 @@ describe('the heat of keys', () => {
     await minute(['', '', 50])
     await minute(['', '', 0])
     await minute(['', '', 0])
-    // Nobody knows where in the whole range the traffic of the first and the third minute was.
+    // The distribution of the first and third minute's traffic within the range is unknown.
     expect(await shown(heat)).toBe('- m | 30 30 | 10 70 | 25 25')
   })
 
-  it('has columns of whole seconds, so that none is empty for those who count in seconds', async () => {
+  it('aligns columns to seconds, so that none is empty in the HTTP API', async () => {
     const { clock, heat } = await sampleHeat(1000)
     await clock.advance(700)
     for (let report = 0; report < 4; report++) {
@@ -81,7 +81,7 @@ describe('the heat of keys', () => {
     for (const ms of borders) expect(ms % 1000).toBe(0)
   })
 
-  it('has a gap where nobody has reported', async () => {
+  it('has a gap for a period without heartbeats', async () => {
     const { clock, heat } = await sampleHeat()
     for (const waitMs of [0, minuteMs, minuteMs, 10 * minuteMs, minuteMs, minuteMs]) {
       await clock.advance(waitMs)
@@ -90,7 +90,7 @@ describe('the heat of keys', () => {
     expect(await shown(heat)).toMatch(/^- \| [\d| ]+ \| \? \| [\d| ]+$/)
   })
 
-  it('goes on after the clock was set back', async () => {
+  it('continues after the clock has stepped backward', async () => {
     const { clock, heat } = await sampleHeat()
     const minutes = async (count: number) => {
       for (let minute = 0; minute < count; minute++) {
@@ -108,7 +108,7 @@ describe('the heat of keys', () => {
     expect(columns.at(-1)!.endMs).toBeGreaterThan(clock.unixMs() - 3 * minuteMs)
   })
 
-  it('is kept in wider and wider columns, and its mean stays', async () => {
+  it('is compacted into wider columns that preserve the mean', async () => {
     const { clock, heat } = await sampleHeat()
     for (let minute = 0; minute <= 36 * 60; minute++) {
       heat.note(range('', 'm'), written(100), 60)
@@ -145,7 +145,7 @@ describe('the heat of keys', () => {
     expect(columns[0]!.rates(0)[0]).toBeCloseTo(100, 0)
   })
 
-  it('takes bounded memory with 300,000 regions that move all the time', async () => {
+  it('uses bounded memory with 300,000 constantly changing regions', async () => {
     const { clock, heat } = await sampleHeat()
     const random = seededRandom(7)
     const count = 300_000
@@ -166,8 +166,8 @@ describe('the heat of keys', () => {
   })
 })
 
-describe('the heat of keys after a restart', () => {
-  it('goes on where it ended', async () => {
+describe('Key Visualizer history after a restart', () => {
+  it('continues where it stopped', async () => {
     const { clock, heat, open } = await sampleHeat()
     heat.note(range('', 'm'), written(0), 0)
     for (let minute = 0; minute < 5; minute++) {
@@ -188,7 +188,7 @@ describe('the heat of keys after a restart', () => {
     expect(await shown(again)).toContain(before.slice(0, before.lastIndexOf('|')))
   })
 
-  it('has lost no more than some minutes when there was no time to save', async () => {
+  it('loses at most a few minutes in a crash', async () => {
     const { clock, heat, open } = await sampleHeat()
     for (let minute = 0; minute < 100; minute++) {
       await clock.advance(minuteMs)
@@ -199,7 +199,7 @@ describe('the heat of keys after a restart', () => {
     expect(saved[0]!.startMs).toBe(all[0]!.startMs)
   })
 
-  it('saves later what could not be saved at first', async () => {
+  it('retries a failed save', async () => {
     const { clock, metadata } = await sampleHeat()
     let isBusy = true
     const busy: Metadata = {
@@ -220,14 +220,14 @@ describe('the heat of keys after a restart', () => {
   })
 })
 
-describe('a heat map with fewer rows than there are', () => {
-  it('keeps hot rows apart and joins quiet ones', () => {
+describe('a heatmap with a row limit', () => {
+  it('keeps hot rows separate and merges cold ones', () => {
     const rows = joinedRows(Float64Array.of(1, 1, 100, 1, 1, 1, 1, 100), 4)
     expect([...rows]).toEqual([0, 0, 1, 2, 2, 2, 2, 3])
     expect(Math.max(...joinedRows(new Float64Array(1000), 10))).toBeLessThan(10)
   })
 
-  it('shows a part of the keys', async () => {
+  it('can be restricted to a key range', async () => {
     const { clock, heat } = await sampleHeat()
     for (let minute = 0; minute < 4; minute++) {
       for (const [at, start] of [...'abcdef'].entries()) heat.note(range(start, 'bcdefg'[at]!), written(60 * at), 60)
@@ -251,7 +251,7 @@ describe('GET /pd/api/v1/keyvisual/heatmaps', () => {
     return { status: answer!.status, json: JSON.parse(String(answer!.body)) }
   }
 
-  it('answers as TiDB Dashboard does', async () => {
+  it('responds in the format of TiDB Dashboard', async () => {
     const { pd, clock } = await sampleDriver({ clock: simulatedClock({ unixMs: startMs }) })
     await bootstrap(pd)
     const seconds = startMs / 1000
@@ -276,7 +276,7 @@ describe('GET /pd/api/v1/keyvisual/heatmaps', () => {
     await pd.close()
   })
 
-  it('refuses what makes no sense', async () => {
+  it('rejects invalid parameters', async () => {
     const { pd } = await sampleDriver()
     await bootstrap(pd)
     for (const search of ['type=x', 'startkey=zz', 'starttime=9&endtime=3', 'startkey=62&endkey=61', 'endtime=soon']) {

@@ -9,11 +9,11 @@ import { bootstrap, region, report, sampleDriver, wholeRange } from './sample-dr
 
 const borders = ['7200000000000000FB', '7200000100000000FB', '7800000000000000FB', '7800000100000000FB']
 
-describe('the borders of keyspaces', () => {
-  it('are those of PD', () => {
+describe('keyspace boundaries', () => {
+  it('match those of PD', () => {
     const ends = (id: number) => keyspaceLabelRule(id).ranges.flatMap(({ startKey, endKey }) => [startKey, endKey])
     expect(ends(0).map(toHex)).toEqual(borders)
-    // The last keyspace ends where the next kind of keys begins.
+    // The last keyspace ends where the next key mode begins.
     expect(ends(0xff_ffff).map(toHex)).toEqual([
       '72FFFFFF00000000FB',
       '7300000000000000FB',
@@ -22,7 +22,7 @@ describe('the borders of keyspaces', () => {
     ])
   })
 
-  it('of DEFAULT are drawn when a client of API V2 comes, not before', async () => {
+  it('are added for DEFAULT only when an API V2 client connects', async () => {
     const { pd, clock } = await sampleDriver()
     await bootstrap(pd)
     const orders: string[][] = []
@@ -43,7 +43,7 @@ describe('the borders of keyspaces', () => {
 })
 
 describe('keyspaces', () => {
-  it('created at the same time get different ids, and only one gets a name', async () => {
+  it('get distinct ids when created concurrently, and a name is granted only once', async () => {
     const { pd } = await sampleDriver()
     const names = ['a', 'b', 'a', 'c']
     const results = await Promise.allSettled(names.map((name) => pd.keyspaces.create({ name })))
@@ -57,7 +57,7 @@ describe('keyspaces', () => {
     await pd.close()
   })
 
-  it('are there after a power cut if they were answered, always with their borders', async () => {
+  it('survive a power failure once acknowledged, always with their boundaries', async () => {
     const { pd, disk } = await sampleDriver()
     const answered: number[] = []
     const cuts: { readonly disk: MemoryDisk; readonly answered: readonly number[] }[] = []
@@ -70,7 +70,7 @@ describe('keyspaces', () => {
       const after = await sampleDriver({ disk: cut.disk })
       const kept = after.pd.keyspaces.all().map(({ id }) => id)
       expect(kept).toEqual(expect.arrayContaining([...cut.answered]))
-      // The first keyspace brings the borders of DEFAULT, too.
+      // The first keyspace also adds the boundaries of DEFAULT.
       const drawn = kept.length > 1 ? kept : []
       expect(after.pd.regionLabels.all().map(({ id }) => id)).toEqual(drawn.map((id) => `keyspaces/${id}`))
       expect(kept).not.toContain((await after.pd.keyspaces.create({ name: 'next' })).id)

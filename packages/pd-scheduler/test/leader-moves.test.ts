@@ -6,7 +6,7 @@ import { leadersOf, placed, type SampleView, sampleStore, sampleView, spread } f
 
 const ranges = [{ start: new Uint8Array(0), end: new Uint8Array(0) }]
 
-/** Carries out all planned moves until there are none. @returns the regions in the order in which they were moved */
+/** Executes all planned moves until there are none. @returns the regions in the order in which they were moved */
 function settle(view: SampleView, random: Random, maxCount = 5): number[] {
   const moved: number[] = []
   while (leadersToMove(view, moved.length > 0) > 0) {
@@ -21,7 +21,7 @@ function settle(view: SampleView, random: Random, maxCount = 5): number[] {
 }
 
 describe('leader moves', () => {
-  it('make any cluster even, move no leader twice where every store has a replica, and come to an end', async () => {
+  it('converge for any cluster, and move no leader twice if every store has a replica', async () => {
     await forSeeds(150, async (_seed, random) => {
       const storeCount = 3 + below(random, 5)
       const isEverywhere = storeCount === 3 || below(random, 2) === 0
@@ -47,7 +47,7 @@ describe('leader moves', () => {
     })
   })
 
-  it('give a store leaders by its weight', () => {
+  it('assign leaders in proportion to store weight', () => {
     const view = sampleView(3)
     view.table.set(3, sampleStore(3, { weights: { leader: 2, region: 1 } }))
     spread(view, 40, () => ({ peers: '1 2 3', leader: 1 }))
@@ -55,7 +55,7 @@ describe('leader moves', () => {
     expect(leadersOf(view)).toEqual([10, 10, 20])
   })
 
-  it('go by the size of regions if that is the policy', () => {
+  it('balance by region size under the size policy', () => {
     const view = sampleView(3, { leaderSchedulePolicy: 'size' })
     spread(view, 30, (index) => ({ peers: '1 2 3', leader: 1, sizeMiB: index < 10 ? 100 : 10 }))
     settle(view, seededRandom(1))
@@ -63,14 +63,14 @@ describe('leader moves', () => {
     expect(Math.max(...sizes) - Math.min(...sizes), sizes.join()).toBeLessThanOrEqual(100)
   })
 
-  it('begin when stores differ by more than 2%, and then go on until they are even', () => {
+  it('start when stores differ by more than 2%, and continue until they are balanced', () => {
     const view = sampleView(3, {})
     spread(view, 303, (index) => ({ peers: '1 2 3', leader: index < 102 ? 1 : index < 202 ? 2 : 3 }))
     expect(leadersOf(view)).toEqual([102, 100, 101])
     expect([leadersToMove(view, false), leadersToMove(view, true)]).toEqual([0, 1])
   })
 
-  it('go only to replicas that have caught up, on stores that can take them, within the ranges', () => {
+  it('target only caught-up replicas on eligible stores, within the ranges', () => {
     const view = sampleView(3)
     placed(view, 10, ['', 'b'], '1 2 3', { down: [2] })
     placed(view, 11, ['b', 'c'], '1 2 3', { pending: [3] })

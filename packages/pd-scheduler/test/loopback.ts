@@ -4,7 +4,7 @@ export interface CallOptions {
   readonly metadata?: Record<string, string>
 }
 
-/** Calls one of `bindings` as a client would. Request and answer are encoded and decoded on the way. */
+/** Calls one of `bindings` as a client would. The request and response are encoded and decoded on the way. */
 export async function call<Req, Res>(
   bindings: readonly MethodBinding[],
   method: MethodDefinition<Req, Res>,
@@ -27,11 +27,11 @@ export interface ClientStream<Req, Res> {
   /** `undefined` while the stream runs. */
   outcome(): 'ok' | RpcStatusError | undefined
   readonly paused: boolean
-  /** Number of replies that the transport takes before it reports that it is full. Unlimited at first. */
+  /** Number of responses that the transport accepts before it applies backpressure. Initially unlimited. */
   roomCount: number
   send(...messages: readonly Req[]): void
   halfClose(): void
-  /** Gives the transport room for this many replies again. */
+  /** Lets the transport accept this many more responses. */
   drain(roomCount: number): void
   cancel(): void
 }

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { type GroupMachine, MemberGroup } from './member-group.ts'
 import { storeMeta } from './sample-driver.ts'
 
-/** Clients that ask whoever says that it leads, all the time. */
+/** Clients that continuously send requests to any member that claims to be the leader. */
 class Clients {
   readonly taken: TakenTimestamps[] = []
   readonly ids: number[] = []
@@ -34,7 +34,7 @@ class Clients {
     }
   }
 
-  /** A request takes time both ways, and a process that is stopped answers when it goes on. A client does not wait for ever. */
+  /** Requests have latency in both directions, and a paused process responds when it resumes. Clients time out. */
   #ask(group: MemberGroup, machine: GroupMachine, count: number, isIds: boolean): Promise<Timestamp | undefined> {
     return new Promise((resolve) => {
       group.clock.after(2000, () => resolve(undefined))
@@ -61,7 +61,7 @@ class Clients {
   }
 }
 
-/** Does one thing to the group, or mends all. */
+/** Injects one random fault into the group, or heals all faults. */
 function trouble(group: MemberGroup, random: SeededRandom): void {
   const machine = group.serving[0] !== undefined && below(random, 2) === 0 ? group.serving[0] : anyOf(group, random)
   const restart = () => {
@@ -106,7 +106,7 @@ function anyOf(group: MemberGroup, random: SeededRandom): GroupMachine {
   return group.machines[below(random, group.machines.length)]!
 }
 
-/** Everything works again. */
+/** Heals all faults. */
 async function mend(group: MemberGroup): Promise<void> {
   group.heal()
   for (const machine of group.machines) {
@@ -140,7 +140,7 @@ async function chaos(seed: number, roundCount: number): Promise<Clients> {
   await group.clock.settle(clients.end(), 10_000)
   const last = (await group.leader()).member!.current!
   expect(last.id, `seed ${seed}`).toBe(first.id)
-  // The group still works, and all members have the same in the end.
+  // The group still works, and all members converge to the same state.
   const { bootstrap } = await import('./sample-driver.ts')
   await group.clock.settle(bootstrap(last), 5000)
   await group.clock.settle(last.putStore(storeMeta(9)), 5000)
@@ -148,9 +148,9 @@ async function chaos(seed: number, roundCount: number): Promise<Clients> {
   return clients
 }
 
-describe('timestamps and ids of a group, whatever happens to its members', () => {
+describe('timestamps and ids of a group under random faults', () => {
   for (let seed = 1; seed <= 8; seed++) {
-    it(`never repeat and never go back (seed ${seed})`, { tags: seed > 2 ? 'long' : [] }, async () => {
+    it(`never repeat and never decrease (seed ${seed})`, { tags: seed > 2 ? 'long' : [] }, async () => {
       const { taken, ids, refusedCount } = await chaos(seed, 20)
       expect(timestampViolation(taken)).toBeUndefined()
       expect(new Set(ids).size).toBe(ids.length)

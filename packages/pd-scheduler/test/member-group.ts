@@ -21,7 +21,7 @@ import { memberServices } from '@stratakv/pd-scheduler/edge'
 import { openRaftEngine } from '@stratakv/raft-engine'
 import { InterceptedFileSystem, type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
 
-/** The time of one process. While it is paused nothing happens in it, and after `kill` never again. */
+/** The clock of one process. Its timers do not fire while it is paused, or after `kill`. */
 export class ProcessClock implements Clock {
   rate = 1
   wallOffsetMs = 0
@@ -73,7 +73,7 @@ export class ProcessClock implements Clock {
   }
 }
 
-/** One machine: its disk stays, its processes come and go. */
+/** A simulated machine whose disk survives process restarts. */
 export class GroupMachine {
   readonly address: string
   disk: MemoryDisk
@@ -87,7 +87,7 @@ export class GroupMachine {
   #startCount = 0
   #stopServing: () => void = () => {}
 
-  /** @param label tells machines apart that have the same address one after the other */
+  /** @param label distinguishes machines that reuse an address */
   constructor(group: MemberGroup, address: string, label = address) {
     this.address = address
     this.#label = label
@@ -123,7 +123,7 @@ export class GroupMachine {
     return member
   }
 
-  /** Ends the process as SIGTERM does. */
+  /** Shuts the process down gracefully, as on SIGTERM. */
   async stop(): Promise<void> {
     const { member } = this
     this.member = undefined
@@ -132,7 +132,7 @@ export class GroupMachine {
     this.clock.kill()
   }
 
-  /** Ends the process at once. With `power`, what was not synced is kept, lost or torn. */
+  /** Kills the process. With `power`, unsynced data is randomly kept, lost or torn. */
   crash(power: 'power' | 'process' = 'power'): void {
     this.clock.kill()
     this.member = undefined
@@ -141,7 +141,7 @@ export class GroupMachine {
     this.disk = power === 'power' ? this.disk.clonePowerCut(this.random) : this.disk.clonePowerCut(keepsAll)
   }
 
-  /** A disk of a process that was killed does nothing for it any more. */
+  /** Disk operations of a killed process never complete. */
   #openedBy(clock: ProcessClock): FileSystem {
     return new InterceptedFileSystem(this.disk, async (call, run) => {
       if (clock.isKilled) return new Promise(() => {})
@@ -152,7 +152,7 @@ export class GroupMachine {
   }
 }
 
-/** So that the log is cut after few entries. */
+/** Makes the log compact after a few entries. */
 const smallLog = { targetFileSize: 2048, purgeThreshold: 4096 }
 
 /** Decides in a power cut that every unsynced change is kept. */
@@ -180,7 +180,7 @@ export class MemberGroup {
     await Promise.all(this.machines.map((machine) => this.clock.settle(machine.start(), 10_000)))
   }
 
-  /** Time passes until there is a leader that serves. Returns its machine. */
+  /** Advances time until a leader is serving, and returns its machine. */
   async leader(maxMs = 20_000): Promise<GroupMachine> {
     await this.until(() => this.serving.length > 0, maxMs)
     return this.serving[0]!
@@ -192,12 +192,12 @@ export class MemberGroup {
 
   async until(isSo: () => boolean, maxMs = 20_000): Promise<void> {
     for (let waitedMs = 0; !isSo(); waitedMs += 10) {
-      if (waitedMs >= maxMs) throw new Error(`not so after ${maxMs} ms: ${isSo}`)
+      if (waitedMs >= maxMs) throw new Error(`condition not met after ${maxMs} ms: ${isSo}`)
       await this.clock.advance(10)
     }
   }
 
-  /** Cuts these machines off from all others, both ways. */
+  /** Partitions these machines from all others, in both directions. */
   isolate(...machines: readonly GroupMachine[]): void {
     const inside = new Set(machines.map(({ address }) => address))
     for (const from of this.join) {
@@ -217,7 +217,7 @@ export class MemberGroup {
   }
 }
 
-/** Calls that take time and can get lost, both on the way there and on the way back. */
+/** RPCs with latency and message loss in both directions. */
 class GroupRpc implements Rpc {
   readonly supports = { batchingPays: false }
   readonly #group: MemberGroup
@@ -240,7 +240,7 @@ class GroupRpc implements Rpc {
   ): Promise<Res> {
     return new Promise((resolve, reject) => {
       const timer = this.#clock.after(timeoutMs, () => {
-        reject(new RpcStatusError(rpcStatus.deadlineExceeded, `no answer within ${timeoutMs} ms`))
+        reject(new RpcStatusError(rpcStatus.deadlineExceeded, `no response within ${timeoutMs} ms`))
       })
       this.#call(address, method, request, { metadata })
         .then(resolve, reject)
@@ -256,9 +256,9 @@ class GroupRpc implements Rpc {
   ): Promise<Res> {
     await this.#travel(this.#from, address)
     const target = this.#group.machines.find((machine) => machine.address === address)
-    if (target === undefined) throw new RpcStatusError(rpcStatus.unavailable, `nobody is at ${address}`)
+    if (target === undefined) throw new RpcStatusError(rpcStatus.unavailable, `no machine at ${address}`)
     await sleep(target.clock, 0)
-    // As on a wire: both sides have bytes of their own.
+    // As on a real network, the two sides share no buffers.
     const copy = method.request.decode(method.request.encode(request))
     const answer = await this.#inner.unary(address, method, copy, options)
     await this.#travel(address, this.#from)

@@ -4,7 +4,7 @@ import { memberHttp } from '@stratakv/pd-scheduler/edge'
 import { describe, expect, it } from 'vitest'
 import { type GroupMachine, MemberGroup } from './member-group.ts'
 
-/** Three members, and their HTTP paths without sockets. */
+/** Three members, and their HTTP handlers without sockets. */
 async function startGroup(seed: number) {
   const group = new MemberGroup(seed)
   await group.start()
@@ -45,8 +45,8 @@ async function startGroup(seed: number) {
   }
 }
 
-describe('HTTP paths of one of several members', () => {
-  it('answers for the leader on every member', async () => {
+describe('HTTP API of a multi-member PD', () => {
+  it('forwards requests from any member to the leader', async () => {
     const { group, leader, follower, forwards, ask } = await startGroup(1)
     const config = await ask(follower, 'GET', '/config/replicate')
     expect(config).toEqual(await ask(leader, 'GET', '/config/replicate'))
@@ -57,7 +57,7 @@ describe('HTTP paths of one of several members', () => {
     await group.stop()
   })
 
-  it('passes a request on once only, and says when nobody leads', async () => {
+  it('forwards a request only once, and reports when there is no leader', async () => {
     const { group, leader, follower, forwards, ask } = await startGroup(2)
     expect(await ask(follower, 'GET', '/stores', 'pd-9')).toEqual({ status: 500, json: 'redirect to not leader' })
     expect(forwards).toEqual([])
@@ -73,7 +73,7 @@ describe('HTTP paths of one of several members', () => {
     await group.stop()
   })
 
-  it('tells the members, the leader, and who answers', async () => {
+  it('reports the members, the leader and their health', async () => {
     const { group, leader, follower, ask } = await startGroup(3)
     const { json } = await ask(follower, 'GET', '/members')
     const names = (list: readonly { name: string }[]) => list.map(({ name }) => name).sort()
@@ -87,7 +87,7 @@ describe('HTTP paths of one of several members', () => {
     await group.stop()
   })
 
-  it('lets another member lead, and removes one, whichever member is asked', async () => {
+  it('transfers leadership and removes a member through any member', async () => {
     const { group, leader, follower, ask } = await startGroup(4)
     const { name } = follower.member!.self
     expect(await ask(follower, 'POST', `/leader/transfer/${name}`)).toMatchObject({ status: 200 })

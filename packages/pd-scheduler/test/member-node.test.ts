@@ -7,7 +7,7 @@ import { beginGroup, openMemberDirectory, progressOf } from '../src/member/membe
 import { MemberNode } from '../src/member/member-node.ts'
 import { maxCommitBytes } from '../src/metadata-validation.ts'
 
-/** The node of a member that is alone, and so leads at once. */
+/** The node of a sole voter, which becomes the leader immediately. */
 async function lonelyNode() {
   const random = seededRandom(1)
   const clock = simulatedClock()
@@ -16,7 +16,7 @@ async function lonelyNode() {
   const logEngine = createMemoryRaftLog()
   await beginGroup({ store, logEngine, random }, [{ id, name: 'pd', clientUrls: ['http://a:1'] }], clock.unixMs())
   const log = await GroupLog.open(logEngine, progressOf(store), () => {
-    throw new Error('nobody needs a snapshot')
+    throw new Error('unexpected snapshot request')
   })
   const failures: Error[] = []
   const node = new MemberNode(
@@ -40,8 +40,8 @@ async function lonelyNode() {
 
 const put = (key: string, bytes = 1) => [{ key: `scheduler_config/${key}`, value: new Uint8Array(bytes) }]
 
-describe('the node of a member', () => {
-  it('takes a limited number of changes at a time, and refuses further ones', async () => {
+describe('member node', () => {
+  it('limits the number of pending proposals', async () => {
     const { node, store, clock } = await lonelyNode()
     const taken = Array.from({ length: 10_000 }, (_, at) => node.propose(put(`${at}`)))
     await expect(node.propose(put('one more'))).rejects.toThrow(PdBusyError)
@@ -51,12 +51,12 @@ describe('the node of a member', () => {
     await clock.settle(node.propose(put('one more')), 1000)
   })
 
-  it('takes changes up to the size of a record', async () => {
+  it('accepts changes up to the maximum record size', async () => {
     const { node } = await lonelyNode()
     await expect(node.propose(put('too large', maxCommitBytes))).rejects.toThrow(PdLimitError)
   })
 
-  it('takes a limited number of bytes at a time', { tags: 'long' }, async () => {
+  it('limits the size of pending proposals', { tags: 'long' }, async () => {
     const { node, store, clock } = await lonelyNode()
     const size = maxCommitBytes - 100
     const taken = Array.from({ length: 4 }, (_, at) => node.propose(put(`large ${at}`, size)))
@@ -65,7 +65,7 @@ describe('the node of a member', () => {
     expect(store.get('scheduler_config/large 3')).toHaveLength(size)
   })
 
-  it('answers nobody after it was stopped', async () => {
+  it('rejects proposals after it was stopped', async () => {
     const { node, failures } = await lonelyNode()
     const waiting = node.propose(put('a'))
     node.stop()

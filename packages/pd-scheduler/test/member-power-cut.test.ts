@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { type GroupMachine, MemberGroup } from './member-group.ts'
 import { bootstrap, sampleDriver, storeMeta } from './sample-driver.ts'
 
-/** The last answers that callers got before a moment. */
+/** The last results acknowledged to callers before a given time. */
 interface Acknowledged {
   clusterId: bigint | undefined
   timestamp: Timestamp
@@ -13,7 +13,7 @@ interface Acknowledged {
   storeIds: readonly number[]
 }
 
-/** The disks of all machines after the power has gone everywhere. */
+/** The disks of all machines after a cluster-wide power failure. */
 interface Cut {
   readonly disks: readonly MemoryDisk[]
   readonly where: string
@@ -38,7 +38,7 @@ function cutPower(group: MemberGroup, random: SeededRandom, every: number, ackno
   return cuts
 }
 
-/** Starts a group with these disks, and checks that everything that was answered is there. */
+/** Starts a group with these disks, and checks that all acknowledged state has survived. */
 async function checkSurvivors({ disks, where, acknowledged }: Cut, seed: number): Promise<void> {
   const group = new MemberGroup(seed + 100, disks.length)
   group.machines.forEach((machine, at) => {
@@ -58,7 +58,7 @@ async function checkSurvivors({ disks, where, acknowledged }: Cut, seed: number)
 
 describe('after a power cut on all machines', () => {
   for (const seed of [1, 2]) {
-    it(`keeps what was answered, whatever was being written (seed ${seed})`, {
+    it(`keeps acknowledged state, whatever was being written (seed ${seed})`, {
       tags: seed > 1 ? 'long' : [],
     }, async () => {
       const group = new MemberGroup(seed)
@@ -82,7 +82,7 @@ describe('after a power cut on all machines', () => {
     })
   }
 
-  it('keeps all of a placement driver that was alone and has just become the first of a group', async () => {
+  it('keeps all data of a standalone PD that has just created a group', async () => {
     const single = await sampleDriver({ seed: 3 })
     await bootstrap(single.pd)
     const timestamp = await single.pd.timestamps(1)
@@ -104,7 +104,7 @@ describe('after a power cut on all machines', () => {
 
 describe('a member whose disk fails', () => {
   for (const path of [/raft\/.*\.raftlog/, /metadata\.log/]) {
-    it(`stops and says so, and the others go on (${path.source})`, async () => {
+    it(`stops and reports the error while the others continue (${path.source})`, async () => {
       const group = new MemberGroup(4)
       const broken = group.machines[1] as GroupMachine
       const faulty = { disk: undefined as ReturnType<typeof faultyFileSystem> | undefined }
@@ -118,7 +118,7 @@ describe('a member whose disk fails', () => {
       await group.until(() => group.serving[0] === broken)
       const pd = broken.member!.current!
       await group.clock.settle(bootstrap(pd), 1000)
-      // The bytes may be durable all the same, but nobody knows.
+      // The write may still be durable, but its outcome is unknown.
       faulty.disk!.arm({ on: ['sync', 'write', 'append'], path, fault: { type: 'error', errno: 'EIO' } })
       await expect(group.clock.settle(pd.putStore(storeMeta(2)), 5000)).rejects.toThrow()
       await group.clock.settle(broken.member!.failed, 1000)
@@ -126,7 +126,7 @@ describe('a member whose disk fails', () => {
       const next = await group.leader()
       expect(next).not.toBe(broken)
       await group.clock.settle(next.member!.current!.putStore(storeMeta(3)), 5000)
-      // On a sound disk it comes back, with what the others have done.
+      // With a healthy disk, it rejoins and catches up.
       broken.crash('process')
       broken.faults = (disk) => disk
       await group.clock.settle(broken.start(), 1000)

@@ -62,7 +62,7 @@ async function threeCommits(): Promise<{ bytes: Uint8Array; ends: number[] }> {
 }
 
 describe('metadata store', () => {
-  it('finds again what was committed', async () => {
+  it('recovers committed changes', async () => {
     const fs = disk()
     const store = await open(fs)
     await store.commit([put('x/1', 'one'), put('x/2', 'two'), put('y', '')])
@@ -85,7 +85,7 @@ describe('metadata store', () => {
     await store.close()
   })
 
-  it('syncs once for commits that come together, and keeps their order', async () => {
+  it('batches concurrent commits into one sync, in order', async () => {
     const fs = disk()
     const store = await open(fs)
     const before = fs.syncs.fileCount
@@ -99,7 +99,7 @@ describe('metadata store', () => {
     await store.close()
   })
 
-  it('drops a last record that was torn at any byte, and goes on from there', async () => {
+  it('drops a last record that was torn at any byte, and continues from there', async () => {
     const { bytes, ends } = await threeCommits()
     for (let length = ends[1]!; length < ends[2]!; length++) {
       const fs = await diskWith(bytes.subarray(0, length))
@@ -113,7 +113,7 @@ describe('metadata store', () => {
     }
   })
 
-  it('makes durable what a killed process had written but not synced, before anybody acts on it', async () => {
+  it('syncs the unsynced writes of a killed process before using them', async () => {
     const { bytes, ends } = await threeCommits()
     for (let seed = 1; seed <= 20; seed++) {
       const fs = await diskWith(bytes.subarray(0, ends[1]))
@@ -129,7 +129,7 @@ describe('metadata store', () => {
     }
   })
 
-  it('takes zeros behind the last record for the rest of a torn append', async () => {
+  it('treats trailing zeros as a torn append', async () => {
     const { bytes } = await threeCommits()
     const longer = new Uint8Array(bytes.length + 777)
     longer.set(bytes)
@@ -138,7 +138,7 @@ describe('metadata store', () => {
     await store.close()
   })
 
-  it('refuses a file with any bit flipped before its last record, and leaves it alone', async () => {
+  it('rejects a file with any bit flipped before its last record, and does not modify it', async () => {
     const { bytes, ends } = await threeCommits()
     for (let at = 0; at < ends[1]!; at++) {
       const damaged = bytes.slice()
@@ -151,7 +151,7 @@ describe('metadata store', () => {
     }
   })
 
-  it('says which file is damaged, where, and what to do', async () => {
+  it('reports the corrupted file, the offset and the remedy', async () => {
     const { bytes, ends } = await threeCommits()
     bytes[ends[0]! + 20]! ^= 1
     const error = await open(await diskWith(bytes)).catch((thrown) => thrown)
@@ -161,7 +161,7 @@ describe('metadata store', () => {
     expect(error.message).toContain('Restore the file from a copy')
   })
 
-  it('refuses damage inside its snapshot, even at the very end', async () => {
+  it('rejects corruption in the snapshot, even at its very end', async () => {
     const fs = disk()
     const store = await open(fs, 0)
     await store.commit([put('a', '1')])
@@ -174,17 +174,17 @@ describe('metadata store', () => {
     )
   })
 
-  it('refuses more unreadable bytes than one record can have', async () => {
+  it('rejects more unreadable bytes than one record can hold', async () => {
     const { bytes } = await threeCommits()
     const longer = new Uint8Array(bytes.length + maxRecordBytes + 1)
     longer.set(bytes)
     await expect(open(await diskWith(longer))).rejects.toBeInstanceOf(MetadataCorruptionError)
   })
 
-  it('refuses a later format by its number', async () => {
+  it('rejects a newer format version', async () => {
     const header = encodeHeader(0)
     const later = header.slice()
-    // A header of version 2 that is sound in itself.
+    // An otherwise valid header with version 2.
     later.set(Uint8Array.of(2), 8)
     later.set(sealOf(later), 24)
     const error = await open(await diskWith(later)).catch((thrown) => thrown)
@@ -225,7 +225,7 @@ describe('metadata store', () => {
     await store.close()
   })
 
-  it('removes what a rewrite left behind when it was cut off', async () => {
+  it('removes the temporary file of an interrupted rewrite', async () => {
     const fs = disk()
     const store = await open(fs)
     await store.commit([put('a', '1')])
@@ -251,7 +251,7 @@ describe('metadata store', () => {
     await store.close()
   })
 
-  it('refuses what does not fit into a record, and goes on', async () => {
+  it('rejects a commit that does not fit in a record, and stays usable', async () => {
     const store = await open(disk())
     await expect(store.commit([{ key: 'a', value: new Uint8Array(maxRecordBytes) }])).rejects.toBeInstanceOf(
       PdLimitError,
@@ -275,7 +275,7 @@ describe('metadata store', () => {
     await again.close()
   })
 
-  it('finishes what was asked before it closes, and refuses what comes after', async () => {
+  it('completes pending commits on close, and rejects later ones', async () => {
     const fs = disk()
     const store = await open(fs)
     const commit = store.commit([put('a', '1')])

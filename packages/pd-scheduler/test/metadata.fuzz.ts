@@ -50,7 +50,7 @@ export const metadataFileTarget: FuzzTarget<RecoveredMetadata> = {
   ],
   decode: (input) => recoverMetadata(path, input),
   check({ soundBytes, snapshotBytes }, input) {
-    assert(soundBytes >= headerBytes + snapshotBytes && soundBytes <= input.length, 'the sound part has a wrong length')
+    assert(soundBytes >= headerBytes + snapshotBytes && soundBytes <= input.length, 'the valid part has the wrong length')
   },
 }
 
@@ -93,11 +93,11 @@ export const storeRecordTarget: FuzzTarget<StoreMeta> = {
     const texts = [meta.address, meta.peerAddress, meta.statusAddress, meta.version, meta.gitHash, meta.deployPath]
     assert(
       texts.every((each) => typeof each === 'string'),
-      'an address or version of a store is no text',
+      'an address or version of a store is not a string',
     )
-    assert(Number.isSafeInteger(meta.id) && Number.isSafeInteger(meta.startTimestamp), 'a number of a store is none')
+    assert(Number.isSafeInteger(meta.id) && Number.isSafeInteger(meta.startTimestamp), 'a numeric field of a store is not an integer')
     for (const { key, value } of meta.labels)
-      assert(typeof key === 'string' && typeof value === 'string', 'a label is no text')
+      assert(typeof key === 'string' && typeof value === 'string', 'a label is not a string')
   },
 }
 
@@ -111,7 +111,7 @@ export const regionRecordTarget: FuzzTarget<Region> = {
     const numbers = [id, epoch.confVer, epoch.version, ...peers.flatMap((peer) => [peer.id, peer.storeId])]
     assert(
       numbers.every((each) => Number.isSafeInteger(each) && each >= 0),
-      'a number of a region is none',
+      'a numeric field of a region is not a non-negative integer',
     )
     for (const { role } of peers) {
       assert(['voter', 'learner', 'incoming-voter', 'demoting-voter'].includes(role), `a peer is a ${role}`)
@@ -143,8 +143,8 @@ export const etcdEntryTarget: FuzzTarget<EtcdKeyValue> = {
     ['{"value":"00FF","create":2,"mod":3,"version":1}', '{"value":"","create":0,"mod":0,"version":0}'].map(text),
   decode: (input) => valuesOf(input).decodeAll(metadataKeys.etcdPrefix, (json, _) => decodeEntry(json, '61'))[0]!,
   check({ value, createRevision, modRevision, version }) {
-    assert(value instanceof Uint8Array, 'a value is no bytes')
-    assert([createRevision, modRevision, version].every(Number.isSafeInteger), 'a revision is no number')
+    assert(value instanceof Uint8Array, 'a value is not a byte array')
+    assert([createRevision, modRevision, version].every(Number.isSafeInteger), 'a revision is not an integer')
   },
 }
 
@@ -156,7 +156,7 @@ export const serviceSafePointTarget: FuzzTarget<ServiceSafePointRecord> = {
   check({ safePoint, expiresAt }) {
     assert(
       typeof safePoint === 'bigint' && safePoint >= 0n && typeof expiresAt === 'bigint',
-      'a safe point is no number',
+      'a safe point is not a valid bigint',
     )
   },
 }

@@ -26,15 +26,15 @@ function sample() {
   return { view, book, start, report }
 }
 
-describe('operator book', () => {
-  it('follows a region step by step, and says what comes next', () => {
+describe('operator controller', () => {
+  it('advances an operator step by step and returns the next command', () => {
     const { book, start, report } = sample()
     const operator = start('1 2', [1, 2, 3])
     expect(operator.order(0)?.order).toEqual({
       type: 'change-peer',
       change: { type: 'add-learner', peer: { id: 103, storeId: 3, role: 'learner' } },
     })
-    // Added, and still to be filled.
+    // The peer was added, but has not caught up yet.
     expect(report(1, '1 2 3L', { confVer: 2, pending: [3] })?.step?.type).toBe('add-learner')
     expect(report(2, '1 2 3L', { confVer: 2 })?.step?.type).toBe('promote-learner')
     expect(operator.order(2)).toMatchObject({ epoch: { confVer: 2, version: 1 }, targetPeer: { id: 101 } })
@@ -44,7 +44,7 @@ describe('operator book', () => {
     expect(book.record(10, 700_000)).toBe(undefined)
   })
 
-  it('gives up when the membership changed otherwise, or a step cannot be taken', () => {
+  it('cancels an operator on an unexpected conf change or an impossible step', () => {
     const cases: [peers: string, voters: number[], then: string, confVer: number, why: RegExp][] = [
       ['1 2 3', [1, 2, 4], '1 2 3', 3, /otherwise/],
       ['1 2', [1, 2, 3], '1 2 3L 4L', 4, /otherwise/],
@@ -60,12 +60,12 @@ describe('operator book', () => {
     const removal = start('1 2 3', [2, 3], { leader: 2 })
     report(1, '1 2 3', { leader: 2 })
     expect(removal.step?.type).toBe('remove-peer')
-    // The peer that is to go has become the leader again.
+    // The peer to be removed has become the leader again.
     report(2, '1 2 3', { leader: 1 })
     expect(removal.why).toMatch(/leads/)
   })
 
-  it('sends again what may have been lost, and gives up in the end', () => {
+  it('resends unfinished steps, and eventually times out', () => {
     const { book, start } = sample()
     const operator = start('1 2 3', [1, 2, 3], { leader: 2 })
     operator.order(0)
@@ -77,14 +77,14 @@ describe('operator book', () => {
     expect(operator.status).toBe('timeout')
   })
 
-  it('gives up when the store it needs is gone', () => {
+  it('cancels an operator whose target store is unavailable', () => {
     const { book, start } = sample()
     const operator = start('1 2', [1, 2, 3])
     book.poll(1, (id) => id !== 3)
     expect(operator.why).toMatch(/store 3 is gone/)
   })
 
-  it('counts what is still to come, and not what has come', () => {
+  it('counts only unfinished steps as influence', () => {
     const { book, start, report } = sample()
     start('1 2 3', [2, 3, 4])
     expect(book.influences.of(4)).toMatchObject({ regionCount: 1, arrivingCount: 1 })
@@ -97,11 +97,11 @@ describe('operator book', () => {
     expect(book.influences.of(1)).toMatchObject({ regionCount: -1, leaderCount: 0 })
   })
 
-  it('begins and ends both halves of a merge together', () => {
+  it('starts and finishes both merge operators together', () => {
     const { book, source, target, view } = merging()
     expect(source.order(0)?.order).toMatchObject({ type: 'merge', target: { id: 11 } })
     expect(target.order(0)).toBe(undefined)
-    // The report of the source while its merge is prepared.
+    // The source's heartbeat after PrepareMerge.
     book.report(placed(view, 10, ['', 'b'], '1 2 3', { version: 2, confVer: 2 }), 1)
     expect(source.isRunning).toBe(true)
     const merged = placed(view, 11, ['', ''], '1 2 3', { version: 3 })
@@ -110,7 +110,7 @@ describe('operator book', () => {
     expect([source.status, target.status]).toEqual(['success', 'success'])
   })
 
-  it('gives a merge up when the target changes, or the source is lost to another', () => {
+  it('cancels a merge if the target changes, or another region replaces the source', () => {
     const first = merging()
     first.book.report(placed(first.view, 11, ['b', ''], '1 2 3', { version: 2 }), 1)
     expect([first.source.status, first.target.status]).toEqual(['cancelled', 'cancelled'])
@@ -141,7 +141,7 @@ function merging() {
 }
 
 describe('store limits', () => {
-  it('let large replicas through one by one, small ones in fives, and empty ones always', () => {
+  it('admit one large replica, five small ones, or any number of empty ones at a time', () => {
     const limits = new StoreLimits((_, flow) => (flow === 'add-peer' ? 15 : 15))
     const burst = (sizeMiB: number, now: number) => {
       let count = 0
@@ -154,14 +154,14 @@ describe('store limits', () => {
     expect(burst(96, 0)).toBe(1)
     expect(limits.hasRoom(1, 'remove-peer', 96, 0)).toBe(true)
     expect(limits.hasRoom(2, 'add-peer', 96, 0)).toBe(true)
-    // 15 a minute: one each 4 s.
+    // 15 per minute is one every 4 s.
     expect(limits.hasRoom(1, 'add-peer', 96, 3999)).toBe(false)
     expect(burst(96, 4000)).toBe(1)
     expect(burst(10, 60_000)).toBe(5)
     expect(burst(1, 60_000)).toBe(100)
   })
 
-  it('hold a second of a rate above one a second', () => {
+  it('allow a burst of one second at rates above one per second', () => {
     const limits = new StoreLimits((_, flow) => (flow === 'add-peer' ? 120 : 0))
     for (let count = 0; count < 2; count++) limits.take(1, 'add-peer', 96, 0)
     expect(limits.hasRoom(1, 'add-peer', 96, 0)).toBe(false)

@@ -14,7 +14,7 @@ function steps(peers: string, plan: Partial<OperatorPlan>, joint = true): string
   return buildSteps(whole, ids, joint).map((step) => formatStep(step, 10))
 }
 
-describe('steps of an operator', () => {
+describe('operator steps', () => {
   it('add a replica as a learner first', () => {
     expect(steps('1 2', { voters: [1, 2, 3] })).toEqual([
       'add learner peer 103 on store 3',
@@ -22,7 +22,7 @@ describe('steps of an operator', () => {
     ])
   })
 
-  it('replace one in a single change where stores can', () => {
+  it('replace a replica with joint consensus if the stores support it', () => {
     expect(steps('1 2 3', { voters: [1, 2, 4] })).toEqual([
       'add learner peer 104 on store 4',
       'use joint consensus, promote learner peers [104 on store 4], demote voter peers [103 on store 3]',
@@ -36,7 +36,7 @@ describe('steps of an operator', () => {
     ])
   })
 
-  it('move the leader before it goes, within the change when only the new one can lead', () => {
+  it('transfer the leader before removing it, inside the joint state if only the new peer can lead', () => {
     expect(steps('1 2 3', { voters: [2, 3, 4] })[1]).toBe('transfer leader from store 1 to store 2')
     expect(steps('1 2 3', { voters: [2, 3, 4], leader: 4 }).slice(1, 4)).toEqual([
       'use joint consensus, promote learner peers [104 on store 4], demote voter peers [101 on store 1]',
@@ -52,7 +52,7 @@ describe('steps of an operator', () => {
     expect(steps('1 2 3', { voters: [1, 2, 3], leader: 3 })).toEqual(['transfer leader from store 1 to store 3'])
   })
 
-  it('leave a joint state, with another leader when the present one goes', () => {
+  it('leave a joint state, transferring the leader first if it is being demoted', () => {
     expect(steps('1 2- 3 4+', { voters: [1, 3, 4], learners: [2] })).toEqual([
       'leave joint state, promote learner peers [104 on store 4], demote voter peers [102 on store 2]',
     ])
@@ -63,7 +63,7 @@ describe('steps of an operator', () => {
     ])
   })
 
-  it('lead from any peers to any others, with as many voters as the lesser of the two at every moment', async () => {
+  it('reach any target placement, never with fewer voters than both the start and the target', async () => {
     await forSeeds(500, (_seed, random) => {
       const pick = () => [1, 2, 3, 4, 5, 6].filter(() => below(random, 2) === 0)
       const [from, to] = [pick(), pick()]

@@ -15,7 +15,10 @@ import { describe, expect, it } from 'vitest'
 import { call, openStream } from './loopback.ts'
 import { bootstrap, key, region, report, sampleDriver, stats, storeMeta, wholeRange } from './sample-driver.ts'
 
-/** Four stores, and region 2, which covers all keys. Its peers are on stores 1, 2 and 3, and store 1 leads it and listens to orders. */
+/**
+ * Four stores, and region 2, which covers all keys. Its peers are on stores 1, 2 and 3, and store 1 has its leader and
+ * a heartbeat stream.
+ */
 async function sample() {
   const made = await sampleDriver({ placement: { leaderScheduleLimit: 0, regionScheduleLimit: 0 } })
   const { pd, clock } = made
@@ -58,8 +61,8 @@ async function sample() {
 
 const transfer = { name: 'transfer-leader', region_id: 2, to_store_id: 3 }
 
-describe('orders over a stream', () => {
-  it('come when they are made, with each report until they are done, and when time has passed', async () => {
+describe('operator steps on the heartbeat stream', () => {
+  it('are sent on creation, on each heartbeat until they finish, and after the resend interval', async () => {
     const { pd, clock, stream, whole, beat, http } = await sample()
     expect(stream.received).toEqual([])
     expect((await http('POST', '/operators', transfer)).status).toBe(200)
@@ -82,7 +85,7 @@ describe('orders over a stream', () => {
     clock.assertIdle()
   })
 
-  it('go to the newest stream of a store, and to the older again when that ends', async () => {
+  it('go to the newest stream of a store, and back to the older one when it closes', async () => {
     const { pd, clock, stream, whole, beat, http, open } = await sample()
     const newer = open()
     newer.send(beat(whole))
@@ -98,36 +101,36 @@ describe('orders over a stream', () => {
     await pd.close()
   })
 
-  it('wait while a store does not read', async () => {
+  it('are queued while a store does not read', async () => {
     const { pd, clock, stream, http } = await sample()
     stream.roomCount = 1
     await http('POST', '/operators', transfer)
     await clock.advance(5000)
     expect(stream.received.length).toBe(1)
     stream.drain(10)
-    // The order was repeated every two seconds.
+    // The step was resent every two seconds.
     expect(stream.received.length).toBe(3)
     await pd.close()
   })
 
-  it('repair a region that a report shows to lack a replica, with ids that a disk has to give first', async () => {
+  it('repair an under-replicated region, after persisting a new id window', async () => {
     const { pd, stream, whole, beat } = await sample()
     await pd.allocateIds(999)
     stream.send(beat({ ...whole, peers: whole.peers.slice(0, 2), epoch: { confVer: 6, version: 1 } }))
     while (stream.received.length === 0) await Promise.resolve()
     expect(stream.received[0]).toMatchObject({ regionEpoch: { confVer: 6 }, changePeer: { changeType: 2 } })
-    // No id is given out twice: the next one is greater than that of the new peer.
+    // No id is allocated twice: the next one is greater than that of the new peer.
     const { id = 0 } = stream.received[0]!.changePeer!.peer!
     expect(await pd.allocateIds(1)).toBeGreaterThan(id)
     await pd.close()
   })
 })
 
-describe('what clients ask to be done', () => {
+describe('operators requested by clients', () => {
   const getOperator = (header: RequestHeader, regionId = 2) => GetOperatorRequest.create({ header, regionId })
   const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes)
 
-  it('is told of while it runs, and for ten minutes after', async () => {
+  it('can be queried while running and for ten minutes afterwards', async () => {
     const { pd, clock, header, call, stream, beat, whole, http } = await sample()
     expect((await call(pdMethods.getOperator, getOperator(header))).header?.error?.type).toBe(
       ErrorType.REGION_NOT_FOUND,
@@ -148,7 +151,7 @@ describe('what clients ask to be done', () => {
     await pd.close()
   })
 
-  it('spreads regions over the stores, a group by itself', async () => {
+  it('scatter regions over the stores, per group', async () => {
     const { pd, clock, header, call, stream, beat } = await sample()
     const parts = ['', 'd', 'h', 'l', ''].slice(0, 4)
     const regions = parts.map((start, index) =>
@@ -172,7 +175,7 @@ describe('what clients ask to be done', () => {
     await pd.close()
   })
 
-  it('splits regions at keys, and waits for that', async () => {
+  it('split regions at keys and wait for completion', async () => {
     const { pd, clock, header, call, stream, beat, whole } = await sample()
     const splitKeys = [key('m'), key('d')]
     const asked = call(pdMethods.splitRegions, SplitRegionsRequest.create({ header, splitKeys }))
@@ -192,7 +195,7 @@ describe('what clients ask to be done', () => {
     await pd.close()
   })
 
-  it('waits for the report of a region that was split off', async () => {
+  it('wait for the heartbeat of a newly split region', async () => {
     const { pd, clock, header, call, stream, beat, whole } = await sample()
     const splitKeys = [key('d'), key('m')]
     const asked = call(pdMethods.splitRegions, SplitRegionsRequest.create({ header, splitKeys }))
@@ -208,7 +211,7 @@ describe('what clients ask to be done', () => {
     await pd.close()
   })
 
-  it('does not wait for a split that nobody would carry out, nor for ever', async () => {
+  it('do not wait for a split that no store can execute, and time out otherwise', async () => {
     const { pd, clock, header, call, stream } = await sample()
     const request = SplitRegionsRequest.create({ header, splitKeys: [key('m')] })
     const slow = call(pdMethods.splitRegions, request)
@@ -220,7 +223,7 @@ describe('what clients ask to be done', () => {
 })
 
 describe('operators over HTTP', () => {
-  it('are made, listed, shown and cancelled', async () => {
+  it('are created, listed, shown and canceled', async () => {
     const { pd, http } = await sample()
     expect((await http('GET', '/operators/2')).status).toBe(500)
     expect((await http('GET', '/operators')).value).toEqual([])
@@ -260,7 +263,7 @@ describe('operators over HTTP', () => {
     await pd.close()
   })
 
-  it('are refused with a reason', async () => {
+  it('are rejected with a reason', async () => {
     const { pd, http } = await sample()
     pd.reportRegion(report(region(2, ['', 'c'], { version: 3, stores: [1, 2, 3], confVer: 5 })))
     pd.reportRegion(report(region(3, ['m', ''], { version: 3, stores: [1, 2, 3], confVer: 5 })))

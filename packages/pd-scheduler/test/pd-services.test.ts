@@ -86,7 +86,7 @@ async function statusOf(answer: Promise<unknown>): Promise<[status: number, mess
 }
 
 describe('members', () => {
-  it('are one, which leads, under the cluster id', async () => {
+  it('consist of one leader, reported with the cluster id', async () => {
     const { pd, call } = await sample({ bootstrapped: false })
     const reply = await call(pdMethods.getMembers, GetMembersRequest.create())
     expect(reply.header?.clusterId).toBe(pd.id)
@@ -100,7 +100,7 @@ describe('members', () => {
     await pd.close()
   })
 
-  it('are found where they listen once that is known', async () => {
+  it('advertise the bound address once it is known', async () => {
     const { pd, call } = await sample()
     pd.announce(['http://10.0.0.1:2379'])
     expect((await call(pdMethods.getMembers, GetMembersRequest.create())).leader?.clientUrls).toEqual([
@@ -110,8 +110,8 @@ describe('members', () => {
   })
 })
 
-describe('the rules of every call', () => {
-  it('a wrong cluster id is a status', async () => {
+describe('common RPC checks', () => {
+  it('a wrong cluster id fails with a gRPC status', async () => {
     const { pd, call, header } = await sample()
     const wrong = { ...header, clusterId: 7n }
     const expected = [rpcStatus.failedPrecondition, `mismatch cluster id, need ${pd.id} but got 7`]
@@ -122,7 +122,7 @@ describe('the rules of every call', () => {
     await pd.close()
   })
 
-  it('a cluster that is not bootstrapped is a header', async () => {
+  it('a cluster that is not bootstrapped returns a header error', async () => {
     const { pd, call, header } = await sample({ bootstrapped: false })
     const reply = await call(pdMethods.getRegion, GetRegionRequest.create({ header }))
     expect(reply.header?.clusterId).toBe(pd.id)
@@ -131,7 +131,7 @@ describe('the rules of every call', () => {
     await pd.close()
   })
 
-  it('a call for another member is not answered by this one', async () => {
+  it('a call forwarded for another member is rejected', async () => {
     const { pd, call } = await sample()
     const to = (host: string) =>
       call(pdMethods.getMembers, GetMembersRequest.create(), { metadata: { 'pd-forwarded-host': host } })
@@ -143,7 +143,7 @@ describe('the rules of every call', () => {
     await pd.close()
   })
 
-  it('a placement driver that was closed is not the leader', async () => {
+  it('a closed PD reports "not leader"', async () => {
     const { pd, call, header } = await sample()
     await pd.close()
     expect(await statusOf(call(pdMethods.allocID, AllocIDRequest.create({ header })))).toEqual([
@@ -153,8 +153,8 @@ describe('the rules of every call', () => {
   })
 })
 
-describe('the start of a TiKV store', () => {
-  it('allocates, bootstraps, announces itself and reports', async () => {
+describe('TiKV store startup', () => {
+  it('allocates ids, bootstraps, registers and sends heartbeats', async () => {
     const { pd, call, open, header } = await sample({ bootstrapped: false })
     const next = async () => (await call(pdMethods.allocID, AllocIDRequest.create({ header }))).id
     expect((await call(pdMethods.isBootstrapped, IsBootstrappedRequest.create({ header }))).bootstrapped).toBe(false)
@@ -185,7 +185,7 @@ describe('the start of a TiKV store', () => {
     await pd.close()
   })
 
-  it('gets the last of the ids it asked for', async () => {
+  it('receives the last of the requested ids', async () => {
     const { pd, call, header } = await sample()
     const one = await call(pdMethods.allocID, AllocIDRequest.create({ header }))
     const five = await call(pdMethods.allocID, AllocIDRequest.create({ header, count: 5 }))
@@ -193,7 +193,7 @@ describe('the start of a TiKV store', () => {
     await pd.close()
   })
 
-  it('is told when it is unknown, refused or buried', async () => {
+  it('gets an error if the store is unknown, invalid or a tombstone', async () => {
     const { pd, call, header } = await sample()
     expect(await statusOf(call(pdMethods.getStore, GetStoreRequest.create({ header, storeId: 99 })))).toEqual([
       rpcStatus.unknown,
@@ -229,7 +229,7 @@ describe('region heartbeats', () => {
     return RegionHeartbeatRequest.create({ header, region: wire, leader: wire.peers[0]!, term: 5, ...fields })
   }
 
-  it('are refused one by one, while the stream goes on', async () => {
+  it('are rejected individually while the stream stays open', async () => {
     const { pd, open, header } = await sample()
     const stream = open(pdMethods.regionHeartbeat)
     stream.send(message(region(2, wholeRange, { version: 4 }), header))
@@ -247,7 +247,7 @@ describe('region heartbeats', () => {
     await pd.close()
   })
 
-  it('end with the stream for another cluster or a store nobody knows', async () => {
+  it('fail the stream for a wrong cluster id or an unknown store', async () => {
     const { pd, open, header } = await sample()
     for (const wrong of [
       message(region(2, wholeRange), { ...header, clusterId: 1n }),
@@ -260,7 +260,7 @@ describe('region heartbeats', () => {
     await pd.close()
   })
 
-  it('end after one reply when there is no cluster', async () => {
+  it('close the stream after one response if the cluster is not bootstrapped', async () => {
     const { pd, open, header } = await sample({ bootstrapped: false })
     const stream = open(pdMethods.regionHeartbeat)
     stream.send(message(region(2, wholeRange), header), message(region(2, wholeRange), header))
@@ -269,7 +269,7 @@ describe('region heartbeats', () => {
     await pd.close()
   })
 
-  it('are taken from a caller that never reads, which finds the first thousand replies when it does', async () => {
+  it('are accepted from a client that does not read, with the first thousand responses buffered', async () => {
     const { pd, open, header } = await sample()
     const stream = open(pdMethods.regionHeartbeat)
     stream.roomCount = 1
@@ -288,7 +288,7 @@ describe('region heartbeats', () => {
     await pd.close()
   })
 
-  it('bring down and pending peers, and buckets by their own stream', async () => {
+  it('carry down and pending peers, while buckets use their own stream', async () => {
     const { pd, call, open, header } = await sample()
     await pd.putStore(storeMeta(9))
     const of = region(2, wholeRange, { confVer: 3, stores: [1, 9] })
@@ -313,8 +313,8 @@ describe('region heartbeats', () => {
   })
 })
 
-describe('finding regions', () => {
-  it('by key, before a key and by id; nothing is no error', async () => {
+describe('region lookup', () => {
+  it('by key, previous key and id; a miss is not an error', async () => {
     const { pd, call, header } = await threeRegions()
     const at = async (text: string) =>
       (await call(pdMethods.getRegion, GetRegionRequest.create({ header, regionKey: key(text) }))).region?.id
@@ -327,7 +327,7 @@ describe('finding regions', () => {
     await pd.close()
   })
 
-  it('by range, in the old shape and the new', async () => {
+  it('by range, in the old and new response formats', async () => {
     const { pd, call, header } = await threeRegions()
     const scan = (fields: Partial<ScanRegionsRequest>) =>
       call(pdMethods.scanRegions, ScanRegionsRequest.create({ header, ...fields }))
@@ -341,7 +341,7 @@ describe('finding regions', () => {
     await pd.close()
   })
 
-  it('gives an empty leader where none is known', async () => {
+  it('returns an empty leader if none is known', async () => {
     const { pd, call, header } = await sample()
     const { leaders, regions } = await call(pdMethods.scanRegions, ScanRegionsRequest.create({ header }))
     expect(leaders).toEqual([Peer.create()])
@@ -389,7 +389,7 @@ describe('finding regions', () => {
     ] as [string, string][]) {
       expect((await ask([range, range])).header?.error?.message).toMatch(/must not overlap/)
     }
-    // Nobody has reported the keys around region 9 since, and a restart forgets which regions held them.
+    // The keys around region 9 have not been reported since, and their former regions are lost on restart.
     made.pd.reportRegion(report(region(9, ['h', 'j'], { version: 9 })))
     expect(await ids([['a', 'p']])).toEqual([2, 9, 3])
     await made.driver.reopen()
@@ -401,7 +401,7 @@ describe('finding regions', () => {
     await made.driver.pd.close()
   })
 
-  it('by the stream that newest client-go uses for everything', async () => {
+  it('over the QueryRegion stream of the newest client-go', async () => {
     const { pd, open, header } = await threeRegions()
     const stream = open(pdMethods.queryRegion)
     stream.send(
@@ -423,7 +423,7 @@ describe('finding regions', () => {
     await pd.close()
   })
 
-  it('is refused in a reply of the stream before there is a cluster', async () => {
+  it('returns a header error on the stream before bootstrap', async () => {
     const { pd, open, header } = await sample({ bootstrapped: false })
     const stream = open(pdMethods.queryRegion)
     stream.send(QueryRegionRequest.create({ header, keys: [key('a')] }))
@@ -434,7 +434,7 @@ describe('finding regions', () => {
 })
 
 describe('splits', () => {
-  it('get ids for the region as it is known', async () => {
+  it('allocate ids for the current region epoch', async () => {
     const { pd, call, header } = await threeRegions()
     const ask = (of: ReturnType<typeof region>, splitCount: number) =>
       call(pdMethods.askBatchSplit, AskBatchSplitRequest.create({ header, region: regionToMessage(of), splitCount }))
@@ -479,7 +479,7 @@ describe('safe points', () => {
     await pd.close()
   })
 
-  it('are refused in the header by the newer calls', async () => {
+  it('return errors in the header in the GC state API', async () => {
     const { pd, call, header } = await sample()
     const late = await call(pdMethods.advanceGCSafePoint, AdvanceGCSafePointRequest.create({ header, target: 9n }))
     expect(late.header?.error?.type).toBe(ErrorType.UNKNOWN)
@@ -492,7 +492,7 @@ describe('safe points', () => {
     const unknown = await call(pdMethods.getGCState, GetGCStateRequest.create({ header, keyspaceScope: scope(5) }))
     expect(unknown.header?.error?.type).toBe(ErrorType.ENTRY_NOT_FOUND)
     const known = await call(pdMethods.getGCState, GetGCStateRequest.create({ header, keyspaceScope: scope(0) }))
-    // All keyspaces share one state, so the answer is that of the whole cluster.
+    // All keyspaces share one state, so the response has the cluster-wide state.
     expect(known.gcState?.keyspaceScope).toEqual(scope(0xffff_ffff))
     const barrier = await call(
       pdMethods.setGCBarrier,
@@ -504,7 +504,7 @@ describe('safe points', () => {
 })
 
 describe('keyspaces', () => {
-  it('are the default one', async () => {
+  it('include the default keyspace', async () => {
     const { pd, call, header } = await sample()
     const { keyspace } = await call(
       keyspaceMethods.loadKeyspace,
@@ -526,8 +526,8 @@ describe('keyspaces', () => {
   })
 })
 
-describe('the metadata store of newer PDs', () => {
-  it('is empty, so that clients go on with their defaults', async () => {
+describe('the meta storage service of newer PD versions', () => {
+  it('is empty, so that clients use their defaults', async () => {
     const { pd, call } = await sample()
     // PD's Go client sends no header.
     expect(await call(metaStorageMethods.get, MetaStorageGet.create({ key: key('settings') }))).toMatchObject({
@@ -560,7 +560,7 @@ describe('etcd calls', () => {
     await pd.close()
   })
 
-  it('refuse by name what this slice cannot do', async () => {
+  it('reject unsupported features by name', async () => {
     const { pd, call } = await sample()
     expect(await statusOf(call(etcdKvMethods.put, PutRequest.create({ key: key('a'), lease: 5n })))).toEqual([
       rpcStatus.invalidArgument,

@@ -13,7 +13,7 @@ import { bootstrap, sampleDriver, storeMeta } from './sample-driver.ts'
 const names = ({ member }: GroupMachine) => member!.members.map(({ name }) => name).sort()
 
 describe('a group of members', () => {
-  it('forms among three new folders, and gives timestamps', async () => {
+  it('forms from three empty directories and issues timestamps', async () => {
     const group = new MemberGroup(1)
     await group.start()
     // Without an election timeout: there can be no other leader yet.
@@ -26,7 +26,7 @@ describe('a group of members', () => {
     await group.stop()
   })
 
-  it('begins only when all have answered, and says for whom it waits', async () => {
+  it('forms only when all members have responded, and reports which it is waiting for', async () => {
     const group = new MemberGroup(2)
     const [first, second, third] = group.machines
     await group.clock.settle(first!.start(), 1000)
@@ -40,7 +40,7 @@ describe('a group of members', () => {
     await group.stop()
   })
 
-  it('keeps what was answered when the leader dies, and goes on with another', async () => {
+  it('keeps acknowledged state and fails over when the leader dies', async () => {
     const group = new MemberGroup(3)
     await group.start()
     const first = await group.leader()
@@ -55,7 +55,7 @@ describe('a group of members', () => {
     expect(next.bootstrapped).toBe(true)
     expect(await group.clock.settle(next.timestamps(1), 1000)).toBeGreaterThan(timestamp)
     expect(await group.clock.settle(next.allocateIds(1), 1000)).toBeGreaterThan(id)
-    // The old leader comes back with its old log, and follows.
+    // The old leader rejoins as a follower with its old log.
     await group.clock.settle(first.start(), 1000)
     await group.clock.settle(next.putStore(storeMeta(2)), 1000)
     await group.until(() => first.member!.leader?.name === second.member!.self.name)
@@ -65,7 +65,7 @@ describe('a group of members', () => {
     await group.stop()
   })
 
-  it('writes no more than once in two seconds for timestamps, however many are asked for', async () => {
+  it('persists the TSO window at most once per two seconds, regardless of load', async () => {
     const group = new MemberGroup(14)
     await group.start()
     const leader = await group.leader()
@@ -84,7 +84,7 @@ describe('a group of members', () => {
     await group.stop()
   })
 
-  it('hands leadership over without an election', async () => {
+  it('transfers leadership without an election timeout', async () => {
     const group = new MemberGroup(4)
     await group.start()
     const first = await group.leader()
@@ -97,7 +97,7 @@ describe('a group of members', () => {
     await group.stop()
   })
 
-  it('leads again in a new term when nobody takes over', async () => {
+  it('is re-elected in a new term if a leader transfer fails', async () => {
     const group = new MemberGroup(5)
     await group.start()
     const first = await group.leader()
@@ -109,12 +109,12 @@ describe('a group of members', () => {
     await group.stop()
   })
 
-  it('is led by another member when the disk of the leader stands still', async () => {
+  it('transfers leadership when the disk of the leader stalls', async () => {
     const group = new MemberGroup(12)
     await group.start()
     const leader = await group.leader()
     leader.syncMs = 60_000
-    // Nobody waits for the result, which nobody can know.
+    // The result is indeterminate, so it is not awaited.
     leader.member!.current!.allocateIds(2000).catch(() => {})
     await group.until(() => group.serving.length > 0 && group.serving[0] !== leader, 5000)
     await group.clock.settle(group.serving[0]!.member!.current!.allocateIds(2000), 1000)
@@ -122,7 +122,7 @@ describe('a group of members', () => {
     await group.stop()
   })
 
-  it('sends a copy of everything to a member that lacks the log', async () => {
+  it('sends a snapshot to a member that is behind the compacted log', async () => {
     const group = new MemberGroup(6)
     await group.start()
     const leader = await group.leader()
@@ -130,7 +130,7 @@ describe('a group of members', () => {
     away.crash()
     const pd = leader.member!.current!
     await group.clock.settle(bootstrap(pd), 1000)
-    // The log engine asks for room now and then, and the leader drops old entries.
+    // The log engine periodically requests a purge, and the leader compacts old entries.
     for (let count = 0; count < 60; count++) {
       await group.clock.settle(pd.gc.updateService(`s${count}`, 1n, 1000n), 1000)
       await group.clock.advance(400)
@@ -146,8 +146,8 @@ describe('a group of members', () => {
   })
 })
 
-describe('the lease of a leader', () => {
-  it('holds although a member that has confirmed it starts again and forgets that', async () => {
+describe('the leader lease', () => {
+  it('holds even if a member that confirmed it restarts and loses that state', async () => {
     for (let seed = 1; seed <= 5; seed++) {
       const group = new MemberGroup(seed)
       await group.start()
@@ -156,7 +156,7 @@ describe('the lease of a leader', () => {
         GroupMachine,
         GroupMachine,
       ]
-      // The candidate does not hear the leader, and asks the third member for its vote again and again.
+      // The candidate is partitioned from the leader, and repeatedly requests the third member's vote.
       for (const [from, to] of [
         [leader, candidate],
         [candidate, leader],
@@ -177,7 +177,7 @@ describe('the lease of a leader', () => {
     }
   })
 
-  it('ends when the machine has slept, even if its monotonic clock has not noticed', async () => {
+  it('expires after a machine suspend, even if the monotonic clock has stopped', async () => {
     const group = new MemberGroup(11)
     await group.start()
     const leader = await group.leader()
@@ -191,8 +191,8 @@ describe('the lease of a leader', () => {
   })
 })
 
-describe('the members of a group', () => {
-  it('can be replaced: an empty folder at the same address takes the place of the old member', async () => {
+describe('group members', () => {
+  it('are replaced by an empty directory at the same address', async () => {
     const group = new MemberGroup(7)
     await group.start()
     const leader = await group.leader()
@@ -210,7 +210,7 @@ describe('the members of a group', () => {
     await group.stop()
   })
 
-  it('are replaced in the end, whenever the leader fails in the middle of it', async () => {
+  it('are eventually replaced, wherever in the process the leader fails', async () => {
     for (let delayMs = 0; delayMs < 400; delayMs += 40) {
       const group = new MemberGroup(delayMs + 1)
       await group.start()
@@ -232,7 +232,7 @@ describe('the members of a group', () => {
     }
   })
 
-  it('can move to another address, and tell the others', async () => {
+  it('can change their address', async () => {
     const group = new MemberGroup(15)
     await group.start()
     const leader = await group.leader()
@@ -250,7 +250,7 @@ describe('the members of a group', () => {
     await group.stop()
   })
 
-  it('can leave, but not if the rest would be no majority', async () => {
+  it('can be removed, unless the rest would have no quorum', async () => {
     const group = new MemberGroup(8)
     await group.start()
     const leader = await group.leader()
@@ -261,13 +261,13 @@ describe('the members of a group', () => {
     const gone = leader.member!.members.find(({ name }) => left!.address.startsWith(name))!
     await group.clock.settle(leader.member!.removeMember(gone.id), 1000)
     expect(leader.member!.members).toHaveLength(2)
-    // The removed member is told when it comes back.
+    // The removed member is notified when it reconnects.
     await group.clock.settle(left!.start(), 1000)
     expect((await group.clock.settle(left!.member!.failed, 10_000)).message).toContain('was removed')
     await group.stop()
   })
 
-  it('can lose their leader for good, if it removes itself', async () => {
+  it('elect a new leader when the leader removes itself', async () => {
     const group = new MemberGroup(13)
     await group.start()
     const leader = await group.leader()
@@ -281,7 +281,7 @@ describe('the members of a group', () => {
     await group.stop()
   })
 
-  it('can be joined by others when one was alone, which keeps what it has', async () => {
+  it('can join a formerly standalone PD, which keeps its data', async () => {
     const group = new MemberGroup(9)
     const [first, ...others] = group.machines
     const { pd } = await sampleDriver({ disk: first!.disk, clock: group.clock })
@@ -289,7 +289,7 @@ describe('the members of a group', () => {
     const { id } = pd
     const timestamp = await pd.timestamps(1)
     await pd.close()
-    // The sample's directory is another one than the group's.
+    // The sample uses a different directory than the group.
     await first!.disk.rename('data/pd', 'pd')
     for (const machine of [first!, ...others]) await group.clock.settle(machine.start(), 5000)
     const leader = await group.leader()
@@ -308,8 +308,8 @@ describe('the members of a group', () => {
   })
 })
 
-describe('the services of a member', () => {
-  it('read and write keys as etcd does, whichever member is asked', async () => {
+describe('member services', () => {
+  it('serve etcd reads and writes on any member', async () => {
     const group = new MemberGroup(11)
     await group.start()
     const leader = await group.leader()
@@ -321,13 +321,13 @@ describe('the services of a member', () => {
     const [key, value] = [Uint8Array.of(1), Uint8Array.of(2)]
     await ask(etcdKvMethods.put, PutRequest.create({ key, value }))
     expect((await ask(etcdKvMethods.range, RangeRequest.create({ key }))).kvs).toMatchObject([{ key, value }])
-    // A member passes on only what comes from a client.
+    // A member forwards only requests that come directly from a client.
     const passedOn = ask(etcdKvMethods.range, RangeRequest.create({ key }), { 'pd-redirector': 'pd-9' })
     await expect(passedOn).rejects.toMatchObject({ status: rpcStatus.unavailable, message: 'not leader' })
     await group.stop()
   })
 
-  it('name the leader everywhere, answer the rest on the leader alone, and end streams when it is deposed', async () => {
+  it('report the leader on every member, serve the rest only on the leader, and fail streams when it steps down', async () => {
     const group = new MemberGroup(10)
     await group.start()
     const leader = await group.leader()

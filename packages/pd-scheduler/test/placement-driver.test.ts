@@ -34,7 +34,7 @@ const stats = (storeId: number) => ({
 })
 
 describe('embedded placement driver', () => {
-  it('has a cluster id of time and chance', async () => {
+  it('derives its cluster id from the time and a random number', async () => {
     const clock = simulatedClock({ unixMs: 1_700_000_000_999 })
     const { pd } = await sampleDriver({ clock })
     expect(pd.id >> 32n).toBe(1_700_000_000n)
@@ -44,7 +44,7 @@ describe('embedded placement driver', () => {
     await Promise.all([pd.close(), other.pd.close()])
   })
 
-  it('answers timestamps without a wait as soon as it is open', async () => {
+  it('issues timestamps synchronously as soon as it is open', async () => {
     const { pd } = await sampleDriver()
     expect(pd.tryTimestamps(1)).not.toBe(undefined)
     await pd.close()
@@ -57,7 +57,7 @@ describe('embedded placement driver', () => {
     await (await sampleDriver({ disk, clock })).pd.close()
   })
 
-  it('gives its directory back when it cannot start', async () => {
+  it('releases its directory if it fails to start', async () => {
     const { pd, disk } = await sampleDriver()
     await pd.close()
     const path = `${directory}/metadata.log`
@@ -71,7 +71,7 @@ describe('embedded placement driver', () => {
     await (await sampleDriver({ disk })).pd.close()
   })
 
-  it('refuses to start without, or with a senseless, end of its windows', async () => {
+  it('fails to start if a window end is missing or invalid', async () => {
     for (const name of ['timestamp', 'alloc_id', 'cluster_id', 'member_id']) {
       for (const value of [undefined, new TextEncoder().encode('soon')]) {
         const { pd, disk } = await sampleDriver()
@@ -120,7 +120,7 @@ describe('embedded placement driver', () => {
     }
   })
 
-  it('goes on above the window of a process that was killed between saving and using it', async () => {
+  it('resumes above the window of a process that was killed between persisting and using it', async () => {
     const { disk, clock, pd } = await sampleDriver()
     await clock.advance(2500)
     let killed: MemoryDisk | undefined
@@ -128,7 +128,7 @@ describe('embedded placement driver', () => {
       if (moment === 'after') killed ??= disk.clonePowerCut()
     })
     const served = pd.tryTimestamps(1)!
-    // The renewal that this request set off is saved now, and nothing of it was given out.
+    // The renewal that this request triggered is now persisted, but none of it was used.
     await clock.advance(1)
     expect(killed).not.toBe(undefined)
     const { pd: next } = await sampleDriver({ disk: killed!, clock })
@@ -138,7 +138,7 @@ describe('embedded placement driver', () => {
     await Promise.all([pd.close(), next.close()])
   })
 
-  it('takes stores and reports only once it is bootstrapped', async () => {
+  it('accepts stores and heartbeats only after bootstrap', async () => {
     const { pd } = await sampleDriver()
     await expect(pd.putStore(storeMeta(1))).rejects.toBeInstanceOf(NotBootstrappedError)
     await expect(pd.storeHeartbeat(stats(1))).rejects.toBeInstanceOf(NotBootstrappedError)
@@ -163,7 +163,7 @@ describe('embedded placement driver', () => {
     await made.pd.close()
   })
 
-  it('buries a store that was removed once its last region is gone', async () => {
+  it('marks an offline store as tombstone once its last region is gone', async () => {
     const made = await sampleDriver()
     await bootstrap(made.pd)
     for (const id of [10, 11, 12]) await made.pd.putStore(storeMeta(id))
@@ -186,7 +186,7 @@ describe('embedded placement driver', () => {
     await made.pd.close()
   })
 
-  it('returns a store to service that still has replicas, unless it is lost for good', async () => {
+  it('sets an offline store back to up, unless it is physically destroyed', async () => {
     const made = await sampleDriver()
     await bootstrap(made.pd)
     for (const id of [10, 11, 12]) await made.pd.putStore(storeMeta(id))
@@ -225,7 +225,7 @@ describe('embedded placement driver', () => {
     await made.pd.close()
   })
 
-  it('refuses stores whose labels are not the location labels, if that is asked for', async () => {
+  it('rejects stores whose labels do not match location-labels under strictly-match-label', async () => {
     const made = await sampleDriver({ placement: { locationLabels: ['zone'], strictlyMatchLabel: true } })
     await bootstrap(made.pd)
     const join = (...keys: readonly string[]) =>
@@ -238,7 +238,7 @@ describe('embedded placement driver', () => {
     await made.pd.close()
   })
 
-  it('remembers regions without their leaders', async () => {
+  it('persists regions without their leaders', async () => {
     const made = await sampleDriver()
     await bootstrap(made.pd)
     made.pd.reportRegion(report(region(2, ['', 'm'], { version: 2 })))
@@ -255,7 +255,7 @@ describe('embedded placement driver', () => {
     await pd.close()
   })
 
-  it('forgets regions that were merged away', async () => {
+  it('deletes regions that were merged away', async () => {
     const made = await sampleDriver()
     await bootstrap(made.pd)
     made.pd.reportRegion(report(region(2, ['', 'm'], { version: 2 })))
@@ -284,7 +284,7 @@ describe('embedded placement driver', () => {
     await again.pd.close()
   })
 
-  it('leaves no timer behind when it is closed amid saving', async () => {
+  it('leaves no timer behind when it is closed during a save', async () => {
     const { pd, clock } = await sampleDriver()
     await bootstrap(pd)
     const name = (index: number) => (index === 0 ? '' : index.toString().padStart(4, '0'))
@@ -295,7 +295,7 @@ describe('embedded placement driver', () => {
     clock.assertIdle()
   })
 
-  it('gives ids for a split of the region as it is, and for no other', async () => {
+  it('allocates split ids only for the current region epoch', async () => {
     const { pd } = await sampleDriver()
     await bootstrap(pd)
     const current = region(2, wholeRange, { version: 3, confVer: 3, stores: [1, 1, 1] })
@@ -314,7 +314,7 @@ describe('embedded placement driver', () => {
     await pd.close()
   })
 
-  it('gives no ids for a split where no region was reported, and leads clients to where the keys were', async () => {
+  it('allocates no split ids in a region hole, but routes clients to the former region', async () => {
     const { pd } = await sampleDriver()
     await bootstrap(pd)
     pd.reportRegion(report(region(2, ['', 'm'], { version: 3 })))
@@ -323,7 +323,7 @@ describe('embedded placement driver', () => {
     await pd.close()
   })
 
-  it('refuses everything after it is closed, and leaves no timer', async () => {
+  it('rejects all calls after it is closed, and leaves no timer', async () => {
     const { pd, clock } = await sampleDriver()
     await bootstrap(pd)
     pd.reportRegion(report(region(2, wholeRange, { version: 2 })))
@@ -344,7 +344,7 @@ describe('embedded placement driver', () => {
     clock.assertIdle()
   })
 
-  it('counts what it does', async () => {
+  it('records metrics', async () => {
     const counted = new Map<string, number>()
     const telemetry = {
       ...noTelemetry(),

@@ -4,8 +4,8 @@ import { InvalidPlacementConfigError, placementOptions } from '@stratakv/pd-sche
 import { describe, expect, it } from 'vitest'
 import { sampleDriver } from './sample-driver.ts'
 
-describe('options of the placement driver', () => {
-  it('have names, texts and defaults that their own checks accept', () => {
+describe('PD options', () => {
+  it('have valid names, descriptions and defaults', () => {
     const options = Object.values(placementOptions)
     expect(new Set(options.map(({ key }) => key)).size).toBe(options.length)
     for (const { key, default: value, doc, read, show, allows } of options as (typeof placementOptions.maxReplicas)[]) {
@@ -15,8 +15,8 @@ describe('options of the placement driver', () => {
     }
   })
 
-  // The documentation tells operators which options have no effect.
-  it('are idle when no code reads them, and only then', () => {
+  // The documentation tells users which options have no effect.
+  it('are marked as ignored exactly if no code reads them', () => {
     const directory = fileURLToPath(new URL('../src/', import.meta.url))
     const sources = readdirSync(directory, { recursive: true, encoding: 'utf8' })
       .filter((name) => name.endsWith('.ts') && !name.endsWith('placement-config.ts'))
@@ -27,7 +27,7 @@ describe('options of the placement driver', () => {
     }
   })
 
-  it('can be set at run time, which wins over what the placement driver was opened with', async () => {
+  it('can be set at run time, which overrides the startup options', async () => {
     const sample = await sampleDriver({ placement: { leaderScheduleLimit: 6, mergeScheduleLimit: 2 } })
     const { settings } = sample.pd
     expect(settings.isSet('leaderScheduleLimit')).toBe(true)
@@ -40,7 +40,7 @@ describe('options of the placement driver', () => {
     await sample.pd.close()
   })
 
-  it('can have other values for some time, which end without a timer', async () => {
+  it('can have values with a TTL, which expire without a timer', async () => {
     const sample = await sampleDriver()
     const { clock } = sample
     await sample.pd.settings.changeFor({ leaderScheduleLimit: 0 }, 60_000)
@@ -57,7 +57,7 @@ describe('options of the placement driver', () => {
     clock.assertIdle()
   })
 
-  it('are all changed or none', async () => {
+  it('are changed atomically', async () => {
     const { pd } = await sampleDriver()
     const wrong = [
       { leaderScheduleLimit: 1, maxReplicas: 0 },

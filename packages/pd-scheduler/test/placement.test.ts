@@ -7,7 +7,7 @@ import { SimulatedStores } from './simulated-stores.ts'
 
 const minuteSteps = 120
 
-/** In real clusters these times are minutes to hours. Here a store is given up after 40 s. */
+/** In real clusters these times are minutes to hours. Here a store counts as down after 40 s. */
 const quick: Partial<PlacementConfig> = {
   maxStoreDownTimeMs: 40_000,
   addPeerPerMinute: 600,
@@ -75,7 +75,7 @@ function expectEven(counts: readonly number[]): void {
   expect(Math.max(...counts) - Math.min(...counts), counts.join()).toBeLessThanOrEqual(2)
 }
 
-/** Expects that nothing is left to do: more time brings no more orders. */
+/** Expects that no further operator steps are sent as time passes. */
 async function expectQuiet(stores: SimulatedStores): Promise<void> {
   const { heardCount } = stores
   await run(stores, 2 * minuteSteps)
@@ -83,7 +83,7 @@ async function expectQuiet(stores: SimulatedStores): Promise<void> {
 }
 
 describe('placement in simulated clusters', () => {
-  it('makes one replica three, and puts data and leaders on stores that join', async () => {
+  it('replicates from one replica to three, and moves data and leaders to new stores', async () => {
     await forSeeds(40, async (_seed, random) => {
       const { sample, stores, pd, startedCount } = await cluster(random)
       const regionCount = 5 + below(random, 20)
@@ -91,7 +91,7 @@ describe('placement in simulated clusters', () => {
       await settle(sample, stores)
       expectWhole(sample, stores)
       const madeUp = startedCount()
-      // Each region gets two replicas, and some leaders move. Orders that failed are sent again, and given up in the end.
+      // Each region gets two replicas, and some leaders move. Failed steps are resent, and eventually time out.
       expect(madeUp).toBeGreaterThanOrEqual(regionCount * 2)
       expect(madeUp).toBeLessThanOrEqual(regionCount * 5 + 10)
       await stores.join(4)
@@ -107,7 +107,7 @@ describe('placement in simulated clusters', () => {
     })
   })
 
-  it('empties a store that leaves, which is then a tombstone', async () => {
+  it('drains an offline store, which then becomes a tombstone', async () => {
     await forSeeds(40, async (_seed, random) => {
       const { sample, stores, pd } = await cluster(random, { enableJointConsensus: fraction(random) < 0.7 })
       await stores.start(4 + below(random, 3), 5 + below(random, 20), 3)
@@ -126,7 +126,7 @@ describe('placement in simulated clusters', () => {
     })
   })
 
-  it('is whole again after any history in which enough stores stay', async () => {
+  it('restores full replication after any history in which enough stores survive', async () => {
     await forSeeds(120, async (_seed, random) => {
       const maxReplicas = [1, 3, 3, 3, 5][below(random, 5)]!
       const enableJointConsensus = fraction(random) < 0.7
@@ -164,7 +164,7 @@ describe('placement in simulated clusters', () => {
     })
   })
 
-  it('keeps replicas apart by their labels', async () => {
+  it('isolates replicas by their labels', async () => {
     await forSeeds(20, async (_seed, random) => {
       const zones = (id: StoreId) => [{ key: 'zone', value: `z${id % 3}` }]
       const { sample, stores, pd } = await cluster(random, { locationLabels: ['zone'] })
@@ -179,7 +179,7 @@ describe('placement in simulated clusters', () => {
     })
   })
 
-  it('merges small neighbours until none is left that fits', async () => {
+  it('merges small adjacent regions until none qualifies', async () => {
     await forSeeds(20, async (_seed, random) => {
       const { sample, stores, pd } = await cluster(random, {
         maxMergeRegionSizeMiB: 20,

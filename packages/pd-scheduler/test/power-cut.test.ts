@@ -4,7 +4,7 @@ import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { bootstrap, sampleDriver, storeMeta } from './sample-driver.ts'
 
-/** The last answers that callers got before a moment. */
+/** The last results acknowledged to callers before a given time. */
 interface Acknowledged {
   clusterId: bigint
   lastTimestamp: Timestamp
@@ -23,7 +23,7 @@ interface Cut {
 
 const seeds = [1, 2, 3, 4, 5]
 
-/** Runs the life of a small cluster, and cuts the power before and after every sync. */
+/** Runs a small cluster's workload, simulating a power cut before and after every sync. */
 async function lifeWithCuts(seed: number): Promise<Cut[]> {
   const random = seededRandom(seed)
   const clock = simulatedClock()
@@ -77,7 +77,7 @@ async function lifeWithCuts(seed: number): Promise<Cut[]> {
 
 describe('after a power cut at any sync', () => {
   for (const seed of seeds) {
-    it(`keeps every promise (seed ${seed})`, async () => {
+    it(`keeps all acknowledged state (seed ${seed})`, async () => {
       const cuts = await lifeWithCuts(seed)
       expect(cuts.length).toBeGreaterThan(60)
       for (const { disk, where, acknowledged } of cuts) {
@@ -96,13 +96,13 @@ describe('after a power cut at any sync', () => {
     })
   }
 
-  it('is bootstrapped whole or not at all', async () => {
+  it('bootstraps atomically', async () => {
     for (const seed of seeds) {
       const { disk, pd } = await sampleDriver({ seed })
       const clones: MemoryDisk[] = []
       const dice = seededRandom(seed).fork('cuts')
       disk.onSync(() => {
-        // Several random power cuts for each moment, because a record can be torn in many ways.
+        // Several random power cuts at each point, because a record can be torn in many ways.
         for (let cut = 0; cut < 20; cut++) clones.push(disk.clonePowerCut(dice))
       })
       await bootstrap(pd)
@@ -125,7 +125,7 @@ describe('after a power cut at any sync', () => {
     }
   })
 
-  it('begins a new cluster, or the one that was begun, when it comes during the first start', async () => {
+  it('creates a new cluster or resumes the partly created one after a cut during the first start', async () => {
     for (const seed of seeds) {
       const clones: MemoryDisk[] = []
       const dice = seededRandom(seed).fork('cuts')

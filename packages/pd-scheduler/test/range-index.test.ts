@@ -13,7 +13,7 @@ function randomRange(random: SeededRandom): KeyRange {
 }
 
 describe('range index', () => {
-  it('agrees with a search through all ranges', async () => {
+  it('agrees with a linear search', async () => {
     await forSeeds(200, (_seed, random) => {
       const items = Array.from({ length: below(random, 6) }, (_, item) => ({ range: randomRange(random), item }))
       const index = new RangeIndex(items)

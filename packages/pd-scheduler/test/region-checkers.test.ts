@@ -24,13 +24,13 @@ function withLabel(view: SampleView, key: string, value: string): SampleView {
 }
 
 describe('region checkers', () => {
-  it('leave a joint configuration first, also where nothing else may be done', () => {
+  it('leave a joint configuration first, even where scheduling is denied', () => {
     const view = withLabel(sampleView(5), 'schedule', 'deny')
     expect(found(view, placed(view, 10, wholeRange, '1 2- 3 4+'))).toBe('joint-state: leave-joint-state')
     expect(found(view, placed(view, 10, wholeRange, '1 2', { confVer: 2 }))).toBe('nothing')
   })
 
-  it('split a region at the borders of rules before they look at its peers', () => {
+  it('split a region at rule boundaries before checking its peers', () => {
     const view = sampleView(5)
     view.rules = rulesWithBorder
     const state = placed(view, 10, wholeRange, '1 2')
@@ -39,7 +39,7 @@ describe('region checkers', () => {
     expect(found(view, placed(view, 11, ['', 'm'], '1 2', { version: 2 }))).toBe('rule: add-rule-peer')
   })
 
-  it('merge small neighbours, but not across a border or against a label', () => {
+  it('merge small adjacent regions, but not across a boundary or against a label', () => {
     const neighbours = (view: SampleView) => {
       placed(view, 11, ['m', ''], '1 2 3')
       return placed(view, 10, ['', 'm'], '1 2 3')
@@ -57,7 +57,7 @@ describe('region checkers', () => {
 })
 
 describe('region patrol', () => {
-  it('begins a pass every 5 s, or at once when the last one found work or the rules have changed', async () => {
+  it('starts a pass every 5 s, or immediately if the last one found work or the rules have changed', async () => {
     const view = sampleView(3)
     for (const [id, start, end] of [
       [1, '', 'b'],

@@ -10,14 +10,14 @@ describe.each(['v1', 'v2'] as const)('the region score by formula %s', (regionSc
       options,
     )
 
-  it('is the higher the fuller the disk', () => {
+  it('increases with disk usage', () => {
     const scores = [1, 0.9, 0.5, 0.3, 0.25, 0.21, 0.2, 0.1, 0].map((share) => score(share))
     expect(scores[0]).toBe(1000)
     expect(scores).toEqual([...scores].sort((left, right) => left - right))
     expect(score(0)).toBeGreaterThan(1e9)
   })
 
-  it('does not jump where the formula changes', () => {
+  it('is continuous at the thresholds', () => {
     for (const share of [0.3, 0.2]) {
       const [above, below] = [score(share + 1e-11), score(share - 1e-11)]
       expect(Math.abs(above - below) / above).toBeLessThan(0.01)

@@ -8,7 +8,7 @@ interface Entry {
   readonly region: Region
 }
 
-/** The same rules in the slow way: an array that is searched from the front. */
+/** Reference implementation: an array with linear search. */
 class NaiveRegions {
   entries: Entry[] = []
 
@@ -63,7 +63,7 @@ const command = fc.oneof(
 )
 
 describe('region tree', () => {
-  it('agrees with an array that is searched from the front', () => {
+  it('agrees with the reference implementation', () => {
     fc.assert(
       fc.property(fc.array(command, { maxLength: 120 }), (commands) => {
         const tree = new RegionTree<Entry>()
@@ -97,7 +97,7 @@ describe('region tree', () => {
     )
   })
 
-  it('stays right over many leaves, whatever the order of arrival', () => {
+  it('stays correct with many leaves, in any insertion order', () => {
     const text = (index: number) => index.toString().padStart(5, '0')
     const orders: ((index: number) => number)[] = [
       (index) => index,
@@ -122,7 +122,7 @@ describe('region tree', () => {
     }
   })
 
-  it('has no neighbour across a gap', () => {
+  it('has no previous region across a gap', () => {
     const tree = new RegionTree<Entry>()
     tree.replace({ region: region(1, ['a', 'b']) })
     tree.replace({ region: region(2, ['c', 'd']) })

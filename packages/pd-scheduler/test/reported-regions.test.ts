@@ -5,8 +5,8 @@ import { key, region, report, wholeRange } from './sample-driver.ts'
 
 const MiB = 2 ** 20
 
-describe('reported regions', () => {
-  it('refuses reports that describe no region', () => {
+describe('region cache', () => {
+  it('rejects malformed heartbeats', () => {
     const sound = region(2, ['a', 'b'])
     const leader = sound.peers[0]!
     const wrong = [
@@ -21,7 +21,7 @@ describe('reported regions', () => {
     checkReport(report(region(2, ['a', ''])))
   })
 
-  it('refuses what is older than it knows, and is then as it was', () => {
+  it('rejects stale heartbeats without changing state', () => {
     const reported = new ReportedRegions()
     const known = region(2, ['b', 'd'], { version: 5, confVer: 5 })
     reported.report(report(known, { term: 8 }))
@@ -40,7 +40,7 @@ describe('reported regions', () => {
     expect(reported.load(1).regionCount).toBe(1)
   })
 
-  it('takes what is as new or newer', () => {
+  it('accepts heartbeats with the same or a newer epoch', () => {
     const reported = new ReportedRegions()
     reported.report(report(region(2, ['b', 'd'], { version: 5, confVer: 5 }), { term: 8 }))
     for (const each of [
@@ -58,7 +58,7 @@ describe('reported regions', () => {
     expect(reported.count).toBe(3)
   })
 
-  it('takes a region that unsafe recovery made anew, but not the very first one', () => {
+  it('accepts a region recreated by unsafe recovery, but not the initial region', () => {
     const reported = new ReportedRegions()
     reported.report(report(region(2, ['b', 'd'], { version: 5, confVer: 5 }), { term: 8 }))
     const anew = region(9, ['b', 'd'], { version: 1, confVer: 1 })
@@ -69,7 +69,7 @@ describe('reported regions', () => {
     expect(() => whole.report(report(region(2, wholeRange, { version: 1, confVer: 1 })))).toThrow(StaleRegionError)
   })
 
-  it('says what is worth saving', () => {
+  it('reports whether a region must be persisted', () => {
     const reported = new ReportedRegions()
     const saved = (...args: Parameters<typeof report>) => reported.report(report(...args)).worthSaving
     const first = region(2, wholeRange)
@@ -90,7 +90,7 @@ describe('reported regions', () => {
     expect(sizeAfter(0)).toBe(5)
   })
 
-  it('prefers what a store has read to what the next one estimates, until the region changes', () => {
+  it("prefers scanned statistics to a new leader's estimate, until the region changes", () => {
     const reported = new ReportedRegions()
     const after = (approximateSizeBytes: number, approximateKeyCount: number, version = 1) => {
       const of = region(2, wholeRange, { version })
@@ -107,7 +107,7 @@ describe('reported regions', () => {
     expect(after(1, 0, 2)).toEqual([1, 0])
   })
 
-  it('takes no traffic from a counter that wrapped', () => {
+  it('ignores a traffic counter that has wrapped', () => {
     const { state } = new ReportedRegions().report(
       report(region(2, wholeRange), { bytesWritten: 2 ** 50, bytesRead: 2 ** 50 - 1 }),
     )
@@ -115,7 +115,7 @@ describe('reported regions', () => {
     expect(state.bytesRead).toBe(2 ** 50 - 1)
   })
 
-  it('keeps the books of every store', () => {
+  it('tracks the load of every store', () => {
     const reported = new ReportedRegions()
     const three = region(2, ['', 'm'], { version: 2, stores: [1, 2, 3] })
     reported.report(report(three, { approximateSizeBytes: 10 * MiB, pendingPeers: [three.peers[2]!] }))
@@ -164,7 +164,7 @@ describe('reported regions', () => {
     expect(reported.onStore(3).map((state) => state.region.id)).toEqual([5])
   })
 
-  it('keeps the newest buckets through reports', () => {
+  it('keeps the newest buckets across heartbeats', () => {
     const reported = new ReportedRegions()
     expect(reported.reportBuckets(2, { version: 1, keys: [] })).toBe(false)
     reported.report(report(region(2, wholeRange)))

@@ -20,11 +20,11 @@ const check = (view: SampleView, peers: string, fields: Parameters<typeof placed
   shown(planned(placed(view, 10, wholeRange, peers, fields), view))
 
 describe('rule checker', () => {
-  it('leaves a region alone that has what it should', () => {
+  it('plans nothing for a region that satisfies its rules', () => {
     expect(check(sampleView(4), '1 2 3')).toBe('nothing')
   })
 
-  it('makes up what is missing, on the emptiest store', () => {
+  it('adds a missing peer on the emptiest store', () => {
     const view = sampleView(4)
     placed(view, 9, ['a', 'b'], '3', { version: 9, sizeMiB: 50 })
     expect(shown(planned(placed(view, 10, ['b', ''], '1 2', { version: 9 }), view))).toBe('add-rule-peer: 1 2 4')
@@ -32,7 +32,7 @@ describe('rule checker', () => {
     expect(check(sampleView(4, { enableMakeUpReplica: false }), '1 2')).toBe('nothing')
   })
 
-  it('chooses no store that cannot take it', () => {
+  it('skips stores that cannot accept a peer', () => {
     const unfit = [
       { state: 'Offline' },
       { state: 'Down' },
@@ -48,7 +48,7 @@ describe('rule checker', () => {
     }
   })
 
-  it('replaces a peer on a store that is down, and not one that is only silent', () => {
+  it('replaces a peer on a down store, but not one that is only unresponsive', () => {
     const view = sampleView(4)
     expect(check(view, '1 2 3', { down: [3] })).toBe('nothing')
     view.table.set(3, sampleStore(3, { state: 'Down' }))
@@ -57,7 +57,7 @@ describe('rule checker', () => {
     expect(check(view, '1 2 3 4', { down: [3], confVer: 3 })).toBe('remove-orphan-peer: 1 2 4')
   })
 
-  it('moves peers off a store that leaves, the leader too', () => {
+  it('moves peers, including the leader, off an offline store', () => {
     const view = sampleView(4)
     view.table.set(1, sampleStore(1, { state: 'Offline' }))
     const plan = planned(placed(view, 10, wholeRange, '1 2 3'), view)
@@ -68,14 +68,14 @@ describe('rule checker', () => {
     expect(check(view, '1 2 3', { confVer: 3 })).toBe('nothing')
   })
 
-  it('removes what is too much, the least healthy first, and never the majority with it', () => {
+  it('removes extra peers, least healthy first, without losing the quorum', () => {
     const view = sampleView(5)
     expect(check(view, '1 2 3 4', { pending: [2] })).toBe('remove-orphan-peer: 1 3 4')
     expect(check(view, '1 2 3 4', { down: [2, 3], confVer: 2 })).toBe('remove-orphan-peer: 1 2 4')
     expect(check(sampleView(5, { enableRemoveExtraReplica: false }), '1 2 3 4', { confVer: 3 })).toBe('nothing')
   })
 
-  it('makes use of learners that were left, or removes them', () => {
+  it('promotes or removes leftover learners', () => {
     const view = sampleView(5)
     expect(check(view, '1 2 3L')).toBe('fix-peer-role: 1 2 3')
     expect(check(view, '1 2 3L', { pending: [3] })).toBe('nothing')
@@ -85,7 +85,7 @@ describe('rule checker', () => {
     expect(check(view, '1 2 4 3L', { confVer: 3 })).toBe('remove-orphan-peer: 1 2 4')
   })
 
-  it('keeps replicas apart, and waits for a store that is only busy', () => {
+  it('isolates replicas, and waits for a store that is only busy', () => {
     const zoned = () => {
       const view = sampleView(0, { locationLabels: ['zone', 'host'] })
       for (const [id, zone] of ['a', 'a', 'b', 'c', 'c'].entries()) {
@@ -131,7 +131,7 @@ describe('rule checker', () => {
       expect(check(view, '1')).toBe('nothing')
     })
 
-    it('changes roles, by way of the leader too', () => {
+    it('fixes roles, including by leader transfer', () => {
       const learner = zoned('voter 2', 'learner 1 zone=c')
       expect(check(learner, '1 3 5')).toBe('fix-demote-voter: 1 3 / 5')
       expect(check(learner, '5 1 3', { confVer: 2 })).toBe('fix-demote-voter: 1 3 / 5')
@@ -144,12 +144,12 @@ describe('rule checker', () => {
       expect([away?.reason, away?.leader]).toEqual(['fix-follower-role', 1])
     })
 
-    it('waits with a role until the peer has its data', () => {
+    it('delays a role change until the peer has caught up', () => {
       const view = zoned('leader 1 zone=b', 'voter 2 zone=a')
       expect(check(view, '1 2 3', { pending: [3] })).toBe('nothing')
     })
 
-    it('shares the peers out so that all rules get theirs', () => {
+    it('assigns peers so that all rules are satisfied', () => {
       // Store 1 is the only one for the second rule, and has a peer that could count for the first one.
       const view = zoned('voter 2', 'voter 1 zone=a')
       view.table.delete(2)
@@ -157,7 +157,7 @@ describe('rule checker', () => {
       expect(check(view, '1 3', { confVer: 2 })).toMatch(/^add-rule-peer: 1 3 [456]$/)
     })
 
-    it('leaves no two peers in one place when the isolation level forbids it', () => {
+    it('keeps two peers out of one location if the isolation level forbids it', () => {
       const view = zoned('voter 3')
       const isolated = { location_labels: ['zone'], isolation_level: 'zone' }
       view.rules = new RuleIndex(ruleSet([rule('voter 4', isolated)]))

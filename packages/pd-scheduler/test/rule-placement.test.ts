@@ -19,7 +19,7 @@ interface Demand {
   readonly at?: string
 }
 
-/** What operators want. Each has a leader for sure, and leaves at least one store to spare for every rule. */
+/** Rule sets to test. Each allows a leader and leaves at least one spare store per rule. */
 const wishes: readonly (readonly Demand[])[] = [
   [{ role: 'voter', count: 3 }],
   [{ role: 'voter', count: 5 }],
@@ -51,7 +51,7 @@ function rulesFor(demands: readonly Demand[], group: string, range: object) {
   )
 }
 
-/** Tries every way to give each peer to one demand. It knows nothing of how the placement driver does that. */
+/** Brute-force check of all assignments of peers to requirements, independent of PD's implementation. */
 function isMet(peers: readonly Peer[], leader: Peer, demands: readonly Demand[]): boolean {
   const [peer, ...others] = peers
   if (peer === undefined) return demands.every(({ count }) => count === 0)
@@ -71,7 +71,7 @@ function pick<T>(random: Random, items: readonly T[]): T {
 }
 
 describe('placement by rules in simulated clusters', () => {
-  it('gives every region what its rules ask for, whatever happened before, and comes to rest', async () => {
+  it('converges to a placement that satisfies the rules of every region after any history', async () => {
     await forSeeds(15, async (_seed, random) => {
       const sample = await sampleDriver({
         seed: random.seed,

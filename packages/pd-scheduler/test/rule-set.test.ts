@@ -14,7 +14,7 @@ describe('rule set', () => {
     expect(index.of(all)?.map(({ groupId, id }) => groupId + id)).toEqual(['c1', 'b1', 'a2', 'a1'])
   })
 
-  it('leaves out the rules that others override', () => {
+  it('omits overridden rules', () => {
     const rules = [
       inGroup('a', '1'),
       inGroup('b', '1'),
@@ -29,7 +29,7 @@ describe('rule set', () => {
     expect(shown([group('c', 0, true)])).toEqual(['c2', 'c3'])
   })
 
-  it('overrides only where the other rule is', () => {
+  it('overrides only within the range of the overriding rule', () => {
     const part = { start_key: '62', end_key: '63', override: true }
     const index = new RuleIndex(ruleSet([inGroup('a', '1'), inGroup('a', '2', part)]))
     const ids = (start: string, end: string) =>
@@ -41,7 +41,7 @@ describe('rule set', () => {
     expect(index.borders(all)).toEqual([key('b'), key('c')])
   })
 
-  it('refuses rules that leave keys without a leader', () => {
+  it('rejects rules that leave keys without a leader', () => {
     const refused = [
       ruleSet([]),
       ruleSet([inGroup('a', '1', { start_key: '61' })]),

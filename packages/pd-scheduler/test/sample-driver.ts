@@ -13,7 +13,7 @@ import { type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/tes
 
 export const directory = 'data/pd'
 
-/** A placement driver on a memory disk, with a clock that the test moves. */
+/** A PD on a memory disk, with a simulated clock. */
 export interface SampleDriver {
   pd: EmbeddedPlacementDriver
   readonly disk: MemoryDisk

@@ -96,7 +96,10 @@ export function peersOf(text: string): Peer[] {
   })
 }
 
-/** Adds a region to the view's reported and returns its state there. The first peer leads unless `leader` says otherwise. */
+/**
+ * Adds a region to the view's region cache and returns its state there. The first peer leads unless `leader` says
+ * otherwise.
+ */
 export function placed(
   view: SampleView,
   id: number,

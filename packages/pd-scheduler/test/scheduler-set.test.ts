@@ -28,7 +28,7 @@ async function uneven(placement: Partial<PlacementConfig> = {}) {
 }
 
 describe('scheduler set', () => {
-  it('says what a scheduler has decided and what holds it back', async () => {
+  it("reports a scheduler's last result and what blocks it", async () => {
     const { pd, clock } = await uneven({ leaderScheduleLimit: 4 })
     await clock.advance(1000)
     expect(pd.scheduler.schedulers.status(leaders)).toMatchObject({
@@ -67,7 +67,7 @@ describe('scheduler set', () => {
     await sample.pd.close()
   })
 
-  it('starts with invalid settings on the disk, and says what it does about them', async () => {
+  it('starts with invalid persisted settings and reports them', async () => {
     const sample = await sampleDriver()
     await sample.pd.close()
     const metadata = await MetadataStore.open(sample.disk, { directory, rewriteAfterBytes: 1000 })
@@ -87,14 +87,14 @@ describe('scheduler set', () => {
     expect(schedulers.problems).toEqual([
       expect.stringMatching(/^the saved settings of balance-leader-scheduler are invalid, so it runs with its default/),
       expect.stringMatching(
-        /^the saved settings of evict-leader-scheduler are invalid, so it does nothing: .*"one" is/,
+        /^the saved settings of evict-leader-scheduler are invalid, so it is disabled: .*"one" is/,
       ),
-      'the saved scheduler new-scheduler is of an unknown kind and does nothing',
+      'the saved scheduler new-scheduler has an unknown type and is disabled',
     ])
     await sample.pd.close()
   })
 
-  it('refuses unknown schedulers and invalid options, and changes nothing', async () => {
+  it('rejects unknown schedulers and invalid options without changing anything', async () => {
     const { pd } = await sampleDriver()
     await expect(pd.scheduler.schedulers.add('my-scheduler', {})).rejects.toThrow(UnknownSchedulerTypeError)
     await expect(pd.settings.change({ maxReplicas: 0, leaderScheduleLimit: 1 })).rejects.toThrow(

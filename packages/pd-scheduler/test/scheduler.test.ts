@@ -13,8 +13,8 @@ async function sample(placement: Partial<PlacementConfig> = {}) {
   return { made, pd: made.pd, clock: made.clock, heard, heartbeats }
 }
 
-describe('scheduler', () => {
-  it('costs no timer while nobody listens, and gives no orders', async () => {
+describe('coordinator', () => {
+  it('holds no timer and sends no operators while no store has a heartbeat stream', async () => {
     const { pd, clock, heartbeats } = await sample()
     heartbeats.close()
     clock.assertIdle()
@@ -25,7 +25,7 @@ describe('scheduler', () => {
     expect(() => pd.openRegionHeartbeats(1, () => {})).toThrow(ClosedError)
   })
 
-  it('waits after a start until most regions have reported, or five minutes', async () => {
+  it('waits after startup until most regions have reported, or for five minutes', async () => {
     const { made, heartbeats: before, heard: heardBefore } = await sample()
     for (const [index, start] of ['', 'b', 'c', 'd'].entries()) {
       const of = region(10 + index, [start, ['b', 'c', 'd', ''][index]!], { version: 3, stores: [1, 2, 3] })
@@ -49,7 +49,7 @@ describe('scheduler', () => {
     await pd.close()
   })
 
-  it('finds what is to be done without a report: a store that goes down', async () => {
+  it('detects a down store without a region heartbeat', async () => {
     const { pd, clock, heard, heartbeats } = await sample({ maxStoreDownTimeMs: 60_000, regionScheduleLimit: 0 })
     const of = region(2, wholeRange, { stores: [1, 2, 3], confVer: 5 })
     await heartbeats.report(report(of, { downPeers: [{ peer: of.peers[2]!, downSeconds: 30 }] }))
@@ -70,7 +70,7 @@ describe('scheduler', () => {
     await pd.close()
   })
 
-  it('keeps to its limits', async () => {
+  it('respects the schedule limits', async () => {
     const { pd, heartbeats } = await sample({ replicaScheduleLimit: 2 })
     const bounds = ['', 'b', 'c', 'd', 'e', '']
     for (let index = 0; index < 5; index++) {
@@ -81,7 +81,7 @@ describe('scheduler', () => {
     await pd.close()
   })
 
-  it('leaves what was just split alone when it merges', async () => {
+  it('does not merge recently split regions', async () => {
     const { pd, clock, heartbeats } = await sample({
       splitMergeIntervalMs: 60_000,
       regionScheduleLimit: 0,
@@ -108,7 +108,7 @@ describe('scheduler', () => {
     await pd.close()
   })
 
-  it('refuses options that make no sense', async () => {
+  it('rejects invalid options', async () => {
     const { disk, clock } = await sampleDriver()
     const deps = { fs: disk, clock, random: { uint32: () => 1 }, telemetry: noTelemetry() }
     for (const placement of [

@@ -12,13 +12,13 @@ import { below, compareBytes, fraction } from '@stratakv/core'
 import type { SeededRandom } from '@stratakv/testkit'
 import { bootstrap, region as regionAt, type SampleDriver, stats, storeMeta } from './sample-driver.ts'
 
-/** How stores carry out their orders. */
+/** How the simulated stores execute operator steps. */
 export interface StoreManners {
-  /** Longest time from an order to its effect, ms. */
+  /** Maximum delay until a step takes effect. */
   readonly maxLatencyMs: number
-  /** Longest time to fill a new replica, ms. */
+  /** Maximum time for a new replica to catch up. */
   readonly maxFillMs: number
-  /** Share of orders that have no effect. */
+  /** Fraction of steps that are lost. */
   readonly failureShare: number
 }
 
@@ -40,7 +40,7 @@ interface SimulatedRegion {
   isChanged: boolean
 }
 
-/** An operator without the asynchronous one, a split. */
+/** Any operator step except a split, which is asynchronous. */
 type DirectOperator = RegionOperator & { readonly order: Exclude<RegionOperator['order'], { readonly type: 'split' }> }
 
 interface Order {
@@ -53,7 +53,10 @@ const downAfterMs = 10_000
 const regionIntervalMs = 30_000
 const storeIntervalMs = 10_000
 
-/** Stores that hold regions, die, come back and carry out orders. There is no data and no Raft: only the outcome is simulated. */
+/**
+ * Simulated stores that hold regions, crash, restart and execute operator steps. There is no data and no Raft: only the
+ * outcome is simulated.
+ */
 export class SimulatedStores {
   readonly stores = new Map<StoreId, SimulatedStore>()
   readonly regions = new Map<RegionId, SimulatedRegion>()
@@ -61,9 +64,9 @@ export class SimulatedStores {
   readonly #random: SeededRandom
   readonly #maxReplicas: number
   manners: StoreManners
-  /** What a store reports of itself instead of the usual. */
+  /** Overrides for the stats that a store reports. */
   readonly health = new Map<StoreId, Partial<StoreStats>>()
-  /** Number of orders that stores have received. */
+  /** Number of operator steps that stores have received. */
   heardCount = 0
   #orders: Order[] = []
   #storesReportedAtMs = Number.NEGATIVE_INFINITY
@@ -75,7 +78,10 @@ export class SimulatedStores {
     this.manners = manners
   }
 
-  /** Makes stores 1 to `storeCount`, and regions that cover all keys. The replicas are spread over the stores in turn. */
+  /**
+   * Creates stores 1 to `storeCount`, and regions that cover all keys. The replicas are spread over the stores
+   * round-robin.
+   */
   async start(
     storeCount: number,
     regionCount: number,
@@ -128,7 +134,7 @@ export class SimulatedStores {
     for (const each of this.regions.values()) each.isChanged = true
   }
 
-  /** Splits a region somewhere, whatever else goes on there. */
+  /** Splits a region at an arbitrary key, regardless of running operators. */
   async split(id: RegionId): Promise<void> {
     const region = this.regions.get(id)?.region
     const start = new TextDecoder().decode(region?.startKey)
@@ -169,7 +175,7 @@ export class SimulatedStores {
     return this.#sample.clock.now()
   }
 
-  /** Lets half a second pass: stores carry out orders that are due, elect leaders and send reports. */
+  /** Advances time by half a second: stores execute due steps, elect leaders and send heartbeats. */
   async step(): Promise<void> {
     await this.#sample.clock.advance(500)
     const due = this.#orders.filter(({ dueAtMs }) => dueAtMs <= this.now)
@@ -200,7 +206,7 @@ export class SimulatedStores {
     return [...this.regions.values()].filter(({ leader }) => leader.storeId === id).length
   }
 
-  /** Number of times that the leadership of each region has changed hands. */
+  /** Number of leader changes of each region. */
   leaderChangeCounts(): number[] {
     return [...this.regions.values()].map(({ term }) => term - firstTerm)
   }
@@ -319,7 +325,7 @@ export class SimulatedStores {
         if (known === undefined || known.id === each.leader.id || joint) return
         peers = peers.filter((other) => other !== known)
       } else if (known === undefined) {
-        if (type === 'add-voter' || joint) throw new Error('a voter was added that is no learner')
+        if (type === 'add-voter' || joint) throw new Error('a voter was added without being a learner first')
         peers = [...peers, { ...peer, role: 'learner' }]
         each.filledAtMs.set(peer.id, this.now + below(this.#random, this.manners.maxFillMs + 1) + 1)
       } else if (type === 'add-voter') {
@@ -369,7 +375,7 @@ export class SimulatedStores {
     const { region: right } = target
     const isBefore = String(left.endKey) === String(right.startKey) && left.endKey.length > 0
     if (!isBefore && String(right.endKey) !== String(left.startKey))
-      throw new Error('a merge of regions that do not meet')
+      throw new Error('a merge of regions that are not adjacent')
     target.region = {
       ...right,
       startKey: isBefore ? left.startKey : right.startKey,

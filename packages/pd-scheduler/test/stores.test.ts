@@ -13,7 +13,7 @@ import { storeMeta } from './sample-driver.ts'
 
 const version = (text: string) => parseVersion(text)!
 
-describe('store book', () => {
+describe('store registry', () => {
   function book(): StoreBook {
     const stores = new StoreBook()
     stores.put(storeMeta(1))
@@ -22,13 +22,13 @@ describe('store book', () => {
     return stores
   }
 
-  it('refuses what no store can be', () => {
+  it('rejects invalid stores', () => {
     expect(() => book().planPut(storeMeta(0), undefined)).toThrow(InvalidStoreError)
     expect(() => book().planPut(storeMeta(9, { version: 'six' }), undefined)).toThrow(InvalidStoreError)
     expect(() => book().planPut(storeMeta(3), undefined)).toThrow(StoreTombstoneError)
   })
 
-  it('refuses the address of another store, unless that one is buried', () => {
+  it('rejects the address of another store, unless that store is a tombstone', () => {
     for (const address of ['store1:20160', 'store2:20160']) {
       expect(() => book().planPut(storeMeta(9, { address }), undefined)).toThrow(DuplicateStoreAddressError)
     }
@@ -36,7 +36,7 @@ describe('store book', () => {
     expect(book().planPut(storeMeta(1, { address: 'store1:20160' }), undefined).id).toBe(1)
   })
 
-  it('keeps the state of a store that announces itself again', () => {
+  it('keeps the state of a store that registers again', () => {
     expect(book().planPut(storeMeta(2, { state: 'up' }), undefined).state).toBe('offline')
   })
 
@@ -50,7 +50,7 @@ describe('store book', () => {
     }
   })
 
-  it('takes the lowest version of the living', () => {
+  it('takes the lowest version among live stores', () => {
     const stores = book()
     stores.put(storeMeta(2, { version: '6.0.0' }))
     stores.put(storeMeta(3, { version: '4.0.0', state: 'tombstone' }))
@@ -60,7 +60,7 @@ describe('store book', () => {
     expect(lowest('')).toBe('1.0.0')
   })
 
-  it('counts the silence of a store from the moment somebody listened', () => {
+  it('counts missed heartbeats only from the start of PD', () => {
     const record = (lastHeartbeatMs: number, state: 'up' | 'offline' | 'tombstone' = 'up') => ({
       meta: storeMeta(1, { state }),
       ...defaultStoreSettings,
@@ -78,7 +78,7 @@ describe('store book', () => {
 })
 
 describe('labels', () => {
-  it('are merged without regard to case, and deleted by an empty value', () => {
+  it('are merged case-insensitively, and deleted by an empty value', () => {
     const known = [
       { key: 'zone', value: 'z1' },
       { key: 'host', value: 'h1' },
@@ -94,7 +94,7 @@ describe('labels', () => {
 })
 
 describe('semantic versions', () => {
-  it('are ordered as semver.org has it', () => {
+  it('are ordered as semver.org specifies', () => {
     const ordered = [
       '1.0.0-alpha',
       '1.0.0-alpha.1',
@@ -117,7 +117,7 @@ describe('semantic versions', () => {
     }
   })
 
-  it('are read as stores write them', () => {
+  it('are parsed as stores report them', () => {
     expect(formatVersion(version('v6.1.0'))).toBe('6.1.0')
     expect(formatVersion(version('6.1.0-alpha+abc'))).toBe('6.1.0-alpha')
     expect(formatVersion(version(''))).toBe('1.0.0')

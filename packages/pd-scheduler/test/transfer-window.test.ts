@@ -2,13 +2,13 @@ import { describe, expect, it } from 'vitest'
 import { TransferWindow } from '../src/schedule/transfer-window.ts'
 import { sampleStore } from './sample-view.ts'
 
-/** Stores that carry out `capacity` transfers at a time in 20 ms each. More of them wait for each other. */
+/** Simulates stores that execute `capacity` concurrent transfers in 20 ms each. Further transfers are queued. */
 function transfer(window: TransferWindow, capacity: number, count: number): void {
   for (let ended = 0; ended < count; ended++) window.ended(20 * Math.max(1, window.count / capacity))
 }
 
 describe('transfer window', () => {
-  it('finds within some hundred transfers how many the stores can take, and follows when that changes', () => {
+  it('finds the capacity of the stores within a few hundred transfers, and adapts when it changes', () => {
     const window = new TransferWindow()
     transfer(window, 20, 300)
     expect(window.count).toBeGreaterThan(20)
@@ -19,7 +19,7 @@ describe('transfer window', () => {
     expect(window.count).toBe(128)
   })
 
-  it('takes as many when the stores are slower for another reason', () => {
+  it('keeps its size when the stores are slower for another reason', () => {
     const window = new TransferWindow()
     transfer(window, 20, 300)
     // Each transfer takes five times as long, however few there are.
@@ -28,7 +28,7 @@ describe('transfer window', () => {
     expect(window.count).toBeLessThanOrEqual(51)
   })
 
-  it('keeps the latency of clients near its usual level, and lets transfers run again when it has fallen', () => {
+  it('keeps client latency near its baseline, and grows again when latency has dropped', () => {
     const window = new TransferWindow()
     const counts: number[] = []
     // Clients wait for 10 ms, and longer when more than 30 leaders move at a time.
@@ -44,7 +44,7 @@ describe('transfer window', () => {
     expect(window.slowStore).toBe(undefined)
   })
 
-  it('never stops, and blames no store that is slow without any transfers', () => {
+  it('never closes, and ignores a store that is slow without any transfers', () => {
     const window = new TransferWindow()
     const note = (report: number, loopDelayMs: number) =>
       window.note(sampleStore(1, { reportedAtMs: report * 10_000, loopDelayMs }))
@@ -57,14 +57,14 @@ describe('transfer window', () => {
     }
     expect(window.slowStore).toMatchObject({ storeId: 1, measure: 'loopDelayMs' })
     expect(window.count).toBe(4)
-    // The store is gone. Others report that they are well.
+    // The store is gone. Others report that they are healthy.
     for (let report = 24; report < 40; report++) window.note(sampleStore(2, { reportedAtMs: report * 10_000 }))
     expect(window.slowStore).toBe(undefined)
     transfer(window, 1000, 2000)
     expect(window.count).toBeGreaterThan(50)
   })
 
-  it('is not held back by what clients felt before the transfers, or beside a few of them', () => {
+  it('is not throttled by latency from before the transfers, or during only a few of them', () => {
     const window = new TransferWindow()
     const note = (report: number, proposeWaitMs: number) =>
       window.note(sampleStore(1, { reportedAtMs: report * 10_000, proposeWaitMs }))

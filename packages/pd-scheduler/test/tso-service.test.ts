@@ -5,7 +5,7 @@ import { InvalidCountError, MetadataPoisonedError } from '../src/errors.ts'
 import { defaultTsoOptions, TsoAllocator } from '../src/tso.ts'
 import { TsoService } from '../src/tso-service.ts'
 
-/** A service whose disk answers when the test says so. */
+/** A service whose disk writes complete when the test allows them to. */
 function service() {
   const clock = simulatedClock()
   const saves: { endMs: number; succeed: () => void; fail: (error: unknown) => void }[] = []
@@ -19,7 +19,7 @@ function service() {
 }
 
 describe('timestamp service', () => {
-  it('answers at once while the window lasts, and renews it in the background', async () => {
+  it('responds immediately while the window lasts, and renews it in the background', async () => {
     const { tso, clock, saves } = service()
     const first = tso.take(1)
     saves[0]!.succeed()
@@ -37,7 +37,7 @@ describe('timestamp service', () => {
     expect(saves.length).toBe(3)
   })
 
-  it('keeps callers in line while a window is saved', async () => {
+  it('queues callers while a window is persisted', async () => {
     const { tso, clock, saves } = service()
     const order: Timestamp[] = []
     const all = Array.from({ length: 20 }, () => tso.take(3).then((timestamp) => order.push(timestamp)))
@@ -66,7 +66,7 @@ describe('timestamp service', () => {
     expect(physicalMs(await waiting)).toBe(clock.unixMs())
   })
 
-  it('waits for the next millisecond when one is used up', async () => {
+  it('waits for the next millisecond when the logical part is exhausted', async () => {
     const { tso, clock, saves } = service()
     const first = tso.take(logicalCount)
     saves[0]!.succeed()
@@ -75,7 +75,7 @@ describe('timestamp service', () => {
     expect(physicalMs(await clock.settle(second, 10))).toBe(before + 1)
   })
 
-  it('lets nobody overtake a request that waits', async () => {
+  it('lets no request overtake a queued one', async () => {
     const { tso, clock, saves } = service()
     const first = tso.take(logicalCount - 1)
     saves[0]!.succeed()
@@ -88,7 +88,7 @@ describe('timestamp service', () => {
     expect(large < small).toBe(true)
   })
 
-  it('serves everybody in turn while the clock is behind', async () => {
+  it('serves all callers in order while the clock is behind', async () => {
     const { tso, clock, saves } = service()
     const first = tso.take(1)
     saves[0]!.succeed()
@@ -100,7 +100,7 @@ describe('timestamp service', () => {
     expect(new Set(results.map(physicalMs)).size).toBe(5)
   })
 
-  it('passes on that the disk failed, to everybody', async () => {
+  it('propagates a disk failure to all callers', async () => {
     const { tso, saves } = service()
     const waiting = Promise.allSettled([tso.take(1), tso.take(1)])
     saves[0]!.fail(new MetadataPoisonedError('p', { cause: undefined }))
@@ -110,12 +110,12 @@ describe('timestamp service', () => {
       expect(call.status === 'rejected' && call.reason).toBeInstanceOf(MetadataPoisonedError)
   })
 
-  it('refuses counts that a millisecond cannot hold', () => {
+  it('rejects counts that exceed the logical range', () => {
     const { tso } = service()
     for (const count of [0, -1, 1.5, logicalCount + 1]) expect(() => tso.tryTake(count)).toThrow(InvalidCountError)
   })
 
-  it('turns callers away when it is closed', async () => {
+  it('rejects callers when it is closed', async () => {
     const { tso, saves } = service()
     const waiting = tso.take(1)
     const closed = tso.close()

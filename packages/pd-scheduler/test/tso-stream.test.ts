@@ -30,7 +30,7 @@ function failure(outcome: unknown): RpcStatusError {
 }
 
 describe('the timestamp stream', () => {
-  it('answers in order, one reply a request, at once', async () => {
+  it('responds immediately and in order, once per request', async () => {
     const { pd, request, open } = await sample()
     const stream = open()
     stream.send(request(1), request(5), request(100))
@@ -62,7 +62,7 @@ describe('the timestamp stream', () => {
     await pd.close()
   })
 
-  it('keeps the order of requests that wait, over streams too', async () => {
+  it('keeps queued requests in order, also across streams', async () => {
     const { pd, clock, request, open } = await sample()
     await clock.advance(10_000)
     const streams = [open(), open()]
@@ -78,7 +78,7 @@ describe('the timestamp stream', () => {
     await pd.close()
   })
 
-  it('stays open while nobody asks', async () => {
+  it('stays open while idle', async () => {
     const { pd, clock, request, open } = await sample()
     const stream = open()
     await clock.advance(3_600_000)
@@ -89,7 +89,7 @@ describe('the timestamp stream', () => {
     await pd.close()
   })
 
-  it('fails on a count of zero, another cluster, and another data centre', async () => {
+  it('fails on a count of zero, another cluster, and another data center', async () => {
     const { pd, request, open } = await sample()
     const outcome = (message: TsoRequest) => {
       const stream = open()
@@ -109,7 +109,7 @@ describe('the timestamp stream', () => {
     await pd.close()
   })
 
-  it('answers what came before a request that fails', async () => {
+  it('responds to the requests before a failing one', async () => {
     const { pd, request, open } = await sample()
     const stream = open()
     stream.send(request(3), request(0))
@@ -118,7 +118,7 @@ describe('the timestamp stream', () => {
     await pd.close()
   })
 
-  it('holds back for a caller that does not read', async () => {
+  it('applies backpressure to a client that does not read', async () => {
     const { pd, request, open } = await sample()
     const stream = open()
     stream.roomCount = 2
@@ -131,7 +131,7 @@ describe('the timestamp stream', () => {
     await pd.close()
   })
 
-  it('keeps to one timestamp in flight when there is room again while it waits', async () => {
+  it('keeps only one allocation in flight if the stream drains while it waits', async () => {
     const { pd, clock, request, open } = await sample()
     const stream = open()
     stream.roomCount = 1
@@ -157,7 +157,7 @@ describe('the timestamp stream', () => {
     await pd.close()
   })
 
-  it('says "not leader" while it goes down, so that clients look elsewhere', async () => {
+  it('reports "not leader" during shutdown, so that clients rediscover the leader', async () => {
     const { pd, request, open } = await sample()
     const stream = open()
     await pd.close()

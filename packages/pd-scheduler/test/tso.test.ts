@@ -21,7 +21,7 @@ function granted(allocator: TsoAllocator, unixMs: number, now: number, count: nu
 }
 
 describe('timestamp allocator', () => {
-  it('gives nothing before a window is saved', () => {
+  it('issues nothing before a window is persisted', () => {
     const allocator = new TsoAllocator(defaultTsoOptions, 0, start, 0)
     expect(allocator.take(start, 0, 1)).toEqual({ kind: 'window', endMs: start + 3000 })
     expect(allocator.take(start + 1, 1, 1)).toEqual({ kind: 'window', endMs: start + 3001 })
@@ -50,7 +50,7 @@ describe('timestamp allocator', () => {
     expect(granted(allocator, start + 1, 1, 1)).toBe(composeTimestamp(start + 1, 0))
   })
 
-  it('begins behind the saved window, however much of it was used', () => {
+  it('starts after the persisted window, however much of it was used', () => {
     for (const unixMs of [start, start - 5000, start + 2999, start + 3000]) {
       const allocator = started(start + 3000, unixMs)
       expect(physicalMs(granted(allocator, unixMs, 0, 1))).toBe(start + 3001)
@@ -59,14 +59,14 @@ describe('timestamp allocator', () => {
     expect(physicalMs(granted(late, start + 9000, 0, 1))).toBe(start + 9000)
   })
 
-  it('stands still while the clock is behind, and goes on with it', () => {
+  it('holds the physical part while the clock is behind, then follows it again', () => {
     const allocator = started()
     expect(granted(allocator, start + 100, 100, 1)).toBe(composeTimestamp(start + 100, 0))
     expect(granted(allocator, start - 60_000, 200, 1)).toBe(composeTimestamp(start + 100, 1))
     expect(granted(allocator, start + 101, 300, 1)).toBe(composeTimestamp(start + 101, 0))
   })
 
-  it('hands out all 2^18 timestamps of a millisecond, then waits for the next', () => {
+  it('issues all 2^18 timestamps of a millisecond, then waits for the next', () => {
     const allocator = started()
     expect(logicalPart(granted(allocator, start, 0, logicalCount))).toBe(logicalCount - 1)
     expect(allocator.take(start, 0, 1)).toEqual({ kind: 'wait', delayMs: 1 })
@@ -90,7 +90,7 @@ describe('timestamp allocator', () => {
     expect(physicalMs(granted(allocator, back, 100, 1))).toBe(start + 2)
   })
 
-  it('asks for the next window before the present one ends, and never passes it', () => {
+  it('requests the next window before the current one ends, and never passes it', () => {
     const allocator = started()
     granted(allocator, start + 1999, 1999, 1)
     expect(allocator.renewal()).toBe(undefined)
@@ -102,14 +102,14 @@ describe('timestamp allocator', () => {
     expect(granted(allocator, start + 3001, 3001, 1)).toBe(composeTimestamp(start + 3001, 0))
   })
 
-  it('does not answer with timestamps from before an idle time', () => {
+  it('does not issue timestamps from before an idle period', () => {
     const allocator = started()
     granted(allocator, start, 0, 1)
     const verdict = allocator.take(start + 3_600_000, 3_600_000, 1)
     expect(verdict).toEqual({ kind: 'window', endMs: start + 3_603_000 })
   })
 
-  it('never repeats or goes back, whatever the clock does and whenever it dies', () => {
+  it('never repeats or decreases, under any clock changes and crashes', () => {
     const step = fc.record({
       wallMs: fc.oneof(fc.integer({ min: 0, max: 100 }), fc.integer({ min: -100_000, max: 100_000 })),
       monotonicMs: fc.integer({ min: 0, max: 200 }),

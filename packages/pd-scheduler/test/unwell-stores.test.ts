@@ -29,7 +29,7 @@ async function cluster() {
   return { sample, stores, pass, moves, total, summary }
 }
 
-/** Lets store 1 be ill, well for a minute, ill again, and well for good. */
+/** Makes store 1 unhealthy, healthy for a minute, unhealthy again, and then permanently healthy. */
 async function relapse(ill: Partial<StoreStats>, scheduler: string) {
   const { sample, stores, pass, moves, total, summary } = await cluster()
   stores.health.set(1, ill)
@@ -37,7 +37,7 @@ async function relapse(ill: Partial<StoreStats>, scheduler: string) {
   expect(stores.leaderCount(1)).toBe(0)
   expect(summary(scheduler)).toMatch(/^store 1 is .*: store 1 has no leader left$/)
   await pass(300)
-  // The ten leaders of store 1 have left it. A few others may have moved to make the rest even.
+  // The ten leaders of store 1 have left it. A few others may have moved to rebalance the rest.
   expect(stores.leaderCount(1)).toBe(0)
   expect(total()).toBeLessThanOrEqual(maxRound)
   await sample.reopen()
@@ -50,7 +50,7 @@ async function relapse(ill: Partial<StoreStats>, scheduler: string) {
   stores.health.set(1, ill)
   await pass(30)
   expect(stores.leaderCount(1)).toBe(0)
-  // After the second time it has to be well for five minutes.
+  // After the second time it must stay healthy for five minutes.
   stores.health.delete(1)
   await pass(280)
   expect(stores.leaderCount(1)).toBe(0)
@@ -61,13 +61,13 @@ async function relapse(ill: Partial<StoreStats>, scheduler: string) {
   await sample.pd.close()
 }
 
-describe('leaders leave a store that is not well, and do not swing back and forth', () => {
+describe('leaders leave an unhealthy store without bouncing back and forth', () => {
   it('a store that is out of disk space', () => relapse({ availableBytes: 0 }, 'evict-full-store-scheduler'))
 
   it('a store that is slow', () =>
     relapse({ slowScore: 100, proposeWaitMs: 900, loopDelayMs: 5 }, 'evict-slow-store-scheduler'))
 
-  it('a store that is away for 30 s, back for 30 s, and so on', async () => {
+  it('a store that flaps every 30 s', async () => {
     const { sample, stores, pass, moves, total } = await cluster()
     const led: number[] = []
     for (let round = 0; round < 10; round++) {
@@ -77,7 +77,7 @@ describe('leaders leave a store that is not well, and do not swing back and fort
       await pass(30)
       led.push(stores.leaderCount(1))
     }
-    // It gets its leaders back at once after one restart, and after a second. Then it has to stay.
+    // It gets its leaders back immediately after the first two restarts. After that, it must stay up first.
     expect(led).toEqual([10, 10, 0, 0, 0, 0, 0, 0, 0, 0])
     expect(Math.max(...moves())).toBeLessThanOrEqual(7)
     expect(total()).toBeLessThanOrEqual(6 * maxRound)
@@ -86,15 +86,15 @@ describe('leaders leave a store that is not well, and do not swing back and fort
     await sample.pd.close()
   })
 
-  it('stores that share a full disk: no leader has a better place', async () => {
+  it('stores that share a full disk: nothing moves', async () => {
     const { sample, stores, pass, total, summary } = await cluster()
     for (const id of [1, 2, 3, 4]) stores.health.set(id, { availableBytes: 0 })
     await pass(60)
-    expect([total(), summary('evict-full-store-scheduler')]).toEqual([0, 'no store alone is out of disk space'])
+    expect([total(), summary('evict-full-store-scheduler')]).toEqual([0, 'no store needs eviction for lack of disk space'])
     await sample.pd.close()
   })
 
-  it('stays as it was after a start of the placement driver, until the store reports', () => {
+  it('an evicted store stays evicted after a PD restart, until it reports', () => {
     const view = sampleView(3)
     placed(view, 10, ['', ''], '1 2 3')
     const scheduler = evictSlowStoreScheduler.create({ 'evict-stores': [1] })
@@ -109,7 +109,7 @@ describe('leaders leave a store that is not well, and do not swing back and fort
     const { sample, stores, pass, total, summary } = await cluster()
     for (const id of [1, 2]) stores.health.set(id, { slowScore: 100 })
     await pass(60)
-    expect([total(), summary('evict-slow-store-scheduler')]).toEqual([0, 'no store alone is slow'])
+    expect([total(), summary('evict-slow-store-scheduler')]).toEqual([0, 'no store needs eviction for slowness'])
     await sample.pd.close()
   })
 })

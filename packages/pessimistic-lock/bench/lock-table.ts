@@ -3,7 +3,8 @@ import { emptyBytes, type LockedInMemory, noTelemetry, type Region, systemClock 
 import { encodeKey } from '@stratakv/mvcc'
 import { createLockTable } from '@stratakv/pessimistic-lock'
 
-// npm run bench -w @stratakv/pessimistic-lock: memory and time of 100,000 locks in 64 regions, each lock of a transaction of its own.
+// npm run bench -w @stratakv/pessimistic-lock: memory and time of 100,000 locks in 64 regions, one transaction per
+// lock.
 
 const [lockCount, regionCount] = [100_000, 64]
 const clock = systemClock()
@@ -51,7 +52,7 @@ function report(name: string, run: (index: number) => void): void {
   console.log(`${name.padEnd(40)}${Math.round(nanoseconds).toString().padStart(8)} ns`)
 }
 
-report('acquire, with making the lock', (index) => {
+report('acquire, including lock creation', (index) => {
   if (locksOf(index).acquire([lockAt(index)]) !== 'acquired') throw new Error('a lock was refused')
 })
 const bytes = usedBytes() - before

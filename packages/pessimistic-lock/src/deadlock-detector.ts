@@ -20,36 +20,39 @@ export interface DeadlockDetectorDeps {
 }
 
 export interface DeadlockDetectorOptions {
-  /** `pessimistic-txn.wait-for-lock-timeout`: how long a wait can last. An older one is no part of a deadlock. Default: 1,000 ms. */
+  /** `pessimistic-txn.wait-for-lock-timeout`: how long a wait can last. Older edges are ignored. Default: 1,000 ms. */
   readonly edgeTtlMs?: number
 }
 
-/** Is told which transactions wait for which. */
+/** Receives the wait-for edges of this store. */
 export interface DeadlockSearch {
-  /** The transaction begins to wait. If this closes a circle, now or when another store answers, the listener is called. */
+  /**
+   * Registers a wait. If it closes a cycle, the listener is called, either immediately or when the detector leader
+   * responds.
+   */
   detect(edge: WaitForEdge): void
-  /** The transaction has ceased to wait. */
+  /** Removes a wait that has ended. */
   cleanUpWaitFor(edge: WaitForEdge): void
-  /** Replaces the function that is called for each deadlock that a wait of this store has closed. */
+  /** Sets the callback for deadlocks caused by waits on this store. */
   listen(onDeadlock: (deadlock: Deadlock) => void): void
 }
 
 /**
- * Searches for deadlocks among the transactions of a cluster. One store has the graph of all waits: the store that leads the first region, the
- * one with the empty start key. The others send their waits to it.
+ * Detects deadlocks among the transactions of a cluster. The wait-for graph lives on the detector leader: the store
+ * that leads the first region, the one with the empty start key. The other stores send their waits to it.
  */
 export interface DeadlockDetector extends DeadlockSearch, DeadlockServer {
-  /** Has to be registered with the store. It says whether the first region is led here. */
+  /** Must be registered with the store, to track whether it leads the first region. */
   readonly observer: RegionObserver
-  /** True when this store has the graph. Otherwise, streams of other stores must be refused or ended. */
+  /** True if this store is the detector leader. Otherwise, streams from other stores must be rejected or closed. */
   readonly isLeader: boolean
-  /** All waits in the cluster, for reports. Empty if another store has the graph. */
+  /** All waits in the cluster, for diagnostics. Empty unless this store is the detector leader. */
   readonly edges: readonly WaitForEdge[]
-  /** For a request of another store. Returns the deadlock that it has closed. `isLeader` must be true. */
+  /** Handles a request from another store and returns the deadlock it caused, if any. `isLeader` must be true. */
   serve(request: DeadlockRequest): Deadlock | undefined
   /** Changes options while the detector runs. */
   update(options: DeadlockDetectorOptions): void
-  /** Closes the stream to the other store. */
+  /** Closes the stream to the detector leader. */
   close(): void
 }
 
@@ -71,7 +74,7 @@ export function createDeadlockDetector(
   const { clock, link, telemetry } = deps
   const tasks = telemetry.counter({
     name: 'tikv_lock_manager_task_counter',
-    help: 'Tasks of the waits for locks and of the deadlock detector.',
+    help: 'Tasks of the waiter manager and the deadlock detector.',
     labels: ['type'],
   })
   const errors = telemetry.counter({
@@ -81,7 +84,7 @@ export function createDeadlockDetector(
   })
   const leads = telemetry.gauge({
     name: 'tikv_lock_manager_detector_leader_heartbeat',
-    help: '1 on the store that searches for deadlocks, 0 on the others.',
+    help: '1 on the deadlock detector leader, 0 on other stores.',
   })
   const graph = new WaitForGraph(options)
   const led = new Set<RegionId>()
@@ -96,19 +99,19 @@ export function createDeadlockDetector(
     onDeadlock(deadlock)
   }
 
-  /** To be called when a region, or whether it is led here, has changed. */
+  /** Call when a region or its leadership has changed. */
   function look({ id, startKey }: Region): void {
     const isFirst = startKey.length === 0 && led.has(id)
     if (isFirst === (id === firstId)) return
     firstId = isFirst ? id : undefined
     leads.set(isFirst ? 1 : 0)
-    // What is in the graph was told in another time. Those who wait will tell it again when they come back.
+    // The edges date from a previous leadership. Waiters register theirs again when they retry.
     graph.clear()
     stream.reset()
   }
 
   function serve(request: DeadlockRequest): Deadlock | undefined {
-    assert(firstId !== undefined, 'only the leader of the first region searches for deadlocks')
+    assert(firstId !== undefined, 'only the leader of the first region detects deadlocks')
     tasks.add(1, request.type.replaceAll('-', '_'))
     if (request.type === 'detect') return graph.detect(request.edge, clock.now())
     if (request.type === 'clean-up') graph.cleanUp(request.startTs)

@@ -1,19 +1,19 @@
 import { checkArgument, is, type MaybePromise, type Timestamp, type WaitForEdge } from '@stratakv/core'
 import type { Deadlock } from './wait-for-graph.ts'
 
-/** What a store tells the store that searches for deadlocks (`deadlock.DeadlockRequest`). See `WaitForGraph` for what each means. */
+/** A request to the detector leader (`deadlock.DeadlockRequest`). See `WaitForGraph` for the meaning of each type. */
 export type DeadlockRequest =
   | { readonly type: 'detect' | 'clean-up-wait-for'; readonly edge: WaitForEdge }
   | { readonly type: 'clean-up'; readonly startTs: Timestamp }
 
-/** Is called for what comes back over a {@link DeadlockStream}. */
+/** Receives the responses of a {@link DeadlockStream}. */
 export interface DeadlockStreamListener {
   onDeadlock(deadlock: Deadlock): void
-  /** The stream has broken or was refused. Requests that were sent last may be lost. */
+  /** The stream failed or was rejected. The most recent requests may be lost. */
   onEnd(): void
 }
 
-/** Requests to the store that searches for deadlocks. They arrive in their order. */
+/** An ordered stream of requests to the detector leader. */
 export interface DeadlockStream {
   /** False when the stream has ended. The request was not sent then. */
   send(request: DeadlockRequest): boolean
@@ -24,13 +24,14 @@ export interface DeadlockStream {
 /** Connects the deadlock detectors of a cluster's stores. */
 export interface DeadlockLink {
   /**
-   * Asks which store leads the region with the empty start key, and opens a stream to that store. `undefined` if the store is not known or
-   * cannot be reached. Must not reject. The answer must be fresh, because this is called when an earlier one has proved wrong.
+   * Looks up which store leads the region with the empty start key, and opens a stream to it. Returns `undefined` if
+   * the store is unknown or unreachable. Must not reject. The lookup must bypass caches, because this is called when an
+   * earlier result has proved stale.
    */
   connect(listener: DeadlockStreamListener): MaybePromise<DeadlockStream | undefined>
 }
 
-/** The part of a `DeadlockDetector` that other stores talk to. */
+/** The part of a `DeadlockDetector` that other stores call. */
 export interface DeadlockServer {
   readonly isLeader: boolean
   serve(request: DeadlockRequest): Deadlock | undefined
@@ -38,7 +39,7 @@ export interface DeadlockServer {
 
 export const deadlockLinkCheck = is.implementing('DeadlockLink', 'connect')
 
-/** Connects stores in one process. `stores` is looked through for each stream, so stores may be added later. */
+/** Connects stores in one process. `stores` is searched for each stream, so stores may be added later. */
 export function inProcessDeadlockLink(stores: Iterable<DeadlockServer>): DeadlockLink {
   checkArgument('stores', stores, is.iterable)
   return {

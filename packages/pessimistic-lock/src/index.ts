@@ -1,5 +1,5 @@
 /**
- * Pessimistic locks that are kept in memory, the transactions that wait for locks, and the search for deadlocks among them.
+ * In-memory pessimistic locks, the lock waiter manager and the deadlock detector.
  *
  * @packageDocumentation
  */

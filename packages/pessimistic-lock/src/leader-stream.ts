@@ -2,9 +2,9 @@ import type { Counter } from '@stratakv/core'
 import type { DeadlockLink, DeadlockRequest, DeadlockStream } from './deadlock-link.ts'
 import type { Deadlock } from './wait-for-graph.ts'
 
-/** Requests that may wait for a stream. More are dropped. */
+/** Maximum number of requests queued for a stream. Further ones are dropped. */
 const maxQueueCount = 10_000
-/** How often a request is tried. The first stream may lead to a store that is not the leader any more. */
+/** Maximum attempts per request. The first stream may go to a store that is no longer the leader. */
 const maxTryCount = 2
 
 export interface LeaderStreamDeps {
@@ -15,8 +15,8 @@ export interface LeaderStreamDeps {
 }
 
 /**
- * Sends requests to the store that searches for deadlocks, in their order. What cannot be sent is dropped: a deadlock is then not found, and one
- * of its transactions stops waiting when its time is up. Its client asks for the lock again, and that begins a new search.
+ * Sends requests to the detector leader in order. Requests that cannot be sent are dropped. A deadlock then goes
+ * undetected until one of its waits times out; the client's retry triggers detection again.
  */
 export class LeaderStream {
   readonly #deps: LeaderStreamDeps
@@ -39,7 +39,7 @@ export class LeaderStream {
     if (!this.#isSending) void this.#sendQueue()
   }
 
-  /** Closes the stream, and forgets requests that wait for one. */
+  /** Closes the stream, and drops the queued requests. */
   reset(): void {
     this.#resetCount++
     this.#queue = []
@@ -71,7 +71,7 @@ export class LeaderStream {
     const { link, errors, onDeadlock } = this.#deps
     const resetCount = this.#resetCount
     errors.add(1, 'reconnect_leader')
-    // The stream may end before it is known here.
+    // The stream may end before `connect` resolves.
     let stream: DeadlockStream | undefined
     stream = await link.connect({
       onDeadlock,

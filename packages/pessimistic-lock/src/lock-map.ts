@@ -1,7 +1,7 @@
 import type { Gauge, LockedInMemory, MemoryLock, Timestamp } from '@stratakv/core'
 import { hashKey } from '@stratakv/mvcc'
 
-/** What a lock counts for besides its key and its primary: the size of the structure in which TiKV keeps it. */
+/** Overhead counted per lock, in addition to its key and primary: the size of TiKV's struct. */
 const structBytes = 48
 
 /** The size of a lock, as TiKV counts it. */
@@ -9,9 +9,9 @@ function bytesOf({ key, lock }: LockedInMemory): number {
   return key.length + lock.primary.length + structBytes
 }
 
-/** One lock. Its key and its primary are in one array, because every array costs 230 bytes besides what is in it. */
+/** One lock. Its key and its primary are in one array, because every array costs 230 bytes of overhead. */
 export class LockEntry {
-  /** The map that the lock is in. `undefined` when the lock was removed, replaced or forgotten. */
+  /** The map that the lock is in. `undefined` when the lock was removed, replaced or dropped. */
   home: LockMap | undefined
   /** Another lock whose key has the same hash. */
   next: LockEntry | undefined
@@ -87,7 +87,7 @@ export class LockMemory {
 /** The locks of one region by their encoded keys. */
 export class LockMap {
   readonly #memory: LockMemory
-  /** The first lock of each hash. The others follow by `next`. Keys as strings would have to be made for every look-up. */
+  /** The first lock of each hash, chained by `next`. String keys would have to be allocated for every lookup. */
   readonly #first = new Map<number, LockEntry>()
   #bytes = 0
 
@@ -170,7 +170,7 @@ export class LockMap {
   }
 }
 
-/** V8 keeps signed 32-bit numbers without an object of their own. */
+/** V8 stores signed 32-bit integers without a heap allocation. */
 function hashOf(key: Uint8Array): number {
   return hashKey(key) | 0
 }

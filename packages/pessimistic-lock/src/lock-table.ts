@@ -18,25 +18,27 @@ import { encodeLock, lockFromMemory } from '@stratakv/mvcc'
 import { LockMap, LockMemory } from './lock-map.ts'
 import { type AcquireLocks, LedRegion, outdatedLocks } from './region-locks.ts'
 
-// Locks in memory have to follow their region, but are not in its log. These are the moments at which that could go wrong. TiKV's
-// components/raftstore/src/store/txn_ext.rs has to solve the same for several threads. Here, a removal begins in the same synchronous step
-// that proposes its write, so nothing happens between the two.
+// In-memory locks must follow their region but are not in its log. The cases below are where that could go wrong.
+// "Handover" means a leader transfer or a merge. TiKV's components/raftstore/src/store/txn_ext.rs solves the same
+// problem across threads. Here, a removal starts in the same synchronous step that proposes its write.
 //
-// - A lock's removal is proposed, and then the region is handed over. The removal stands in the log before the locks that the hand-over
-//   writes, so it would not remove them. That is why a lock is not written while its removal is under way. If the removal is refused in the
-//   end, the next leader does not know the lock. A lost lock is safe: see MemoryLocks.
-// - The region is handed over, and then a removal is proposed. It stands behind the written lock and deletes it on disk.
-// - A lock is taken during a hand-over. It would come too late to be written. So it is refused, and its command writes it to the region.
-// - A hand-over comes to nothing. The locks are in memory and on disk then. Readers ask the memory first, which has the newer ones. This does
-//   no harm, because every removal also deletes the lock on disk.
-// - A removal is proposed, and then the region is split. The removal succeeds or is refused, depending on which of the two is first in the log.
-//   The removal may end after the lock has moved to a new region. So a removal remembers the locks themselves and not their region.
-// - A region is split while it is handed over. The new regions are not handed over, and take locks as soon as they are led here.
-// - A new region is led by another store before this one. The locks that have moved there are useless. They are forgotten when something
-//   is told of the region, or when the room is needed.
-// - The store loses a region and leads it again. Meanwhile, another leader may have removed locks, or given them to other transactions. So
-//   all locks are forgotten when the leadership ends. A removal that ends later finds nothing to do.
-// - A command looks for a lock after one of these changes, but its snapshot is older. "No lock" might be wrong then, so it gets a region error.
+// - A removal is proposed, then the region is handed over. The removal precedes the locks that the handover writes to
+//   the log, so it would not remove them. Therefore a lock is not written while its removal is in flight. If the
+//   removal is then rejected, the next leader lacks the lock. Losing a lock is safe: see MemoryLocks.
+// - The region is handed over, then a removal is proposed. It follows the written lock and deletes it on disk.
+// - A lock is acquired during a handover, too late to be written. It is rejected, and its command persists it instead.
+// - A handover is aborted. The locks are then both in memory and on disk. Readers check memory first, which has the
+//   newer ones. This is harmless because every removal also deletes the lock on disk.
+// - A removal is proposed, then the region splits. The removal succeeds or is rejected, depending on their log order.
+//   It may finish after the lock has moved to a new region, so it references the locks rather than their region.
+// - A region splits during a handover. The new regions are not being handed over, and accept locks as soon as this
+//   store leads them.
+// - Another store leads a new region first, which makes the locks moved to it useless. They are dropped at the next
+//   event for that region, or when the memory is needed.
+// - The store loses and regains leadership. Meanwhile another leader may have removed locks or granted them to other
+//   transactions, so all locks are dropped when leadership ends. A removal that finishes later is a no-op.
+// - A command with an older snapshot looks up a lock after one of these changes. "No lock" might be wrong, so it gets
+//   a region error.
 
 export interface LockTableDeps {
   readonly telemetry: Telemetry
@@ -59,11 +61,14 @@ export interface RegionLock extends LockedInMemory {
 }
 
 export interface LockTable extends MemoryLockTable {
-  /** All locks in any order, for reports. */
+  /** All locks in any order, for diagnostics. */
   locks(): readonly RegionLock[]
 }
 
-/** Size limit of one write before a hand-over, in keys and values. Half of the smallest `raftstore.raft-entry-max-size` that is in use. */
+/**
+ * Size limit of one write before a handover, in keys and values. Half of the smallest `raftstore.raft-entry-max-size`
+ * that is in use.
+ */
 const maxHandOverWriteBytes = 512 * 1024
 const regionBytesMaxDefault = 512 * 1024
 
@@ -73,7 +78,10 @@ const lockTableOptionsCheck = is.options<LockTableOptions>({
   maxTotalBytes: is.nonNegative,
 })
 
-/** Creates the pessimistic locks in memory of one store. Its `observer` has to be registered with the store before the first snapshot. */
+/**
+ * Creates the in-memory pessimistic lock table of one store. Its `observer` must be registered with the store before
+ * the first snapshot.
+ */
 export function createLockTable(deps: LockTableDeps, options: LockTableOptions = {}): LockTable {
   checkArgument('deps', deps, lockTableDepsCheck)
   checkArgument('options', options, lockTableOptionsCheck)
@@ -81,7 +89,7 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
   const { maxRegionBytes = regionBytesMaxDefault, maxTotalBytes = 100 * 1024 * 1024 } = options
   const acquired = telemetry.counter({
     name: 'tikv_in_memory_pessimistic_locking',
-    help: 'Requests for pessimistic locks in memory: success, or full when there was no room.',
+    help: 'In-memory pessimistic lock requests by result: success, or full if the memory limit was reached.',
     labels: ['result'],
   })
   const memory = new LockMemory(
@@ -160,7 +168,8 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
       const leaving = led.get(id)
       if (leaving === undefined) return
       leaving.isHandingOver = true
-      // All writes begin in this step, so they are in the log of this term. A removal that begins later stands behind them.
+      // All writes begin in this step, so they are in the log of this term. A removal that begins later follows them
+      // in the log.
       const writes = lockRecords(leaving.entries).map(write)
       return writes.length === 0 ? undefined : Promise.all(writes).then(() => {})
     },

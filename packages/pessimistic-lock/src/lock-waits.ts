@@ -21,42 +21,42 @@ export interface LockWaitsDeps {
 }
 
 export interface LockWaitsOptions {
-  /** `pessimistic-txn.wait-for-lock-timeout`: a wait ends after this time at the latest. Default: 1,000 ms. */
+  /** `pessimistic-txn.wait-for-lock-timeout`: maximum duration of a wait. Default: 1,000 ms. */
   readonly waitTimeoutMs?: number
   /**
-   * `pessimistic-txn.wake-up-delay-duration`: when a lock is released, the oldest transaction goes on at once, and the others after this time.
-   * So it can have the lock before they ask for it. Default: 20 ms.
+   * `pessimistic-txn.wake-up-delay-duration`: when a lock is released, the oldest waiter is woken immediately and the
+   * others after this delay, so that the oldest acquires the lock first. Default: 20 ms.
    */
   readonly wakeUpDelayMs?: number
 }
 
-/** A wait that has not ended. */
+/** A lock wait in progress. */
 export interface RunningWait {
   readonly edge: WaitForEdge
   readonly begunAt: Instant
 }
 
 export interface LockWaitTable extends LockWaits {
-  /** All waits, for reports. */
+  /** All waits in progress, for diagnostics. */
   readonly running: readonly RunningWait[]
-  /** Changes options while transactions wait. Waits that have begun keep their deadline. */
+  /** Updates the options. Waits in progress keep their deadline. */
   update(options: LockWaitsOptions): void
-  /** Ends all waits with `timeout`, and those that begin later. */
+  /** Ends all current and future waits with `timeout`. */
   close(): void
 }
 
-/** Waits beyond this number end at once with `timeout`. */
+/** Waits beyond this number end immediately with `timeout`. */
 const maxWaitCount = 100_000
 
 const timeout: LockWaitEnd = { type: 'timeout' }
 
-/** One wait. Its `end` is what it will end with at its deadline. */
+/** One waiter. `end` is the result it gets at its deadline. */
 interface Waiter extends RunningWait {
   readonly hash: number
   end: LockWaitEnd
   deadline: Instant
   timer: Timer | undefined
-  /** The detector has the edge. */
+  /** True if the edge is registered with the detector. */
   isTold: boolean
   readonly resolve: (end: LockWaitEnd) => void
 }
@@ -72,8 +72,8 @@ const lockWaitsOptionsCheck = is.options<LockWaitsOptions>({
 })
 
 /**
- * Creates the waits for locks of one store. A transaction that goes on has no lock yet. Its client asks again, and whoever comes first gets the
- * lock. `detector` may be shared with nobody else, because it has one listener.
+ * Creates the waiter manager of one store. A woken transaction does not hold the lock yet: its client retries, and the
+ * first to arrive gets it. `detector` must not be shared, because it supports only one listener.
  */
 export function createLockWaits(deps: LockWaitsDeps, options: LockWaitsOptions = {}): LockWaitTable {
   checkArgument('deps', deps, lockWaitsDepsCheck)
@@ -81,12 +81,12 @@ export function createLockWaits(deps: LockWaitsDeps, options: LockWaitsOptions =
   const { clock, detector, telemetry } = deps
   let { waitTimeoutMs = 1_000, wakeUpDelayMs = 20 } = options
   let isClosed = false
-  /** The waits by the hash of their key. Those for one hash are in the order in which they have begun. */
+  /** Waiters by key hash, in arrival order. */
   const waiters = new Map<number, Set<Waiter>>()
   let waitCount = 0
   const tasks = telemetry.counter({
     name: 'tikv_lock_manager_task_counter',
-    help: 'Tasks of the waits for locks and of the deadlock detector.',
+    help: 'Tasks of the waiter manager and the deadlock detector.',
     labels: ['type'],
   })
   const lifetime = telemetry.histogram({
@@ -95,7 +95,7 @@ export function createLockWaits(deps: LockWaitsDeps, options: LockWaitsOptions =
   })
   const status = telemetry.gauge({
     name: 'tikv_lock_manager_wait_table_status',
-    help: 'Transactions that wait, and keys that they wait for.',
+    help: 'Number of waiting transactions and of keys being waited for.',
     labels: ['type'],
   })
 
@@ -117,7 +117,7 @@ export function createLockWaits(deps: LockWaitsDeps, options: LockWaitsOptions =
     report()
   }
 
-  /** The wait ends with `end`. Does nothing if it has ended. */
+  /** Ends the wait with `end`, unless it has already ended. */
   function finish(waiter: Waiter, end: LockWaitEnd): void {
     const neighbours = waiters.get(waiter.hash)
     if (!neighbours?.delete(waiter)) return
@@ -130,8 +130,8 @@ export function createLockWaits(deps: LockWaitsDeps, options: LockWaitsOptions =
   }
 
   /**
-   * TiKV also makes the detector forget all edges of a transaction that releases locks. Here no edge is left over. A transaction that releases a
-   * lock while it waits for another one must stay in the graph.
+   * Removes the waiter's edge. TiKV also removes all edges of a transaction that releases locks, but here none is left
+   * over, and a transaction that releases one lock while waiting for another must stay in the graph.
    */
   function cleanUp(waiter: Waiter): void {
     if (waiter.isTold) detector.cleanUpWaitFor(waiter.edge)
@@ -149,9 +149,9 @@ export function createLockWaits(deps: LockWaitsDeps, options: LockWaitsOptions =
     const closing = chain.at(-1)!
     for (const waiter of waitersFor(closing.key)) {
       const { startTs, waitsForTs } = waiter.edge
-      // The answer may come late. The lock may have been released, or the wait may be another one.
+      // The response may be stale: the lock may have been released, or this may be a different wait.
       if (startTs !== closing.startTs || waitsForTs !== closing.waitsForTs || waiter.end.type !== 'timeout') continue
-      // The edge has closed a circle, so the detector has not kept it.
+      // The edge closed a cycle, so the detector did not store it.
       waiter.isTold = false
       finish(waiter, { type: 'deadlock', heldKeyHash, chain })
     }
@@ -163,7 +163,7 @@ export function createLockWaits(deps: LockWaitsDeps, options: LockWaitsOptions =
     async wait({ key, startTs, lockTs, deadline, isFirstLock, tag, signal }) {
       const begunAt = clock.now()
       tasks.add(1, 'wait_for')
-      // A client that asks twice has given up its first request.
+      // A client that retries has abandoned its first request.
       for (const waiter of waitersFor(key)) if (waiter.edge.startTs === startTs) finish(waiter, timeout)
       if (isClosed || deadline <= begunAt || signal?.aborted || waitCount >= maxWaitCount) return timeout
       const copy = key.slice()
@@ -187,7 +187,7 @@ export function createLockWaits(deps: LockWaitsDeps, options: LockWaitsOptions =
     },
 
     release({ startTs: lockTs, commitTs, keys }) {
-      // Nearly always.
+      // The common case.
       if (waitCount === 0) return
       tasks.add(1, 'wake_up')
       const wakeAt = clock.now() + wakeUpDelayMs
@@ -196,7 +196,7 @@ export function createLockWaits(deps: LockWaitsDeps, options: LockWaitsOptions =
         const released = waitersFor(key)
         for (const waiter of released) {
           waiter.end = { type: 'released', lockTs, commitTs }
-          // Nobody waits for this transaction any more. It may go on and wait for others.
+          // The waiter no longer waits for this transaction. It may retry and wait for others.
           cleanUp(waiter)
           if (oldest === undefined || waiter.edge.startTs < oldest.edge.startTs) oldest = waiter
         }

@@ -16,10 +16,10 @@ import {
 } from '@stratakv/core'
 import type { LockEntry, LockMap } from './lock-map.ts'
 
-/** Puts all locks into a region's map, or none if there is no room. */
+/** Puts all locks into a region's map, or none if they exceed the memory limit. */
 export type AcquireLocks = (entries: LockMap, locks: readonly LockedInMemory[]) => 'acquired' | 'refused'
 
-/** A region that is led on this store, in one term. */
+/** A region that this store leads, in one term. */
 export class LedRegion {
   readonly term: Term
   readonly entries: LockMap
@@ -47,7 +47,9 @@ export class LedRegion {
     if (isNewVersion) this.#locks = new RegionLocks(this, region)
   }
 
-  /** The locks for those who know the region as `seen`. Makes nothing new if that is its present version. */
+  /**
+   * The locks as seen by a caller whose view of the region is `seen`. Allocates nothing if that is the current version.
+   */
   locksFor(seen: Region): MemoryLocks {
     return seen.epoch.version === this.#region.epoch.version ? this.#locks : new RegionLocks(this, seen)
   }
@@ -79,7 +81,8 @@ class RegionLocks implements MemoryLocks {
       const { key } = entry
       if (keyInRange(key, start, end)) found.push({ key, entry })
     }
-    // Scans are rare, and a region has some thousand locks at most. A sorted map would cost more with each lock.
+    // Scans are rare, and a region has at most a few thousand locks. A sorted map would make every insert more
+    // expensive.
     found.sort((left, right) => compareBytes(left.key, right.key))
     return found.slice(0, limit).map(({ key, entry }) => ({ key, lock: entry.lock }))
   }
@@ -130,12 +133,12 @@ const refuse = (): never => {
   throw new StaleCommandError()
 }
 
-/** For those who know a region in a term in which it is not led here any more. */
+/** For callers whose term is one in which this store no longer leads the region. */
 export const outdatedLocks: MemoryLocks = {
   supports: { holds: true },
   get: refuse,
   scan: refuse,
   acquire: () => 'refused',
-  // In the new term, nobody has taken a lock on these keys, because whoever removes one has the latches.
+  // No lock on these keys can have been acquired in the new term, because the removing command holds their latches.
   beginRemoval: () => undefined,
 }

@@ -1,24 +1,24 @@
 import { checkArgument, type Instant, is, type Timestamp, type WaitForEdge, waitForEdgeCheck } from '@stratakv/core'
 
-/** Transactions that wait for each other in a circle. */
+/** A cycle of waiting transactions. */
 export interface Deadlock {
-  /** Hash of a key that the waiting transaction holds, and for which the transaction before it in the circle waits. */
+  /** Hash of a key that the waiting transaction holds, and for which the transaction before it in the cycle waits. */
   readonly heldKeyHash: bigint
-  /** The circle. It begins with the owner of the lock, and ends with the edge that has closed it. */
+  /** The wait chain. It starts with the lock holder and ends with the edge that closed the cycle. */
   readonly chain: readonly WaitForEdge[]
 }
 
 export interface WaitForGraphOptions {
-  /** An edge counts for this time after it was last told. Longer than a wait can last is enough. Default: 1,000 ms. */
+  /** An edge expires this long after it was last registered. Should be at least the maximum wait. Default: 1,000 ms. */
   readonly edgeTtlMs?: number
   /**
-   * Greatest number of edges. Beyond it, new edges are checked but not remembered, so a later edge may close a circle that is not found. The
-   * transactions then wait until their time is up. Default: 100,000.
+   * Maximum number of edges. Beyond it, new edges are checked but not stored, so a later cycle may go undetected and
+   * its waits time out instead. Default: 100,000.
    */
   readonly maxEdgeCount?: number
 }
 
-/** All that one transaction waits for from another. */
+/** All edges from one transaction to another. */
 interface Waiting {
   /** One for each key. */
   readonly edges: WaitForEdge[]
@@ -30,12 +30,9 @@ const waitForGraphOptionsCheck = is.options<WaitForGraphOptions>({
   maxEdgeCount: is.nonNegative,
 })
 
-/**
- * Which transactions wait for which, and whether they do so in a circle. It has no clock: callers say what time it is, and `now` must never go
- * back.
- */
+/** The wait-for graph, with cycle detection. It has no clock: callers pass the time, and `now` must never decrease. */
 export class WaitForGraph {
-  /** May be changed at any time, and then counts for all edges. */
+  /** May be changed at any time, and then applies to all edges. */
   edgeTtlMs: number
   readonly #maxEdgeCount: number
   /** The edges, by the transaction that waits and then by the one that it waits for. */
@@ -55,7 +52,7 @@ export class WaitForGraph {
     return [...this.#waiting.values()].flatMap((targets) => [...targets.values()].flatMap(({ edges }) => edges))
   }
 
-  /** Adds the edge if it closes no circle. Returns the circle if it does. */
+  /** Adds the edge unless it closes a cycle, in which case it returns the deadlock. */
   detect(edge: WaitForEdge, now: Instant): Deadlock | undefined {
     checkArgument('edge', edge, waitForEdgeCheck)
     checkArgument('now', now, is.anyNumber)
@@ -69,7 +66,7 @@ export class WaitForGraph {
     return undefined
   }
 
-  /** The transaction does not wait for this key of this other transaction any more. */
+  /** Removes one edge. */
   cleanUpWaitFor(waitForEdge: WaitForEdge): void {
     checkArgument('waitForEdge', waitForEdge, waitForEdgeCheck)
     const { startTs, waitsForTs, keyHash } = waitForEdge
@@ -81,7 +78,7 @@ export class WaitForGraph {
     if (edges.length === 0) this.#delete(startTs, waitsForTs)
   }
 
-  /** The transaction waits for nothing any more. */
+  /** Removes all edges from this transaction. */
   cleanUp(startTs: Timestamp): void {
     checkArgument('startTs', startTs, is.bigint)
     for (const waitsForTs of this.#waiting.get(startTs)?.keys() ?? []) this.#delete(startTs, waitsForTs)
@@ -94,7 +91,7 @@ export class WaitForGraph {
 
   #add(edge: WaitForEdge, now: Instant): void {
     const old = this.#waiting.get(edge.startTs)?.get(edge.waitsForTs)
-    // Otherwise the new time would bring back edges for other keys.
+    // Otherwise refreshing the time would revive expired edges for other keys.
     if (old !== undefined && this.#isExpired(old, now)) this.#delete(edge.startTs, edge.waitsForTs)
     let targets = this.#waiting.get(edge.startTs)
     let waiting = targets?.get(edge.waitsForTs)
@@ -119,9 +116,9 @@ export class WaitForGraph {
     if (targets?.size === 0) this.#waiting.delete(startTs)
   }
 
-  /** One edge for each step from a transaction to another, by which the first waits for the second. */
+  /** A path of wait-for edges from `from` to `to`, if there is one. */
   #path(from: Timestamp, to: Timestamp, now: Instant): readonly WaitForEdge[] | undefined {
-    /** How the search has come to a transaction. */
+    /** The edge by which the search reached each transaction. */
     const cameBy = new Map<Timestamp, WaitForEdge | undefined>([[from, undefined]])
     const open = [from]
     for (let at = open.pop(); at !== undefined; at = open.pop()) {
@@ -145,7 +142,7 @@ export class WaitForGraph {
     return now - toldAt >= this.edgeTtlMs
   }
 
-  /** Deletes expired edges, at most once in the time that an edge lives. So each edge is looked at about twice. */
+  /** Deletes expired edges, at most once per TTL, so each edge is visited about twice. */
   #sweep(now: Instant): void {
     if (now - this.#sweptAt < this.edgeTtlMs) return
     this.#sweptAt = now

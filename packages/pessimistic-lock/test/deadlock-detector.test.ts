@@ -40,7 +40,7 @@ function scriptedLink() {
 }
 
 describe('the deadlock detector', () => {
-  it('finds a deadlock between the waits of two stores, and tells the one whose wait has closed the circle', async () => {
+  it('detects a deadlock across two stores and notifies the one whose wait closed the cycle', async () => {
     const clock = simulatedClock()
     const stores: DeadlockServer[] = []
     const link = inProcessDeadlockLink(stores)
@@ -59,7 +59,7 @@ describe('the deadlock detector', () => {
     expect(first.edges).toEqual([])
   })
 
-  it('is where the first region is led, also after a split and a merge', async () => {
+  it('runs on the leader of the first region, also after a split and a merge', async () => {
     const regions = new LocalRegions({ engine: createMemoryEngine(), storeId: 1, regions: [wholeRegion] })
     const { detector, values } = openDetector(simulatedClock())
     expect(detector.isLeader).toBe(false)
@@ -80,7 +80,7 @@ describe('the deadlock detector', () => {
     expect(values.tikv_lock_manager_detector_leader_heartbeat).toBe(1)
   })
 
-  it('forgets all waits when it loses its role', () => {
+  it('clears all waits when it loses its role', () => {
     const detector = openLeader(simulatedClock())
     detector.detect(edgeOf(2n, 1n))
     detector.observer.onEndLeading?.(wholeRegion)
@@ -88,7 +88,7 @@ describe('the deadlock detector', () => {
     expect(detector.edges).toEqual([])
   })
 
-  it('serves what other stores send', () => {
+  it('serves requests from other stores', () => {
     const detector = openLeader(simulatedClock())
     const found: Deadlock[] = []
     detector.listen((deadlock) => found.push(deadlock))
@@ -98,11 +98,11 @@ describe('the deadlock detector', () => {
     detector.serve({ type: 'detect', edge: edgeOf(3n, 1n) })
     detector.serve({ type: 'clean-up', startTs: 3n })
     expect(detector.edges).toEqual([])
-    // Only the other store is told.
+    // Only the other store is notified.
     expect(found).toEqual([])
   })
 
-  it('drops a wait after the changed time', async () => {
+  it('expires an edge after the updated TTL', async () => {
     const clock = simulatedClock()
     const detector = openLeader(clock)
     detector.update({ edgeTtlMs: 100 })
@@ -112,8 +112,8 @@ describe('the deadlock detector', () => {
   })
 })
 
-describe('a store that sends its waits to another one', () => {
-  it('keeps them in order while it looks for that store', async () => {
+describe('a store that sends its waits to the detector leader', () => {
+  it('keeps them in order while it looks up the leader', async () => {
     const { link, script, sent } = scriptedLink()
     const { detector } = openDetector(simulatedClock(), link)
     let go = () => {}
@@ -132,7 +132,7 @@ describe('a store that sends its waits to another one', () => {
     expect(script.connectCount).toBe(1)
   })
 
-  it('looks again once when the stream is broken, and then drops the request', async () => {
+  it('reconnects once when the stream fails, and then drops the request', async () => {
     const { link, script, sent } = scriptedLink()
     const { detector, values } = openDetector(simulatedClock(), link)
     detector.detect(edgeOf(1n, 9n))
@@ -160,7 +160,7 @@ describe('a store that sends its waits to another one', () => {
     expect(sent).toEqual(['detect 1', 'detect 2'])
   })
 
-  it('drops requests while nobody leads the first region', async () => {
+  it('drops requests while the first region has no leader', async () => {
     const { link, script, sent } = scriptedLink()
     const { detector, values } = openDetector(simulatedClock(), link)
     script.isFound = false
@@ -175,7 +175,7 @@ describe('a store that sends its waits to another one', () => {
     expect(sent).toEqual(['detect 3'])
   })
 
-  it('closes the stream when it gets the role itself, also one that was being opened', async () => {
+  it('closes the stream when it becomes the leader, even one that is still opening', async () => {
     const { link, sent } = scriptedLink()
     const { detector } = openDetector(simulatedClock(), link)
     detector.detect(edgeOf(1n, 9n))

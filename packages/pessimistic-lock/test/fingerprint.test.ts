@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { fingerprint64 } from '../src/fingerprint.ts'
 
-/** Length of the key, and the hash that Google's implementation gives it. Each way through the algorithm is there, with its ends. */
+/** Key length and the hash from Google's implementation. Covers every branch of the algorithm and its boundaries. */
 const vectors: readonly (readonly [number, bigint])[] = [
   [0, 0x9ae16a3b2f90404fn],
   [1, 0x47a24c13b17e583en],

@@ -7,7 +7,7 @@ import { lockOf, openLockedRegions, text } from './support/locked-regions.ts'
 
 const keyNames = ['b', 'd', 'f', 'h']
 const boundaries = ['c', 'e', 'g']
-const regionChanges = ['transfer', 'offer in vain', 'merge', 'merge in vain', 'lose', 'win', 'win'] as const
+const regionChanges = ['transfer', 'aborted transfer', 'merge', 'aborted merge', 'lose', 'win', 'win'] as const
 
 /** Counts of {@link pause}: how long a command works on its snapshot, or what time passes between two steps. */
 interface Command {
@@ -37,7 +37,7 @@ const steps = fc.array(
   { maxLength: 60, size: 'max' },
 )
 
-/** Lets everything else go on: by some steps, or, if the count is above ten, until it waits. */
+/** Yields for `count` steps or, if the count is above ten, until everything else is waiting. */
 async function pause(count: number): Promise<void> {
   if (count > 10) await settled()
   else for (let step = 0; step < count; step++) await undefined
@@ -53,7 +53,7 @@ interface Known {
 class History {
   readonly #store = openLockedRegions()
   readonly #known = new Map<string, Known>(keyNames.map((key) => [key, { startTs: undefined, mayBeLost: false }]))
-  /** One command at a time has a key. */
+  /** Only one command at a time holds a key. */
   readonly #latches = new Map<string, Promise<void>>()
   readonly #running: Promise<unknown>[] = []
   #nextId = 100
@@ -62,7 +62,7 @@ class History {
     for (const step of all) {
       if (step.type === 'pause') await pause(step.pauseCount)
       else if ('key' in step) this.#begin(step.key, step.type, step.pauseCount)
-      // Some steps are impossible at the moment. They fail, and change nothing.
+      // Some steps are impossible in the current state. They fail, and change nothing.
       else this.#running.push(this.#changeRegions(step).catch(() => {}))
     }
     for (const key of keyNames) this.#begin(key, 'look', 0)
@@ -80,8 +80,8 @@ class History {
     const region = regions.regions[step.regionAt % regions.regions.length]!
     const neighbour = regions.regions.find(({ startKey }) => startKey.length > 0 && startKey[0] === region.endKey[0])
     if (step.type === 'transfer') return regions.transferAway(region.id)
-    if (step.type === 'offer in vain') return regions.offerInVain(region.id)
-    if (step.type === 'merge in vain') return regions.mergeInVain(region.id)
+    if (step.type === 'aborted transfer') return regions.offerInVain(region.id)
+    if (step.type === 'aborted merge') return regions.mergeInVain(region.id)
     if (step.type === 'merge' && neighbour !== undefined) return regions.merge(region.id, neighbour.id)
     if (step.type === 'win') return regions.winLeadership(region.id)
     if (step.type !== 'lose') return
@@ -98,7 +98,7 @@ class History {
       try {
         await this.#command(key, type, pauseCount)
       } catch (error) {
-        // A client would look for the region again.
+        // A client would look up the region again.
         if (!(error instanceof RegionError)) throw error
       }
     })
@@ -152,7 +152,7 @@ class History {
   }
 }
 
-it('neither loses a lock nor brings one back, whatever happens to the regions meanwhile', async () => {
+it('neither loses nor resurrects a lock, whatever happens to the regions meanwhile', async () => {
   await fc.assert(
     fc.asyncProperty(steps, (all) => new History().run(all)),
     { numRuns: 500 },

@@ -15,7 +15,7 @@ describe('the lock table', () => {
     expect(locksOf(regionId)).not.toBe(locks)
   })
 
-  it('counts bytes as TiKV does, and requests', () => {
+  it('counts bytes as TiKV does, and counts requests', () => {
     const { telemetry, values } = recordedTelemetry()
     const size = () => values.tikv_pessimistic_lock_memory_size
     const { locksOf } = openLockedRegions({ telemetry, maxTotalBytes: 110 })
@@ -34,7 +34,7 @@ describe('the lock table', () => {
     expect(size()).toBe(0)
   })
 
-  it('keeps a lock that was taken while the removal of an earlier one was written', () => {
+  it('keeps a lock acquired while the removal of an earlier one was in flight', () => {
     const locks = openLockedRegions().locksOf(regionId)
     acquire(locks, 'a')
     const removal = locks.beginRemoval([text('a')])
@@ -43,7 +43,7 @@ describe('the lock table', () => {
     expect(keysOf(locks)).toBe('a')
   })
 
-  it('forgets the locks of a range in all regions', async () => {
+  it('drops the locks of a range in all regions', async () => {
     const { table, locksOf, regions } = openLockedRegions()
     acquire(locksOf(regionId), 'a', 'b', 'x', 'z')
     await regions.split(regionId, text('m'), ids)
@@ -65,7 +65,7 @@ describe('the lock table', () => {
   })
 })
 
-describe('a region whose leadership is handed over', () => {
+describe('a region during a leader transfer', () => {
   it('has its locks on disk before the next leader serves it', async () => {
     const { locksOf, regions, writtenLock } = openLockedRegions()
     acquire(locksOf(regionId), 'a', 'b')
@@ -89,7 +89,7 @@ describe('a region whose leadership is handed over', () => {
     expect(writtenLock(regions, regionId, keys[14_999]!)).toBe(15_009n)
   })
 
-  it('does not bring back a lock whose removal was proposed before', async () => {
+  it('does not resurrect a lock whose removal was proposed before', async () => {
     const { locksOf, regions, writtenLock } = openLockedRegions()
     const locks = locksOf(regionId)
     acquire(locks, 'a', 'b')
@@ -101,7 +101,7 @@ describe('a region whose leadership is handed over', () => {
     expect(writtenLock(regions.elsewhere, regionId, 'b')).toBe(11n)
   })
 
-  it('does not bring back a lock whose removal was proposed after the locks were written', async () => {
+  it('does not resurrect a lock whose removal was proposed after the locks were written', async () => {
     const { locksOf, regions, writtenLock } = openLockedRegions()
     const locks = locksOf(regionId)
     acquire(locks, 'a')
@@ -112,7 +112,7 @@ describe('a region whose leadership is handed over', () => {
     expect(writtenLock(regions.elsewhere, regionId, 'a')).toBe(undefined)
   })
 
-  it('takes no lock meanwhile, and shows those that it has', async () => {
+  it('accepts no new lock, but still returns the existing ones', async () => {
     const { locksOf, regions } = openLockedRegions()
     const locks = locksOf(regionId)
     acquire(locks, 'a')
@@ -122,7 +122,7 @@ describe('a region whose leadership is handed over', () => {
     await moved
   })
 
-  it('takes locks again when nobody has taken the offer', async () => {
+  it('accepts locks again if the transfer is aborted', async () => {
     const { locksOf, regions, writtenLock } = openLockedRegions()
     const locks = locksOf(regionId)
     acquire(locks, 'a')
@@ -140,7 +140,7 @@ describe('a region whose leadership is handed over', () => {
     await split
     expect(keysOf(locksOf(5))).toBe('a')
     expect(acquire(locksOf(5), 'b')).toBe('acquired')
-    // The region knew of no split when it wrote its locks, so the write and the hand-over fail.
+    // The region knew of no split when it wrote its locks, so the write and the transfer fail.
     await expect(moved).rejects.toBeInstanceOf(EpochNotMatchError)
     expect(acquire(locksOf(regionId), 'y')).toBe('acquired')
     await regions.transferAway(regionId)
@@ -157,7 +157,7 @@ describe('a region that is split', () => {
     expect(keysOf(locksOf(regionId))).toBe('m z')
   })
 
-  it('tells older commands so, and does not say that there is no lock', async () => {
+  it('returns a region error to older commands rather than "no lock"', async () => {
     const { locksOf, regions } = openLockedRegions()
     const locks = locksOf(regionId)
     acquire(locks, 'a')
@@ -167,7 +167,7 @@ describe('a region that is split', () => {
     expect(acquire(locks, 'b')).toBe('refused')
   })
 
-  it('ends removals that have begun before, wherever the lock is now', async () => {
+  it('finishes earlier removals, wherever the lock is now', async () => {
     const { locksOf, regions, writtenLock } = openLockedRegions()
     const locks = locksOf(regionId)
     acquire(locks, 'a', 'b', 'y', 'z')
@@ -197,7 +197,7 @@ describe('a region that is split', () => {
     expect(regions.regions).toHaveLength(1)
   })
 
-  it('needs no room for locks that nobody has claimed', () => {
+  it('evicts unclaimed locks when memory is needed', () => {
     const { table, locksOf } = openLockedRegions({ maxTotalBytes: 100 })
     acquire(locksOf(regionId), 'a', 'b')
     const created = { ...wholeRegion, id: 5, endKey: text('m') }
@@ -220,7 +220,7 @@ describe('a region that is merged', () => {
     expect(() => locks.get(text('z'))).toThrow(EpochNotMatchError)
   })
 
-  it('takes locks again when the merge is rolled back', async () => {
+  it('accepts locks again when the merge is rolled back', async () => {
     const { locksOf, regions } = openLockedRegions()
     acquire(locksOf(regionId), 'a')
     await regions.mergeInVain(regionId)
@@ -230,7 +230,7 @@ describe('a region that is merged', () => {
 })
 
 describe('a region whose leadership is lost', () => {
-  it('has no locks when it is led here again', async () => {
+  it('has no locks when leadership is regained', async () => {
     const { telemetry, values } = recordedTelemetry()
     const { locksOf, regions } = openLockedRegions({ telemetry })
     const locks = locksOf(regionId)
@@ -248,7 +248,7 @@ describe('a region whose leadership is lost', () => {
     expect(acquire(locks, 'c')).toBe('refused')
   })
 
-  it('shows no locks to a command that knows it in another term', () => {
+  it('returns no locks to a command from another term', () => {
     const { table } = openLockedRegions()
     const locks = table.ofRegion(wholeRegion, 4)
     expect(() => locks.get(text('a'))).toThrow(StaleCommandError)

@@ -32,8 +32,8 @@ function open(options?: LockWaitsOptions) {
   }
 }
 
-describe('waits for locks', () => {
-  it('let the oldest transaction go on at once, and the others a little later', async () => {
+describe('lock waits', () => {
+  it('wake the oldest transaction immediately and the others after a delay', async () => {
     const { clock, wait, release, ends } = open()
     for (const startTs of [22n, 20n, 21n]) wait(startTs, 'a', 10n)
     await clock.advance(100)
@@ -96,7 +96,7 @@ describe('waits for locks', () => {
     expect(ends).toEqual(['20 at 5: timeout', '20 at 10: released by 11 at 15'])
   })
 
-  it('are listed and counted while they last, with what the client has marked them', async () => {
+  it("are listed and counted while in progress, with the client's tag", async () => {
     const { clock, wait, waits, values } = open()
     wait(20n, 'a', 10n, { tag: text('mark') })
     wait(21n, 'a', 10n)
@@ -111,14 +111,14 @@ describe('waits for locks', () => {
     expect(values['tikv_lock_manager_wait_table_status txns']).toBe(0)
   })
 
-  it('are known to the detector while they last, unless the transaction has no other lock', async () => {
+  it('are registered with the detector, unless the transaction holds no other lock', async () => {
     const { clock, detector, wait, release } = open()
     wait(19n, 'a', 10n, { isFirstLock: true })
     wait(20n, 'a', 10n)
     wait(21n, 'a', 10n)
     wait(22n, 'b', 10n, { deadline: 50 })
     expect(detector.edges.map(({ startTs }) => startTs)).toEqual([20n, 21n, 22n])
-    // 20 and 21 go on later, but they do not wait for 10 any more.
+    // 20 and 21 are woken later, but they do not wait for 10 any more.
     release(10n, 15n, 'a')
     expect(detector.edges.map(({ startTs }) => startTs)).toEqual([22n])
     await clock.advance(50)

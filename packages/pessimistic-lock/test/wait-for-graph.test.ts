@@ -12,14 +12,14 @@ const edge = (startTs: number, waitsForTs: number, key = 0): WaitForEdge => ({
 })
 
 describe('the wait-for graph', () => {
-  it('finds a circle, and tells it from the owner of the lock on', () => {
+  it('finds a cycle and reports it starting from the lock holder', () => {
     const graph = new WaitForGraph()
     const path = [edge(2, 3, 12), edge(3, 4, 13), edge(4, 1, 14)]
     for (const each of path) expect(graph.detect(each, 0)).toBe(undefined)
     expect(graph.detect(edge(1, 2, 11), 0)).toEqual({ heldKeyHash: 14n, chain: [...path, edge(1, 2, 11)] })
   })
 
-  it('does not add the edge that closes a circle', () => {
+  it('does not add the edge that closes a cycle', () => {
     const graph = new WaitForGraph()
     graph.detect(edge(1, 2), 0)
     expect(graph.detect(edge(2, 1), 0)).toBeDefined()
@@ -39,14 +39,14 @@ describe('the wait-for graph', () => {
     expect(graph.detect(edge(2, 1, 9), 0)).toBe(undefined)
   })
 
-  it('forgets all edges of a transaction', () => {
+  it('removes all edges of a transaction', () => {
     const graph = new WaitForGraph()
     for (const other of [2, 3]) graph.detect(edge(1, other), 0)
     graph.cleanUp(1n)
     expect(graph.edges).toEqual([])
   })
 
-  it('forgets an edge that is not told again in time', () => {
+  it('expires an edge that is not registered again in time', () => {
     const graph = new WaitForGraph({ edgeTtlMs: 100 })
     graph.detect(edge(1, 2), 0)
     graph.detect(edge(1, 2), 60)
@@ -57,7 +57,7 @@ describe('the wait-for graph', () => {
     expect(graph.edges).toEqual([edge(5, 6)])
   })
 
-  it('checks edges beyond its limit, and does not remember them', () => {
+  it('checks edges beyond its limit without storing them', () => {
     const graph = new WaitForGraph({ maxEdgeCount: 1, edgeTtlMs: 100 })
     graph.detect(edge(1, 2), 0)
     expect(graph.detect(edge(3, 4), 0)).toBe(undefined)
@@ -67,7 +67,7 @@ describe('the wait-for graph', () => {
     expect(graph.edges).toEqual([edge(3, 4)])
   })
 
-  it('does not bring back an expired edge with a new one between the same transactions', () => {
+  it('does not revive an expired edge when a new one joins the same transactions', () => {
     const graph = new WaitForGraph({ edgeTtlMs: 50 })
     graph.detect(edge(1, 2, 1), 40)
     // Expired edges are swept now, and next at 100.
@@ -123,7 +123,7 @@ describe('the wait-for graph', () => {
               rows = [...others, ...[...keys.map((row) => row.edge), told].map((each) => ({ edge: each, toldAt: now }))]
               continue
             }
-            // Any circle will do, but each of its edges must be there, and lead to the next.
+            // Any cycle will do, but each of its edges must be there, and lead to the next.
             const { chain, heldKeyHash } = found
             expect(chain.at(-1)).toBe(told)
             expect(heldKeyHash).toBe(chain.at(-2)!.keyHash)

@@ -1,15 +1,18 @@
 import { getHeapStatistics } from 'node:v8'
 import type { LoopLoad } from './loop-load.ts'
 
-/** What {@link activityText} tells. */
+/** A snapshot of process activity, formatted by {@link activityText}. */
 export interface Activity {
-  /** What keeps the process running, by name: sockets, timers, open requests. A name comes as often as there are such things. */
+  /**
+   * The active resources that keep the process alive, such as sockets, timers and requests. Each instance is listed by
+   * type name.
+   */
   readonly resources: readonly string[]
-  /** Bytes, by name. */
+  /** Memory statistics in bytes. */
   readonly memory: Readonly<Record<string, number>>
-  /** Absent: not measured. */
+  /** Omitted if not measured. */
   readonly load?: LoopLoad | undefined
-  /** What the service itself tells, such as the length of its queues. */
+  /** Text supplied by the service, such as its queue lengths. */
   readonly service?: string | undefined
 }
 
@@ -23,7 +26,7 @@ export function readActivity(): Pick<Activity, 'resources' | 'memory'> {
   }
 }
 
-/** A page of text for people, with a name and a number on each line. Pure. */
+/** Formats the activity as text, with a name and a number on each line. */
 export function activityText({ resources, memory, load, service }: Activity): string {
   const counts = new Map<string, number>()
   for (const name of resources) counts.set(name, (counts.get(name) ?? 0) + 1)

@@ -1,7 +1,7 @@
 import type { Runtime } from 'node:inspector'
 import type { Frame } from './stacks/profile-builder.ts'
 
-/** A function as V8 names it. The line is the one where the function begins. Functions of WebAssembly keep their names. */
+/** Converts a V8 call frame. The line is the function's first line. WebAssembly functions keep their names. */
 export function frameOf({
   functionName,
   url,

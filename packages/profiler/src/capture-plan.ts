@@ -1,53 +1,53 @@
 import type { LoopLoad } from './loop-load.ts'
 
-/** A timer can be early by a little, because the wall clock and the clock of timers differ. */
+/** A timer can fire slightly early, because timers do not use the wall clock. */
 const maxEarlyMs = 50
 
-/** When the interval began in which `now` is. Both in Unix milliseconds. Pure. */
+/** Returns the start of the interval that contains `now`. Both are Unix milliseconds. */
 export function intervalStart(now: number, intervalMs: number): number {
   return Math.floor((now + maxEarlyMs) / intervalMs) * intervalMs
 }
 
-/** When the present window and the present interval end, in Unix milliseconds. */
+/** The end times of the current window and the current interval, in Unix milliseconds. */
 export interface Boundaries {
   readonly window: number
   readonly interval: number
 }
 
 /**
- * Windows and intervals end at whole multiples of their lengths on the wall clock, so that the profiles of several nodes have the same
- * times. Pure. An interval need not be a multiple of the window: its last window is shorter then.
+ * Aligns windows and intervals to wall-clock multiples of their lengths, so that profiles of different nodes line up.
+ * If the interval is not a multiple of the window, its last window is shorter.
  */
 export function nextBoundaries(now: number, intervalMs: number, windowMs: number): Boundaries {
   const interval = intervalStart(now, intervalMs) + intervalMs
   return { interval, window: Math.min(interval, intervalStart(now, windowMs) + windowMs) }
 }
 
-/** Timers of a busy process are late by less than this part of an interval. */
+/** The timer lateness that is tolerated, as a fraction of an interval. */
 const latePart = 1 / 20
 
 /**
- * How long a profile lasts, in whole seconds. An interval whose timers came a little late counts as a whole one, so that profiles of busy nodes
- * have the same length as others. Pure.
+ * Returns a profile's duration, rounded to seconds. An interval whose timers fired slightly late counts as exactly one
+ * interval, so that busy nodes produce profiles of the same length as others.
  */
 export function recordedMs(passedMs: number, intervalMs: number): number {
   if (Math.abs(passedMs - intervalMs) < intervalMs * latePart) return intervalMs
   return Math.round(passedMs / 1000) * 1000
 }
 
-/** Says whether the profiles of an interval are kept, and what to remember for the next one. */
+/** Whether to keep an interval's profiles, and the overload state for the next interval. */
 export interface OverloadVerdict {
-  /** True when the event loop was too late in this interval. */
+  /** Whether the event loop delay exceeded the limit in this interval. */
   readonly isOverloaded: boolean
-  /** Why the profiles are dropped. Absent: they are kept. */
+  /** Why the profiles are dropped. Omitted if they are kept. */
   readonly skip?: string
 }
 
 /**
- * Decides about an interval that has just ended. The first profile of an overload is kept, because it says what caused the overload. The
- * following ones are dropped until the event loop is in time again, so that writing them does not add to the load. Pure.
+ * Decides whether to keep the interval that just ended. The first profile of an overload is kept, because it shows the
+ * cause. Later ones are dropped until the event loop recovers, so that writing them does not add to the load.
  *
- * @param wasOverloaded the verdict of the interval before
+ * @param wasOverloaded the verdict of the previous interval
  */
 export function overloadVerdict(load: LoopLoad, maxDelayMs: number, wasOverloaded: boolean): OverloadVerdict {
   if (load.delayP99Ms <= maxDelayMs) return { isOverloaded: false }

@@ -27,26 +27,29 @@ import { ProfileStore } from './store/profile-store.ts'
 import type { RetentionLimits } from './store/retention.ts'
 
 export interface ProfilerDeps {
-  /** Where profiles are kept. `createNodeFileSystem` of `@stratakv/file-io` is the machine's disk. */
+  /** Where profiles are stored. Use `createNodeFileSystem` from `@stratakv/file-io` for the local disk. */
   readonly fileSystem: FileSystem
-  /** Default: the system's clock. */
+  /** Default: the system clock. */
   readonly clock?: Clock
-  /** Default: the system's random numbers. */
+  /** Default: the system RNG. */
   readonly random?: Random
   /** Default: no metrics. */
   readonly telemetry?: Telemetry
-  /** Text for the profiles of kind `activity`, such as the length of the service's queues. Default: none. */
+  /** Supplies text for `activity` profiles, such as the service's queue lengths. Default: none. */
   readonly describe?: () => string | undefined
-  /** For a service that is bundled into one file: names the source of a function. Default: the files that run are shown. */
+  /** Maps a function in a bundled service to its source location. Default: the executed files are shown. */
   readonly locate?: LocateFrame
-  /** Told in one sentence why profiles are missing, and `undefined` when they can be written again. Default: nobody is told. */
+  /**
+   * Called with the reason when profiles cannot be recorded or stored, and with `undefined` on recovery. Default:
+   * ignored.
+   */
   readonly onTrouble?: (reason: string | undefined) => void
 }
 
 export interface ProfilerOptions extends RetentionLimits, IntervalRecorderOptions {
-  /** Directory for the profiles, used by this profiler alone. It is created when it is missing. */
+  /** A directory for this profiler's exclusive use. Created if missing. */
   readonly directory: string
-  /** False: nothing is recorded, and only `capture` and the stored profiles work. */
+  /** If false, nothing is recorded continuously; `capture` and the stored profiles still work. */
   readonly isEnabled: boolean
 }
 
@@ -55,7 +58,8 @@ const dayMs = 24 * 3_600_000
 export const profilerDefaults: Omit<ProfilerOptions, 'directory'> = {
   isEnabled: true,
   intervalMs: 60_000,
-  // Each sample wakes the thread. Recording without gaps, this is enough for more samples than the usual 10 seconds of each minute at 99 Hz.
+  // Each sample wakes the thread. Recording continuously at this rate yields more samples than the usual 10 seconds
+  // per minute at 99 Hz.
   frequencyHz: 23,
   maxOverloadDelayMs: 1000,
   maxRecentMs: 3 * dayMs,
@@ -69,7 +73,7 @@ export type AdjustableOptions = Omit<ProfilerOptions, 'directory' | 'frequencyHz
 
 /** A profiler whose options can change while it runs. */
 export interface AdjustableProfiler extends ContinuousProfiler {
-  /** Resolves when the options are in force. What was recorded of the present interval is stored first. */
+  /** Resolves when the options have taken effect. The partial current interval is stored first. */
   adjust(options: Partial<AdjustableOptions>): Promise<void>
 }
 
@@ -104,12 +108,12 @@ const adjustOptionsCheck = is.options<Partial<AdjustableOptions>>({
 })
 
 /**
- * Records the process from now on. A process should have one profiler: two would do the same work twice.
+ * Starts profiling the process continuously. Use one profiler per process; a second would duplicate the work.
  *
- * The first recording stops the thread once: for 10 ms in a process that has just started, and for 150 ms in a large one under load, because V8
- * looks for all functions in memory. So start the profiler early.
+ * The first recording pauses the thread while V8 enumerates all functions in the heap: about 10 ms in a fresh process
+ * and 150 ms in a large one under load. Start the profiler early.
  *
- * @throws FileIoError when the directory cannot be read
+ * @throws FileIoError if the directory cannot be read
  */
 export async function startProfiler(
   deps: ProfilerDeps,
@@ -139,13 +143,13 @@ interface Recording {
   readonly watch: LoopWatch
 }
 
-/** V8 refuses more than 100 recordings at once. Each capture takes up to 2 of them, and the profiles of every minute need theirs, too. */
+/** V8 allows at most 100 concurrent recordings. Each capture uses up to 2, and continuous profiling needs some too. */
 const maxCpuCaptureCount = 10
 
-/** A change of these needs a new recorder. The others are limits of the store. */
+/** Changing these options requires a new recorder. The others are retention limits. */
 const recorderOptions = ['isEnabled', 'intervalMs', 'maxOverloadDelayMs'] as const
 
-/** Whoever asked for the sampler was told why it could not be opened. */
+/** The caller that opened the sampler has already received the error. */
 const ignoreToldFailure = () => {}
 
 class ProcessProfiler implements AdjustableProfiler {
@@ -154,12 +158,12 @@ class ProcessProfiler implements AdjustableProfiler {
   readonly #workers: WorkerProfiles
   readonly #closing = new AbortController()
   #options: ProfilerOptions
-  /** Opened when it is needed first. Stays open until the end: single captures use it too, and it costs nothing between recordings. */
+  /** Opened on first use and kept open, because on-demand captures share it and it costs nothing while idle. */
   #cpu: Promise<CpuSampler> | undefined
   #heap: Promise<HeapSampler> | undefined
   #recording: Recording | undefined
   #cpuCaptureCount = 0
-  /** Changes of the options come one after another. */
+  /** Serializes option changes. */
   #adjusting: Promise<void> = Promise.resolve()
 
   constructor(deps: CompleteDeps, store: ProfileStore, options: ProfilerOptions) {
@@ -187,7 +191,8 @@ class ProcessProfiler implements AdjustableProfiler {
       this.#store.limit(this.#options)
       const isSame = recorderOptions.every((key) => before[key] === this.#options[key])
       if (isSame && this.#recording !== undefined) return
-      // The new recorder begins before the old one ends. So the sampler goes on, and the process does not stop for its start.
+      // Start the new recorder before stopping the old one, so that the sampler keeps running and avoids its startup
+      // pause.
       const old = this.#recording
       this.#recording = this.#options.isEnabled ? await this.#start() : undefined
       await this.#end(old)
@@ -236,7 +241,7 @@ class ProcessProfiler implements AdjustableProfiler {
     const tell = (error: unknown) => onTrouble(error instanceof Error ? error.message : String(error))
     try {
       const cpu = await this.#cpuSampler()
-      // Another tool may sample the heap already. The processor can be recorded all the same.
+      // Another tool may already be sampling the heap. CPU profiling still works.
       const heap = await this.#heapSampler().catch((error) => {
         tell(error)
         return undefined
@@ -246,13 +251,13 @@ class ProcessProfiler implements AdjustableProfiler {
       this.#workers.begin()
       return { recorder: new IntervalRecorder(deps, this.#options), watch }
     } catch (error) {
-      // A service works without its profiler.
+      // A profiler failure must not stop the service.
       tell(error)
       return undefined
     }
   }
 
-  /** Ends a recording. When no other one has begun, ends also what workers and heap are sampled for. */
+  /** Stops a recording. If no other has started, also stops worker and heap sampling. */
   async #end(recording: Recording | undefined): Promise<void> {
     await recording?.recorder.close()
     recording?.watch.close()

@@ -1,5 +1,5 @@
 /**
- * Continuous profiling: records where a Node process spends its time and memory, all the time, at a cost that is hardly measurable.
+ * Continuous profiling: records where a Node process spends its CPU time and memory, with negligible overhead.
  *
  * @packageDocumentation
  * @example

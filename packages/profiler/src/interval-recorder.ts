@@ -25,41 +25,44 @@ export interface IntervalRecorderDeps {
   readonly telemetry: Telemetry
   readonly store: ProfileStore
   readonly cpu: CpuSampler
-  /** When it is absent or not gentle, no heap profiles are stored. */
+  /** Heap profiles are only stored if this is a low-overhead sampler. */
   readonly heap: HeapSampler | undefined
   readonly workers: WorkerProfiles
   readonly watch: LoopWatch
   readonly locate: LocateFrame
-  /** What the service itself tells in `activity`. */
+  /** Supplies the service's own text for `activity` profiles. */
   readonly describe: () => string | undefined
-  /** Told why a profile is missing, when nothing else says so. */
+  /** Receives errors that cost a profile and are not reported elsewhere. */
   readonly onFailure: (error: unknown) => void
 }
 
 export interface IntervalRecorderOptions {
   readonly intervalMs: number
   readonly frequencyHz: number
-  /** When one of a hundred timers is later than this, the process is overloaded. */
+  /** The process counts as overloaded when its p99 event loop delay exceeds this. */
   readonly maxOverloadDelayMs: number
 }
 
-/** Samples in a window. Ending one stops the thread for a time that grows with them. The goal is at most 10 ms, also on a slow machine. */
+/**
+ * Samples per window. Stopping a window pauses the thread in proportion to this; the target is at most 10 ms, even on a
+ * slow machine.
+ */
 const windowSampleCount = 75
 
-/** How long a window lasts at a frequency, in whole seconds. */
+/** Returns the window length for a sampling frequency, rounded to whole seconds. */
 export function windowMsOf(frequencyHz: number): number {
   return Math.max(1, Math.round(windowSampleCount / frequencyHz)) * 1000
 }
 
-/** Between the steps at the end of a window, each of which stops the thread. Requests that have come meanwhile are served then. */
+/** Gap between the blocking steps at the end of a window, so that pending requests can be served. */
 const restMs = 5
 
-/** Profiles that may wait to be written. When the disk is slower than that, further ones are dropped. */
+/** Maximum number of queued writes. Further profiles are dropped if the disk cannot keep up. */
 const maxWaitingCount = 20
 
 /**
- * Records the process from its creation until `close`, and stores profiles for each interval. The processor is recorded without gaps. Heap
- * and activity are captured once an interval, at a random moment, so that nodes do not pause together.
+ * Profiles the process until `close` and stores profiles for each interval. CPU is recorded continuously. Heap and
+ * activity are captured once per interval at a random time, so that nodes do not pause simultaneously.
  */
 export class IntervalRecorder {
   readonly #deps: IntervalRecorderDeps
@@ -68,11 +71,11 @@ export class IntervalRecorder {
   readonly #pauses: Histogram
   #turnTimer: Timer | undefined
   #momentTimer: Timer | undefined
-  /** The present interval, and when this recorder began to record it. */
+  /** The current interval, and when this recorder started recording it. */
   #interval: { readonly unixMs: number; readonly begunAt: Instant }
   #load: LoopLoad | undefined
   #isOverloaded = false
-  /** The times of the profiles that workers were asked for last. */
+  /** The times of the profiles last requested from the workers. */
   #asked: ProfileTimes | undefined
   /** The hour that was merged last. */
   #merged: MergeableHour | undefined
@@ -85,15 +88,15 @@ export class IntervalRecorder {
     this.#recorder = new WindowRecorder(deps.cpu, options.frequencyHz, deps.locate)
     this.#pauses = deps.telemetry.histogram({
       name: 'stratakv_profiler_pause_seconds',
-      help: 'Time for which the profiler stopped the main thread.',
+      help: 'Duration of main thread pauses caused by the profiler.',
     })
-    // The load until now belongs to no interval.
+    // Discard the load measured before the first interval.
     deps.watch.take()
     this.#interval = this.#beginInterval()
     this.#planTurn()
   }
 
-  /** Stores what was recorded of the present interval. */
+  /** Stores the partial current interval. */
   async close(): Promise<void> {
     this.#turnTimer?.cancel()
     this.#momentTimer?.cancel()
@@ -120,7 +123,7 @@ export class IntervalRecorder {
     const { window, interval } = nextBoundaries(now, this.#options.intervalMs, windowMsOf(this.#options.frequencyHz))
     this.#turnTimer = clock.after(window - now, () => {
       this.#guarded(() => this.#paused(() => this.#recorder.turn()))
-      workers.tell({ do: 'turn' })
+      workers.tell({ do: 'rotate' })
       this.#storeWorkers()
       this.#turnTimer = clock.after(restMs, () => {
         this.#guarded(() => this.#paused(() => this.#recorder.add()))
@@ -135,12 +138,12 @@ export class IntervalRecorder {
     })
   }
 
-  /** Stores the processor's profile of the interval that ends now, and asks the workers for theirs. */
+  /** Stores the CPU profile of the interval that ends now, and requests the workers' profiles. */
   #storeInterval(): void {
     const { clock, watch, workers, store } = this.#deps
     const { unixMs, begunAt } = this.#interval
     const times: ProfileTimes = { unixMs, durationMs: recordedMs(clock.now() - begunAt, this.#options.intervalMs) }
-    // A recorder that is closed at once has nothing to tell.
+    // A recorder that is closed immediately has nothing to store.
     if (times.durationMs === 0) return
     const load = watch.take()
     const verdict = overloadVerdict(load, this.#options.maxOverloadDelayMs, this.#isOverloaded)
@@ -163,7 +166,7 @@ export class IntervalRecorder {
     })
   }
 
-  /** Stores the answers of the workers, which have had a window's time for them. */
+  /** Stores the workers' profiles; they have had one window to respond. */
   #storeWorkers(): void {
     const { workers, store } = this.#deps
     const times = this.#asked
@@ -200,7 +203,7 @@ export class IntervalRecorder {
     return result
   }
 
-  /** An error in a timer would end the process, and profiling is not worth that. */
+  /** Catches errors, because an exception in a timer would crash the process. */
   #guarded(step: () => void): void {
     try {
       step()
@@ -209,7 +212,7 @@ export class IntervalRecorder {
     }
   }
 
-  /** Runs `job` after the ones before. */
+  /** Queues `job` behind the earlier ones. */
   #work(job: () => Promise<void>): void {
     if (this.#waitingCount >= maxWaitingCount) return
     this.#waitingCount++

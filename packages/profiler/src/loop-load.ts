@@ -1,12 +1,12 @@
 import { monitorEventLoopDelay, performance } from 'node:perf_hooks'
 
-/** How busy the event loop was during some time. */
+/** Event loop load over a period. Stored as JSON in the profile index. */
 export interface LoopLoad {
-  /** One of a hundred timers ran later than this, in ms. */
+  /** 99th percentile of the event loop delay, in milliseconds. */
   readonly delayP99Ms: number
-  /** The latest timer, in ms. */
+  /** Maximum event loop delay, in milliseconds. */
   readonly delayMaxMs: number
-  /** Part of the time in which the loop had something to do, from 0 to 1. */
+  /** Fraction of the time in which the loop was busy, from 0 to 1. */
   readonly utilization: number
 }
 
@@ -17,16 +17,16 @@ export interface LoopWatch {
   close(): void
 }
 
-/** Time between two samples. Each wakes the thread, which costs an idle process more than all else that is recorded. */
+/** Sampling interval. Each sample wakes the thread, which is the profiler's largest cost in an idle process. */
 const sampleMs = 100
 const nsInMs = 1e6
 
-/** Measures the event loop that it is opened in. */
+/** Starts monitoring the calling thread's event loop. */
 export function openLoopWatch(): LoopWatch {
   const histogram = monitorEventLoopDelay({ resolution: sampleMs })
   histogram.enable()
   let since = performance.eventLoopUtilization()
-  // Node counts the time between two samples, so a loop that is never late shows `sampleMs`.
+  // Node measures the time between samples, so a loop without any delay shows `sampleMs`.
   const delayMs = (ns: number) => Math.max(0, Math.round(ns / nsInMs - sampleMs))
   return {
     take() {

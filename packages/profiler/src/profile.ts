@@ -3,74 +3,81 @@ import { is } from '@stratakv/core'
 import type { LoopLoad } from './loop-load.ts'
 
 /**
- * What a profile tells:
+ * The kind of a profile:
  *
- * - `cpu`: where the processor's time went.
- * - `heap`: which code made the objects that are in memory.
- * - `activity`: a text about what the process is doing: open requests and timers, memory, and what else the service reports.
+ * - `cpu`: where CPU time was spent.
+ * - `heap`: which code allocated the live objects.
+ * - `activity`: a text report of open requests and timers, memory usage, and anything the service adds.
  */
 export type ProfileKind = 'cpu' | 'heap' | 'activity'
 
-/** What is known of one profile without reading it. */
+/** The metadata of one profile. Stored as JSON in the profile index. */
 export interface ProfileEntry {
   readonly kind: ProfileKind
-  /** `main`, or the role of a worker thread, without a number. Threads with the same role are in one profile. */
+  /** `main`, or a worker thread's role (its name without the number). Threads with the same role share a profile. */
   readonly thread: string
   /**
-   * When its interval began, Unix milliseconds. Intervals begin at whole multiples of their length, so profiles of several nodes have the
-   * same time.
+   * Start of the interval in Unix milliseconds. Intervals are aligned to multiples of their length, so profiles of
+   * different nodes line up.
    */
   readonly unixMs: number
   /**
-   * How long it was recorded: the whole interval, or less when the process started within it. 0 for `heap` and `activity`, which show one moment
-   * of the interval. An hour when it was merged from all profiles of the hour.
+   * The recorded duration: the whole interval, or less if the process started during it. 0 for `heap` and `activity`,
+   * which are snapshots. One hour for an hourly aggregate.
    */
   readonly durationMs: number
   /**
-   * - `finished`: there are data.
+   * - `finished`: the profile has data.
    * - `failed`: it could not be recorded or stored; `reason` says why.
-   * - `skipped`: the process was overloaded, and profiling waited; `reason` gives the figures.
+   * - `skipped`: the process was overloaded; `reason` has the measured load.
    */
   readonly state: 'finished' | 'failed' | 'skipped'
   readonly reason?: string
-  /** How busy the event loop was in the interval. Only with `cpu` of the thread `main`, and not when it was merged. */
+  /** Event loop load during the interval. Only set for unmerged `cpu` profiles of the `main` thread. */
   readonly load?: LoopLoad
   /** Size of the stored data. */
   readonly byteCount: number
 }
 
-/** Which profiles are looked for. Absent: all. */
+/** A filter for listing profiles. Omitted fields match everything. */
 export interface ProfileQuery {
-  /** Unix milliseconds. Profiles that began before are left out. */
+  /** Earliest start time in Unix milliseconds, inclusive. */
   readonly from?: number
-  /** Unix milliseconds. Profiles that began at this time or later are left out. */
+  /** Latest start time in Unix milliseconds, exclusive. */
   readonly to?: number
   readonly kind?: ProfileKind
   readonly thread?: string
 }
 
-/** A stretch of time whose profiles are wanted as one. */
+/** A time range whose profiles are to be merged. */
 export interface MergedQuery {
   /** Unix milliseconds. */
   readonly from: number
-  /** Unix milliseconds. Profiles that began at this time or later are left out. */
+  /** Latest start time in Unix milliseconds, exclusive. */
   readonly to: number
   readonly kind: 'cpu' | 'heap'
-  /** Absent: all threads together. */
+  /** Default: all threads. */
   readonly thread?: string
 }
 
-/** Recorded profiles. Old ones go when they reach the age limit or the store its size limit. */
+/** The stored profiles. Old ones are deleted according to the age and size limits. */
 export interface Profiles {
-  /** The newest come first. */
+  /** Lists matching profiles, newest first. */
   list(query?: ProfileQuery): readonly ProfileEntry[]
-  /** The data: a gzipped message of pprof's profile.proto, or UTF-8 text for `activity`. `undefined` when it is no longer there. */
+  /**
+   * Returns a gzipped pprof profile.proto message, or UTF-8 text for `activity`. Returns `undefined` if the data is
+   * gone.
+   */
   read(entry: Pick<ProfileEntry, 'kind' | 'thread' | 'unixMs' | 'durationMs'>): Promise<Uint8Array | undefined>
-  /** The profiles that cover a time, each moment once. Of a very long time, only some of them. For `heap`: those of its moments. */
+  /**
+   * Returns the profiles that cover a time range without overlap, or the snapshots in it for `heap`. Very long ranges
+   * are downsampled.
+   */
   covering(query: MergedQuery): readonly ProfileEntry[]
   /**
-   * All profiles of a time as one: `cpu` added up, and of `heap` the average of the moments. An hour of a busy process takes
-   * about a second of processor time. Other work of the thread goes on meanwhile. `undefined` when the time has no profiles.
+   * Merges the profiles of a time range: `cpu` profiles are summed and `heap` snapshots averaged. An hour of a busy
+   * process takes about a second of CPU time, yielding to the event loop throughout. Returns `undefined` if there are
+   * no profiles.
    */
   merged(query: MergedQuery): Promise<Uint8Array | undefined>
 }
@@ -79,19 +86,20 @@ export interface Profiles {
 export interface ContinuousProfiler {
   readonly profiles: Profiles
   /**
-   * Records one profile of the main thread now, which is not stored. Up to 10 may overlap, and `signal` ends one early.
+   * Captures one profile of the main thread on demand, without storing it. Up to 10 captures may overlap, and `signal`
+   * aborts one.
    *
-   * @param durationMs for `cpu`
-   * @throws ClosedError, CpuSamplerUnavailableError, ProfilerBusyError, and the reason of `signal`
+   * @param durationMs only used for `cpu`
+   * @throws ClosedError, CpuSamplerUnavailableError, ProfilerBusyError, or the abort reason of `signal`
    */
   capture(kind: ProfileKind, durationMs: number, signal?: AbortSignal): Promise<Uint8Array>
   /**
-   * A port for a new worker thread, which passes it to `profileThread`. From then on the thread has profiles too.
+   * Returns a port for a new worker thread to pass to `profileThread`, which enables profiling of that thread.
    *
-   * @param name such as `flush-3`. The profiles have the name without its number
+   * @param name such as `flush-3`; profiles use the name without its number
    */
   thread(name: string): MessagePort
-  /** Ends recordings that are under way, and waits for what is being written. Idempotent. */
+  /** Stops the recordings in progress and waits for pending writes. Idempotent. */
   close(): Promise<void>
 }
 

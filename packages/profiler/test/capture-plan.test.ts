@@ -4,14 +4,14 @@ import { intervalStart, nextBoundaries, overloadVerdict, recordedMs } from '../s
 const minute = 60_000
 
 describe('nextBoundaries', () => {
-  it('ends windows and intervals at whole multiples of the wall clock', () => {
+  it('aligns windows and intervals to the wall clock', () => {
     expect(nextBoundaries(5 * minute + 12_345, minute, 10_000)).toEqual({
       window: 5 * minute + 20_000,
       interval: 6 * minute,
     })
   })
 
-  it('means the next boundary when a timer is some milliseconds early', () => {
+  it('returns the next boundary when a timer fires a few milliseconds early', () => {
     expect(nextBoundaries(5 * minute - 3, minute, 10_000)).toEqual({
       window: 5 * minute + 10_000,
       interval: 6 * minute,
@@ -26,7 +26,7 @@ describe('nextBoundaries', () => {
 })
 
 describe('recordedMs', () => {
-  it('counts an interval as whole when timers were a little late', () => {
+  it('counts a full interval when timers were slightly late', () => {
     expect([59_300, 61_900, 37_400, 125_000].map((passedMs) => recordedMs(passedMs, minute))).toEqual([
       minute,
       minute,
@@ -39,7 +39,7 @@ describe('recordedMs', () => {
 describe('overloadVerdict', () => {
   const load = (delayP99Ms: number) => ({ delayP99Ms, delayMaxMs: 2 * delayP99Ms, utilization: 0.987 })
 
-  it('keeps the first profile of an overload, drops the next ones with the figures, and goes on afterwards', () => {
+  it('keeps the first profile of an overload, drops later ones with a reason, and then resumes', () => {
     expect(overloadVerdict(load(1000), 1000, false)).toEqual({ isOverloaded: false })
     expect(overloadVerdict(load(1001), 1000, false)).toEqual({ isOverloaded: true })
     expect(overloadVerdict(load(1500), 1000, true)).toEqual({

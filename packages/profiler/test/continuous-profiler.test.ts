@@ -9,7 +9,7 @@ import { beginRecording } from '../src/cpu/cpu-sampler.ts'
 const minute = 60_000
 const unixMs = Date.UTC(2026, 11, 23, 3, 12, 30)
 
-/** Takes about a hundred milliseconds of processor time. */
+/** Takes about a hundred milliseconds of CPU time. */
 function burnInTest(): number {
   let sum = 0
   for (let round = 0; round < 60; round++) {
@@ -39,7 +39,7 @@ function cpuOf(profile: Profile, name: string): number {
 }
 
 describe('startProfiler', () => {
-  it('stores what each minute did, aligned to the clock, and the part of a minute at both ends', async () => {
+  it('stores a clock-aligned profile per minute, including the partial first and last minutes', async () => {
     const { clock, profiler } = await start()
     burnInTest()
     await clock.advance(30_000)
@@ -76,7 +76,7 @@ describe('startProfiler', () => {
     expect(sampleType.map(({ type }) => stringTable.strings[Number(type)])).toEqual(['inuse_objects', 'inuse_space'])
   })
 
-  it('records one profile at once, also while it records nothing else', async () => {
+  it('captures a profile on demand, even when continuous profiling is disabled', async () => {
     for (const isEnabled of [true, false]) {
       const { clock, profiler } = await start({ isEnabled })
       const capturing = profiler.capture('cpu', 2500)
@@ -96,7 +96,7 @@ describe('startProfiler', () => {
     }
   })
 
-  it('refuses more than 10 captures at once, because V8 would then record none', async () => {
+  it('rejects more than 10 concurrent captures, because V8 would then record none', async () => {
     const { profiler } = await start()
     const captures = Array.from({ length: 10 }, () => profiler.capture('cpu', minute))
     const ended = Promise.allSettled(captures)
@@ -105,7 +105,7 @@ describe('startProfiler', () => {
     expect((await ended).map(({ status }) => status)).toEqual(Array(10).fill('rejected'))
   })
 
-  it('leaves out that other recordings begin meanwhile', async () => {
+  it('omits the samples that V8 injects when other recordings start', async () => {
     const { clock, profiler } = await start({ isEnabled: false })
     const first = profiler.capture('cpu', 900)
     await expect.poll(() => clock.pendingTimers().length).toBe(1)
@@ -117,7 +117,7 @@ describe('startProfiler', () => {
     await profiler.close()
   })
 
-  it('ends a capture when its caller has gone, and when it is closed', async () => {
+  it('aborts a capture when its caller cancels or the profiler closes', async () => {
     const { clock, profiler } = await start()
     const gone = new AbortController()
     const first = profiler.capture('cpu', minute, gone.signal)
@@ -131,7 +131,7 @@ describe('startProfiler', () => {
     clock.assertIdle()
   })
 
-  it('can be switched off and on while it runs', async () => {
+  it('can be disabled and enabled at runtime', async () => {
     const { clock, profiler } = await start()
     await clock.advance(10_000)
     await profiler.adjust({ isEnabled: false })

@@ -2,14 +2,14 @@ import { cpus } from 'node:os'
 import { type BoundCodec, loadContenders } from './contenders.ts'
 import { type BenchInput, benchInputs } from './inputs.ts'
 
-// Arguments: --quick (to see that it runs, not to be quoted) and --json (one object a line instead of the table).
+// Arguments: --quick (a smoke test, not for quoting) and --json (one object per line instead of the table).
 const quick = process.argv.includes('--quick')
 const json = process.argv.includes('--json')
 const rounds = quick ? 3 : 41
 const turnMs = quick ? 2 : 10
 const bench = 'proto-codec'
 
-/** Every result goes here, so that no call can be left out as useless. */
+/** Receives every result, so that no call is optimized away. */
 let sink: unknown
 
 function timeNs(call: () => unknown, count: number): number {
@@ -18,7 +18,7 @@ function timeNs(call: () => unknown, count: number): number {
   return Number(process.hrtime.bigint() - start)
 }
 
-/** How many calls fill a turn, once the optimising compiler has had its say. */
+/** The number of calls that fill one time slice, after JIT warm-up. */
 function calibrate(call: () => unknown): number {
   let count = 16
   while (timeNs(call, count) < turnMs * 1e6) count *= 2
@@ -26,7 +26,10 @@ function calibrate(call: () => unknown): number {
   return Math.max(1, Math.round((count * turnMs * 1e6) / timeNs(call, count)))
 }
 
-/** Median nanoseconds a call, contenders taking short turns so that a noisy neighbour hits all of them alike. */
+/**
+ * Median nanoseconds per call. Contenders run in short alternating slices, so that a noisy neighbor affects all
+ * equally.
+ */
 function medians(calls: readonly (() => unknown)[]): number[] {
   const counts = calls.map(calibrate)
   const samples = calls.map((): number[] => [])
@@ -39,12 +42,15 @@ function medians(calls: readonly (() => unknown)[]): number[] {
   return samples.map((each) => each.sort((a, b) => a - b)[each.length >> 1]!)
 }
 
-/** The same work on every side. Compared after a trip through ours, because ts-proto leaves repeated bigints unpacked. */
+/**
+ * Checks that all codecs do the same work. Compares after re-encoding with ours, because ts-proto leaves repeated
+ * bigints unpacked.
+ */
 function checkSameMessage(codecs: readonly BoundCodec[], input: BenchInput): void {
   for (const [at, codec] of codecs.entries()) {
     const again = codecs[0]!.encode(codecs[0]!.decode(codec.encode(codec.decode(input.bytes))))
     if (Buffer.compare(again, input.bytes) !== 0)
-      throw new Error(`contender ${at} makes another message: ${input.name}`)
+      throw new Error(`contender ${at} encodes a different message: ${input.name}`)
   }
 }
 
@@ -53,8 +59,8 @@ const names = contenders.map((each) => each.name)
 const cpu = cpus()
 if (json) console.log(JSON.stringify({ bench, cpu: cpu[0]?.model, cores: cpu.length, node: process.version, quick }))
 else {
-  console.log(`${bench}: ${cpu[0]?.model} x${cpu.length}, Node ${process.version}, nanoseconds a call (theirs / ours)`)
-  if (names.length === 1) console.log('ours alone: `npm run bench:peers -w packages/proto` brings the others')
+  console.log(`${bench}: ${cpu[0]?.model} x${cpu.length}, Node ${process.version}, nanoseconds per call (theirs / ours)`)
+  if (names.length === 1) console.log('only StrataKV is measured: run `npm run bench:peers -w packages/proto` to install the other codecs')
 }
 for (const input of benchInputs()) {
   const codecs = contenders.map((each) => each.bind(input.type))

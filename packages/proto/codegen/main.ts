@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import type { DescriptorSet } from './descriptors.ts'
 import { generateModules } from './modules.ts'
 
-// Usage: main.js DESCRIPTORS.json OUTPUT-FOLDER. The first is what `buf build` makes of proto/.
+// Usage: main.js DESCRIPTORS.json OUTPUT-DIRECTORY. The first argument is the output of `buf build` for proto/.
 const [descriptorPath, outputDirectory] = process.argv.slice(2) as [string, string]
 mkdirSync(outputDirectory, { recursive: true })
 for (const [name, text] of generateModules(JSON.parse(readFileSync(descriptorPath, 'utf8')) as DescriptorSet)) {

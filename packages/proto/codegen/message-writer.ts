@@ -2,7 +2,7 @@ import type { FieldDescriptor } from './descriptors.ts'
 import { memberName, typeName } from './names.ts'
 import type { MessageEntry, TypeIndex } from './type-index.ts'
 
-/** How one scalar type is spelt in TypeScript, read, written and told from its default. */
+/** A scalar type's TypeScript type, read and write method, and default-value check. */
 interface Scalar {
   readonly ts: string
   readonly wire: 0 | 1 | 2 | 5
@@ -71,7 +71,7 @@ export class MessageWriter {
     return this.#entry.descriptor.oneofDecl![field.oneofIndex!]!.name
   }
 
-  /** Fields as members of the interface: each oneof once, where its lowest number stands. */
+  /** Fields as members of the interface: each oneof once, at the position of its lowest field number. */
   *#members(): Generator<{ name: string; ts: string; zero: string }> {
     const seen = new Set<number>()
     for (const field of this.#fields) {
@@ -163,7 +163,7 @@ ${leave}  return message
     }
     const single = line(tag(this.#wire(field)), `        ${member}.push(${this.#readValue(field)})\n`)
     if (this.#wire(field) === 2) return single
-    // Numbers: proto3 writers pack them, and readers must take both forms.
+    // Numbers: proto3 writers pack them, and readers must accept both forms.
     return (
       single +
       line(

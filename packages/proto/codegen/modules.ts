@@ -51,7 +51,7 @@ function enumText(entry: EnumEntry): string {
   const values = entry.descriptor.value.map((value) => `  ${value.name}: ${value.number ?? 0},\n`)
   return `export const ${entry.tsName} = {
 ${values.join('')}} as const
-/** A number that is not listed is kept as it came. */
+/** A number that is not listed is preserved. */
 export type ${entry.tsName} = (typeof ${entry.tsName})[keyof typeof ${entry.tsName}]`
 }
 

@@ -1,6 +1,6 @@
-// Prints what the Go packages of kvproto, etcd and gRPC's health service say about themselves: every message, enum and service
-// method, with names, numbers, types and labels, as one JSON document. The descriptors are read from the registry that the
-// generated packages fill at start. Arguments: the protobuf packages wanted.
+// Prints the descriptors of the Go packages of kvproto, etcd and gRPC's health service: every message, enum and
+// service method, with names, numbers, types and labels, as one JSON document. The descriptors are read from the
+// registry that the generated packages fill at start. Arguments: the protobuf packages wanted.
 package main
 
 import (
@@ -39,8 +39,8 @@ import (
 	_ "google.golang.org/grpc/health/grpc_health_v1"
 )
 
-// A field is one line, so that a change of kvproto is a readable diff: "3 repeated uint64 request_ids", with "oneof NAME" behind
-// a member of a oneof.
+// A field is one line, so that a change of kvproto is a readable diff: "3 repeated uint64 request_ids", with "oneof
+// NAME" after a member of a oneof.
 type document struct {
 	Sources  []string                     `json:"sources"`
 	Messages map[string][]string          `json:"messages"`

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Writes what kvproto, etcd and gRPC's health service (at the versions in go.mod) say about themselves to test/testdata.
+# Writes the descriptors of kvproto, etcd and gRPC's health service (at the versions in go.mod) to test/testdata.
 # Needs Go and a module proxy.
 set -eu
 cd "$(dirname "$0")"

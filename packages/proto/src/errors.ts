@@ -65,7 +65,7 @@ export class ProtoTooLargeError extends StrataError {
   }
 }
 
-/** A peer has a role that this version does not know. To treat it as another role could count its vote wrongly. */
+/** A peer has a role that this version does not know. Treating it as another role could miscount its vote. */
 export class UnknownPeerRoleError extends StrataError {
   readonly code = 'PROTO_UNKNOWN_PEER_ROLE'
   readonly peerId: number

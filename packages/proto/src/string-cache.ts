@@ -4,15 +4,15 @@ const slotCount = 256
 export const maxCachedStringBytes = 32
 
 /**
- * Returns the same string object for the same bytes. Many strings are part of every request (request source,
- * column family, resource group). To compare one costs a fifth of creating it, and a thousand requests in
- * flight share one copy. Holds at most 256 strings of 32 ASCII bytes.
+ * Returns the same string object for the same bytes. Many strings are part of every request (request source, column
+ * family, resource group). Comparing one costs a fifth as much as creating it, and a thousand requests in flight share
+ * one copy. Holds at most 256 strings of 32 ASCII bytes.
  */
 export class StringCache {
   readonly #slots: string[] = new Array<string>(slotCount).fill('')
 
   /**
-   * Returns the text of `bytes[start, end)`, or `undefined` if it is not all ASCII. The range must have 1 to
+   * Returns the string in `bytes[start, end)`, or `undefined` if it is not all ASCII. The range must have 1 to
    * {@link maxCachedStringBytes} bytes.
    */
   get(bytes: Uint8Array, start: number, end: number): string | undefined {

@@ -6,8 +6,9 @@ export interface UndefinedMethod {
 }
 
 /**
- * Methods of TiKV's service whose messages are not defined in this package. They belong to TiFlash (MPP execution, disaggregated
- * storage), and a TiKV store answers them with UNIMPLEMENTED too. They are listed here for the compatibility table.
+ * Methods of TiKV's service whose messages are not defined in this package. They belong to TiFlash (MPP execution,
+ * disaggregated storage), and a TiKV store responds to them with UNIMPLEMENTED too. They are listed here for the
+ * compatibility table.
  */
 export const undefinedMethods: readonly UndefinedMethod[] = [
   { path: '/tikvpb.Tikv/DispatchMPPTask', kind: 'unary' },

@@ -185,7 +185,7 @@ export class WireReader {
     }
   }
 
-  /** Reads a length. Returns the offset at which the nested message or packed list behind it ends. */
+  /** Reads a length. Returns the offset at which the nested message or packed list that follows ends. */
   end(): number {
     const length = this.#length()
     const end = this.pos + length

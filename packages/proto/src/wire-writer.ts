@@ -16,13 +16,13 @@ const scratchBytesKept = 1024 * 1024
 /** Up to this length V8 keeps a typed array's bytes on its own heap, which is as cheap as any object. */
 const maxEngineHeapBytes = 64
 /**
- * Results above `maxEngineHeapBytes` and up to this length share slabs. An ArrayBuffer of their own would
- * cost six times the encoding of a small reply.
+ * Results above `maxEngineHeapBytes` and up to this length share slabs. A separate ArrayBuffer would cost six times the
+ * encoding of a small reply.
  */
 const maxSlabShareBytes = 2 * 1024
-/** Size of a slab, the same as Node's own Buffer pool. Whoever keeps one small result keeps its whole slab in memory. */
+/** Size of a slab, the same as Node's own Buffer pool. Retaining one small result keeps its whole slab in memory. */
 const slabBytes = 8 * 1024
-/** Every write of a primitive makes sure of this much room first. It is enough for a tag and a varint: 5 + 10 bytes at most. */
+/** Every write of a primitive first reserves this much space: enough for a tag and a varint (5 + 10 bytes at most). */
 const slackBytes = 16
 /** Byte strings from this length on are copied only once, into the result, and not through the scratch buffer. */
 const minLongBytes = 16 * 1024
@@ -30,15 +30,15 @@ const minLongBytes = 16 * 1024
 const maxShortBytes = 24
 
 /**
- * Writes protobuf from back to front: callers write the last field first, and each value before its tag. The length of a nested
- * message stands in front of its body, but is only known when the body is written. In this order it is known in time, so the
- * writer neither computes sizes beforehand nor moves the body. Only messages with long byte strings are put together from pieces.
+ * Writes protobuf back to front: callers write the last field first, and each value before its tag. The length of a
+ * nested message precedes its body but is known only once the body is written. Writing backwards avoids both
+ * precomputing sizes and moving the body. Only messages with long byte strings are assembled from pieces.
  */
 export class WireWriter {
   #bytes = new Uint8Array(scratchBytesStart)
   /** Offset of the first byte in use. */
   #pos = scratchBytesStart
-  /** Offset behind the last byte in use. */
+  /** Offset after the last byte in use. */
   #end = scratchBytesStart
   /** Parts of the message that follow the bytes in the scratch buffer, the last part first. */
   #pieces: Uint8Array[] = []
@@ -46,7 +46,7 @@ export class WireWriter {
   #slab = new ArrayBuffer(slabBytes)
   #slabUsed = 0
 
-  /** Forgets what was written, for example by an encoder that threw on the way. */
+  /** Discards what was written, for example by an encoder that threw midway. */
   reset(): void {
     this.#end = this.#bytes.length
     this.#pos = this.#end
@@ -226,8 +226,8 @@ export class WireWriter {
       this.uint32(value.length)
       return
     }
-    // The text is not ASCII, so its length is not known yet. Write it where there is room for the longest
-    // case, then move it next to what follows.
+    // The string is not ASCII, so its encoded length is unknown. Encode it into space for the worst case, then move it
+    // next to what follows.
     const start = this.#pos - maxLength
     const { written } = utf8.encodeInto(value, bytes.subarray(start, this.#pos))
     bytes.copyWithin(this.#pos - written, start, start + written)
@@ -271,7 +271,7 @@ export class WireWriter {
     bytes[pos] = left
   }
 
-  /** Turns the bytes in the scratch buffer into a piece. The room in front of them stays in use. */
+  /** Turns the bytes in the scratch buffer into a piece. The free space in front of them is still used. */
   #putAside(): void {
     if (this.size > maxEncodedBytes) {
       this.reset()

@@ -32,7 +32,7 @@ function faultOf(decode: () => unknown): DecodeFault | 'none' {
 }
 
 describe('a message', () => {
-  it('stands in a method definition as it is', () => {
+  it('can be used directly in a method definition', () => {
     expect(tikvMethods.kvGet.path).toBe('/tikvpb.Tikv/KvGet')
     expect(tikvMethods.kvGet.request).toBe(GetRequest)
     expect(tikvMethods.batchCommands.kind).toBe('bidi')
@@ -78,7 +78,7 @@ describe('a message', () => {
 })
 
 describe('decoding', () => {
-  it('gives bytes as plain views of the input, also of a Buffer', () => {
+  it('returns bytes as plain views of the input, even of a Buffer', () => {
     const input = Buffer.from(RawGetResponse.encode(RawGetResponse.create({ value: bytesOf(1, 2, 3) })))
     const { value } = RawGetResponse.decode(input)
     expect(value.constructor).toBe(Uint8Array)
@@ -92,7 +92,7 @@ describe('decoding', () => {
     expect([...CheckLeaderResponse.encode({ regions: [1, 300], ts: 0n })]).toEqual([0x0a, 3, 1, 0xac, 2])
   })
 
-  it('merges a message that comes in two parts, and takes the last of a scalar', () => {
+  it('merges a message that arrives in two parts, and keeps the last value of a scalar', () => {
     const parts = bytesOf(0x22, 2, 8, 5, 8, 1, 8, 2, 0x22, 2, 16, 7)
     expect(Region.decode(parts)).toMatchObject({ id: 2, regionEpoch: { confVer: 5, version: 7 } })
   })
@@ -109,7 +109,7 @@ describe('decoding', () => {
     expect(get.requests[0]!.cmd?.case).toBe('scan')
   })
 
-  it('steps over fields it does not know, of each wire type', () => {
+  it('skips unknown fields of each wire type', () => {
     const unknown = [
       0xf8,
       0x3f,
@@ -155,7 +155,7 @@ describe('decoding', () => {
     ['truncated', 'a varint that stops half way', [8, 0x80]],
     ['truncated', 'a length past the end', [0x12, 5, 1]],
     ['truncated', 'a length over 32 bits', [0x12, 0x81, 0x80, 0x80, 0x80, 0x80, 1, 0]],
-    ['truncated', 'a nested field that passes its message', [0x22, 1, 8, 1]],
+    ['a nested field that overruns its message', 'a nested field that passes its message', [0x22, 1, 8, 1]],
     ['truncated', 'a fixed-width unknown field cut short', [0xf9, 0x3f, 1]],
     ['bad-varint', 'eleven bytes', [8, ...new Array<number>(10).fill(0x80), 0]],
     ['bad-varint', 'a tag over 32 bits', [0x88, 0x80, 0x80, 0x80, 0x80, 1, 0]],
@@ -171,11 +171,11 @@ describe('decoding', () => {
     expect(faultOf(() => Region.decode(bytesOf(...bytes)))).toBe(fault)
   })
 
-  it('refuses a packed number that passes the end of its list', () => {
+  it('rejects a packed number that overruns its list', () => {
     expect(faultOf(() => CheckLeaderResponse.decode(bytesOf(0x0a, 1, 0x80, 1)))).toBe('truncated')
   })
 
-  it('takes an id of 2^53 - 1', () => {
+  it('accepts an id of 2^53 - 1', () => {
     expect(Region.decode(bytesOf(8, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x0f)).id).toBe(2 ** 53 - 1)
   })
 
@@ -192,7 +192,7 @@ describe('decoding', () => {
     expect(faultOf(() => StoreLabel.decode(bytesOf(0x0a, 1, 0xff)))).toBe('bad-utf8')
   })
 
-  it('says which message and where', () => {
+  it('reports the message type and offset', () => {
     expect(() => GetRequest.decode(bytesOf(0x12, 9))).toThrow('kvrpcpb.GetRequest: truncated at byte 2')
   })
 
@@ -208,7 +208,7 @@ describe('decoding', () => {
 })
 
 describe('encoding', () => {
-  it('refuses a value that the field cannot carry, and goes on afterwards', () => {
+  it('rejects a value that the field cannot hold, and still works afterwards', () => {
     const wrong: (() => unknown)[] = [
       () => Peer.encode(Peer.create({ id: 2 ** 53 })),
       () => Peer.encode(Peer.create({ id: -1 })),

@@ -109,7 +109,7 @@ const leftOut: Readonly<Record<string, readonly string[]>> = {
   'grpc.health.v1.Health': ['List'],
 }
 
-describe('our .proto files against what kvproto, etcd and gRPC say of themselves', { tags: 'tools' }, () => {
+describe('our .proto files compared with the descriptors of kvproto, etcd and gRPC', { tags: 'tools' }, () => {
   let ours: Facts
   let theirs: Facts
 
@@ -144,7 +144,7 @@ describe('our .proto files against what kvproto, etcd and gRPC say of themselves
       expect({ name, values }).toEqual({ name, values: theirs.enums[name] })
   })
 
-  it('no message is left out of the packages we take whole', () => {
+  it('no message is missing from the packages that we define completely', () => {
     const whole = [
       ...[
         'coprocessor',

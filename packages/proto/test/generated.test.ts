@@ -6,11 +6,11 @@ import { buildDescriptorSet } from './descriptor-set.ts'
 const generated = new URL('../src/gen/', import.meta.url)
 const manifest = new URL('../package.json', import.meta.url)
 
-it('src/gen is what the generator makes of proto/ today', { tags: 'tools' }, () => {
+it('src/gen matches the current generator output for proto/', { tags: 'tools' }, () => {
   const modules = generateModules(buildDescriptorSet())
   expect(readdirSync(generated).sort()).toEqual([...modules.keys()].sort())
   for (const [name, text] of modules) {
-    // This compares a boolean, because a diff of ten thousand lines helps nobody. To update the files, run
+    // This compares a boolean, because a diff of ten thousand lines is not useful. To update the files, run
     // `npm run generate -w packages/proto`.
     expect(`${name} current: ${readFileSync(new URL(name, generated), 'utf8') === text}`).toBe(`${name} current: true`)
   }

@@ -42,11 +42,11 @@ describe('operator messages', () => {
     })
   }
 
-  it('order nothing when they only keep a stream alive', () => {
+  it('contain no step when they only keep a stream alive', () => {
     expect(operatorFromMessage(RegionHeartbeatResponse.create({ regionId: 1 }))).toBe(undefined)
   })
 
-  it('are left alone when they hold a change that is not known', () => {
+  it('are ignored when they contain an unknown change', () => {
     const wire = operatorToMessage({
       regionId: 1,
       epoch: region.epoch,

@@ -3,7 +3,7 @@ import * as metapb from '@stratakv/proto/metapb'
 import { describe, expect, it } from 'vitest'
 
 describe('regions and peers as messages', () => {
-  it('come back as they were', () => {
+  it('round-trip', () => {
     const region = {
       id: 2,
       startKey: Uint8Array.of(1),
@@ -18,7 +18,7 @@ describe('regions and peers as messages', () => {
     expect(regionFromMessage(metapb.Region.decode(metapb.Region.encode(regionToMessage(region))))).toEqual(region)
   })
 
-  it('does not take an unknown role for a voter', () => {
+  it('do not treat an unknown role as a voter', () => {
     const peer = metapb.Peer.create({ id: 3, storeId: 1, role: 9 as metapb.PeerRole })
     expect(() => peerFromMessage(peer)).toThrow(UnknownPeerRoleError)
   })

@@ -52,7 +52,7 @@ describe('every message', () => {
     await peer.load(readdirSync(protoDirectory), { keepCase: true })
   })
 
-  it('comes back from its bytes as it was', () => {
+  it('round-trips', () => {
     for (const { definition, values } of subjects) {
       fc.assert(
         fc.property(values, (value) => {
@@ -80,7 +80,7 @@ describe('every message', () => {
     }
   })
 
-  it('is created with the defaults that no bytes mean', () => {
+  it('is created with the same defaults as decoding empty input', () => {
     for (const { definition } of subjects) {
       expect(definition.create()).toEqual(definition.decode(new Uint8Array(0)))
       expect(definition.encode(definition.create())).toHaveLength(0)

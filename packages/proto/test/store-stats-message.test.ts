@@ -26,7 +26,7 @@ const stats: StoreStats = {
   startTimestamp: 1_600_000_000,
 }
 
-it("a store's heartbeat comes out of its message as it went in", () => {
+it('a store heartbeat round-trips', () => {
   const bytes = StoreStatsMessage.encode(storeStatsToMessage(stats))
   expect(storeStatsFromMessage(StoreStatsMessage.decode(bytes))).toEqual(stats)
 })

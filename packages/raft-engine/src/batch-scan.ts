@@ -4,13 +4,13 @@ import { type BatchHeader, batchHeaderBytes, decodeBatchHeader } from './format/
 import type { FileHeader } from './format/file-header.ts'
 import { isPadding, paddingEnd } from './format/padding.ts'
 
-/** Limit for one read while a file is read from start to end. */
+/** Maximum size of one read during a sequential scan. */
 const maxReadBytes = MiB(1)
 
-/** The batches of a file, found by their headers. The footers lie side by side in shared buffers. */
+/** The batches of a file, located by their headers. The footers are packed into shared buffers. */
 export interface BatchScan {
   readonly batches: readonly ScannedBatch[]
-  /** Why the scan stopped before the end of the file. Undefined when it did not. */
+  /** Why the scan stopped before the end of the file, or undefined if it reached the end. */
   readonly fault: ScanFault | undefined
   readonly fileBytes: number
 }
@@ -21,25 +21,25 @@ export interface ScannedBatch {
   readonly header: BatchHeader
   /** Number of items, the items, and their checksum. */
   readonly footer: Uint8Array
-  /** True when the entries were checked and their checksum is wrong. */
+  /** True if the entries were verified and their checksum does not match. */
   readonly isBlockBad: boolean
 }
 
 export interface ScanFault {
-  /** End of the last good batch. */
+  /** End offset of the last valid batch. */
   readonly offset: number
   readonly detail: string
 }
 
 export interface ScanOptions {
   readonly minReadBytes: number
-  /** If given, the entries are checked too. Needed for a file whose last writes may be torn. */
+  /** If set, the entry checksums are verified too. Required for a file whose last writes may be torn. */
   readonly checkBlocks: Checksum | undefined
 }
 
 /**
- * Walks a file from batch to batch. It trusts the batch headers and checks only that lengths are possible. The footers are not
- * checked here, but when they are replayed.
+ * Scans the batches of a file. Trusts the batch headers and checks only that their lengths are plausible. Footers are
+ * verified later, during replay.
  */
 export async function scanBatches(file: File, header: FileHeader, options: ScanOptions): Promise<BatchScan> {
   const fileBytes = await file.sizeBytes()
@@ -56,7 +56,7 @@ export async function scanBatches(file: File, header: FileHeader, options: ScanO
     }
     const { batch, at } = start
     if (at + batch.totalBytes > fileBytes) {
-      fault = { offset, detail: `a batch of ${batch.totalBytes} bytes in a file that ends after ${fileBytes - at}` }
+      fault = { offset, detail: `truncated batch: expected ${batch.totalBytes} bytes, found ${fileBytes - at}` }
       break
     }
     let isBlockBad = false
@@ -71,7 +71,7 @@ export async function scanBatches(file: File, header: FileHeader, options: ScanO
     // Await only if the bytes have to be read. A file can have a million batches, and a microtask for each would take a tenth of a second.
     const footer = window.peek(footerAt, footerBytes) ?? (await window.load(footerAt, footerBytes))
     if (footer.length < footerBytes) {
-      fault = { offset, detail: 'the file has become shorter' }
+      fault = { offset, detail: 'file was truncated during the scan' }
       break
     }
     batches.push({ offset: at, header: batch, footer: footers.keep(footer), isBlockBad })
@@ -80,7 +80,7 @@ export async function scanBatches(file: File, header: FileHeader, options: ScanO
   return { batches, fault, fileBytes }
 }
 
-/** True when the block's checksum is right. It follows the stored bytes, little-endian. */
+/** Verifies the block's checksum, which follows the stored bytes in little-endian order. */
 function isBlockWhole(block: Uint8Array, checksum: Checksum): boolean {
   const bodyBytes = block.length - 4
   if (bodyBytes <= 0) return false
@@ -122,7 +122,7 @@ async function headerAt(window: FileWindow, offset: number, fileBytes: number): 
   return decodeBatchHeader(bytes, 0)
 }
 
-/** The part of a file that was read last. Sequential reads become larger each time. */
+/** A read-ahead buffer. The read size doubles while reads are sequential. */
 class FileWindow {
   readonly #file: File
   readonly #fileBytes: number
@@ -144,7 +144,10 @@ class FileWindow {
     return at >= 0 && at + lengthBytes <= this.#bytes.length ? this.#bytes.subarray(at, at + lengthBytes) : undefined
   }
 
-  /** Reads a range, which must lie in the file. Returns fewer bytes if the file has become shorter. Valid until the next `load`. */
+  /**
+   * Reads a range, which must be within the file. Returns fewer bytes if the file was truncated. The result is valid
+   * until the next `load`.
+   */
   async load(offset: number, lengthBytes: number): Promise<Uint8Array> {
     const present = this.peek(offset, lengthBytes)
     if (present !== undefined) return present

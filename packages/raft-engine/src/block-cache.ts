@@ -1,13 +1,13 @@
-/** A cached block. The key in the map is made of its file's slot and its offset. */
+/** A cached block, keyed by its file's slot and its offset. */
 interface CachedBlock {
   readonly slot: number
   readonly bytes: Uint8Array
 }
 
-/** Cache of the blocks that were read last. An entry is mostly read together with its neighbours, which lie in the same block. */
+/** LRU cache of entry blocks. An entry is usually read together with its neighbors in the same block. */
 export class BlockCache {
   readonly #maxBytes: number
-  /** The block that was used longest ago comes first. */
+  /** In LRU order: the least recently used block is first. */
   readonly #blocks = new Map<number, CachedBlock>()
   #heldBytes = 0
 
@@ -28,7 +28,7 @@ export class BlockCache {
     return block.bytes
   }
 
-  /** A block larger than the cache is not kept. */
+  /** A block larger than the cache is not cached. */
   put(slot: number, offset: number, bytes: Uint8Array): void {
     if (bytes.length > this.#maxBytes) return
     const key = keyOf(slot, offset)
@@ -41,7 +41,7 @@ export class BlockCache {
     }
   }
 
-  /** To be called when a file is removed, because its slot will get another file. */
+  /** Must be called when a file is removed, because its slot will be reused. */
   dropFile(slot: number): void {
     for (const [key, block] of this.#blocks) if (block.slot === slot) this.#remove(key)
   }
@@ -59,7 +59,10 @@ export class BlockCache {
   }
 }
 
-/** A number that is unique for slot and offset. Offsets are below 2^32 and slots are small, so it stays far below 2^53. */
+/**
+ * Combines slot and offset into a unique number. Offsets are below 2^32 and slots are small, so the result is a safe
+ * integer.
+ */
 function keyOf(slot: number, offset: number): number {
   return slot * 2 ** 32 + offset
 }

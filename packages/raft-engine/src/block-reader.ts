@@ -11,7 +11,7 @@ export interface BlockReaderDeps {
   readonly cache: BlockCache
 }
 
-/** Reads whole blocks of entries, because a block has one checksum for all of it. */
+/** Reads whole entry blocks, because the checksum covers the entire block. */
 export class BlockReader {
   readonly #deps: BlockReaderDeps
 
@@ -19,12 +19,12 @@ export class BlockReader {
     this.#deps = deps
   }
 
-  /** Returns at once when the block is cached. The bytes are shared and must not be changed. */
+  /** Returns synchronously on a cache hit. The bytes are shared and must not be modified. */
   read(place: BlockPlace): MaybePromise<Uint8Array> {
     return this.#deps.cache.get(place.slot, place.offset) ?? this.#load(place)
   }
 
-  /** For blocks that are read once: uses the cache, but adds nothing to it. */
+  /** Like `read`, but does not fill the cache. For blocks that are read only once. */
   async readOnce(place: BlockPlace): Promise<Uint8Array> {
     return this.#deps.cache.get(place.slot, place.offset) ?? (await this.#fetch(place))
   }
@@ -37,13 +37,13 @@ export class BlockReader {
 
   /** The caller must have acquired the file, or do so before the next await. */
   async #fetch({ slot, offset, storedBytes, isCompressed }: BlockPlace): Promise<Uint8Array> {
-    // A block without bytes is not stored: all its entries are empty.
+    // An empty block is not stored: all its entries are empty.
     if (storedBytes === 0) return emptyBytes
     const file = this.#deps.files.at(slot)
     const stored = new Uint8Array(storedBytes)
     const readBytes = await file.handle.readAt(stored, offset)
     if (readBytes < storedBytes) {
-      throw new RaftLogCorruptionError(file.path, offset, `a block of ${storedBytes} bytes ends after ${readBytes}`)
+      throw new RaftLogCorruptionError(file.path, offset, `truncated block: expected ${storedBytes} bytes, read ${readBytes}`)
     }
     const block = readEntriesBlock(stored, isCompressed ? 'lz4' : 'none', this.#deps.checksum, this.#deps.compressor)
     if (!(block instanceof Uint8Array)) throw new RaftLogCorruptionError(file.path, offset, block.detail)

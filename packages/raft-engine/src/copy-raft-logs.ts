@@ -10,39 +10,41 @@ import {
   StrataError,
 } from '@stratakv/core'
 
-/** The target has a value here while a copy is under way. No real region has the id 0: placement drivers never give it out. */
+/** Region that holds the in-progress marker in the target. PD never allocates region id 0. */
 const copyRegionId: RegionId = 0
 const copyKey: Uint8Array = new TextEncoder().encode('copy')
 const copyUnderWay: Uint8Array = new TextEncoder().encode('under way')
 
-/** Limit for the entries of one read. Needed for empty entries, which never reach a limit of bytes. */
+/** Maximum number of entries per read. Needed because empty entries never reach a byte limit. */
 const maxReadCount = 4096
 
-/** How far a copy has come. */
+/** Progress of a copy. */
 export interface RaftLogCopyProgress {
   readonly regionsDone: number
   readonly regionsTotal: number
   readonly entriesDone: number
   readonly entriesTotal: number
-  /** Size of the payloads, keys and values that are copied. */
+  /** Total size of the payloads, keys and values copied so far. */
   readonly bytesDone: number
 }
 
 export interface RaftLogCopyOptions {
   /** Called after every batch. */
   readonly onProgress?: (progress: RaftLogCopyProgress) => void
-  /** Size of one batch; the last entry or value may go beyond it. Two batches are in memory at a time. Default 4 MiB. */
+  /**
+   * Target size of a batch; the last entry or value may exceed it. Two batches are in memory at a time. Default: 4 MiB.
+   */
   readonly bytesPerBatch?: ByteCount
-  /** Stops the copy between two batches and throws the signal's reason. The target is then an unfinished copy. */
+  /** Aborts the copy between batches with the signal's reason, leaving the target marked as an unfinished copy. */
   readonly signal?: AbortSignal
 }
 
-/** The target already has regions that are not from a copy. Nothing was changed. */
+/** The target is neither empty nor an unfinished copy. It was not modified. */
 export class RaftLogNotEmptyError extends StrataError {
   readonly code = 'RAFT_LOG_NOT_EMPTY'
   readonly regionCount: number
   constructor(regionCount: number) {
-    super(`the target of a copy must be empty, and it holds ${regionCount} regions`)
+    super(`the copy target must be empty, but it contains ${regionCount} regions`)
     this.regionCount = regionCount
   }
 }
@@ -55,12 +57,12 @@ export class RaftLogUnfinishedCopyError extends StrataError {
   }
 }
 
-/** The source changed while it was copied, so the copy shows no single moment. The target is an unfinished copy. */
+/** The source was modified during the copy, so the copy is inconsistent. The target remains marked as unfinished. */
 export class RaftLogSourceChangedError extends StrataError {
   readonly code = 'RAFT_LOG_SOURCE_CHANGED'
   readonly regionId: RegionId
   constructor(regionId: RegionId) {
-    super(`region ${regionId} changed while it was copied: nothing may write to the source meanwhile`)
+    super(`region ${regionId} changed during the copy: stop all writes to the source and retry`)
     this.regionId = regionId
   }
 }
@@ -72,8 +74,8 @@ const raftLogCopyOptionsCheck = is.options<RaftLogCopyOptions>({
 })
 
 /**
- * True when a copy into `engine` was stopped, failed or crashed. No node may be started on such an engine. Another copy starts
- * from the beginning.
+ * Returns true if a copy into `engine` was aborted, failed or crashed. A node must not start on such an engine. A new
+ * copy starts from scratch.
  */
 export async function isUnfinishedCopy(engine: RaftLogEngine): Promise<boolean> {
   checkArgument('engine', engine, is.raftLogEngine)
@@ -81,15 +83,15 @@ export async function isUnfinishedCopy(engine: RaftLogEngine): Promise<boolean> 
 }
 
 /**
- * Copies all regions with their entries and values from one store into another of any kind. The target must be empty or an
- * unfinished copy. Nothing else may write to source or target meanwhile. When the promise resolves, the whole copy is durable, if
- * the target can be.
+ * Copies all regions, with their entries and values, between two Raft log engines of any kind. The target must be empty
+ * or an unfinished copy. There must be no other writes to either engine during the copy. When the promise resolves, the
+ * copy is durable (if the target supports durability).
  *
- * The copy is there as a whole or marked as unfinished: the mark is durable in the target before anything else, and is removed
- * when all the rest is durable. {@link isUnfinishedCopy} finds it. An unfinished copy is not resumed but started again, because
- * the source may have changed since.
+ * The target is always either complete or marked as unfinished: a marker is synced before anything else and removed
+ * once all data is durable. {@link isUnfinishedCopy} checks for it. An unfinished copy is restarted rather than
+ * resumed, because the source may have changed since.
  *
- * @throws RaftLogNotEmptyError, RaftLogUnfinishedCopyError, RaftLogSourceChangedError, and the errors of reads and writes
+ * @throws RaftLogNotEmptyError, RaftLogUnfinishedCopyError, RaftLogSourceChangedError, and any read or write error
  */
 export async function copyRaftLogs(
   source: RaftLogEngine,
@@ -116,7 +118,7 @@ export async function copyRaftLogs(
   return copy.progress
 }
 
-/** A region of the source when the copy began. Its entries are `[firstIndex, endIndex)`. */
+/** A source region at the start of the copy. Its entries are `[firstIndex, endIndex)`. */
 interface SourceRegion {
   readonly regionId: RegionId
   readonly firstIndex: LogIndex
@@ -134,11 +136,11 @@ function regionsOf(source: RaftLogEngine): SourceRegion[] {
 async function empty(target: RaftLogEngine): Promise<void> {
   const found = target.regions()
   if (found.length === 0) return
-  // Regions without entries and values do not count: engines may list them or not.
+  // Ignore regions with neither entries nor values: engines may or may not list them.
   const counts = await Promise.all(found.map(async (regionId) => (await target.values(regionId)).length))
   const full = found.filter((regionId, at) => counts[at]! > 0 || target.firstIndex(regionId) !== undefined)
   if (full.length > 0 && !(await isUnfinishedCopy(target))) throw new RaftLogNotEmptyError(full.length)
-  // The mark is removed last, so that the target counts as an unfinished copy until then.
+  // The marker is removed last, so the target counts as an unfinished copy until then.
   for (const regionId of found.filter((id) => id !== copyRegionId)) {
     await target.write([{ type: 'clean', regionId }], { sync: false })
   }
@@ -157,7 +159,7 @@ async function copyRegion(source: RaftLogEngine, region: SourceRegion, copy: Cop
   }
 }
 
-/** An entry that existed when the copy began is gone, so somebody has changed the source. */
+/** Runs a read. If an entry that existed at the start of the copy is missing, the source has been modified. */
 async function read<T>({ regionId }: SourceRegion, run: () => T | Promise<T>): Promise<T> {
   try {
     return await run()
@@ -168,7 +170,7 @@ async function read<T>({ regionId }: SourceRegion, run: () => T | Promise<T>): P
   }
 }
 
-/** Compares only where the logs begin and end. That is cheap, and enough to notice a node that is still running. */
+/** Compares only the first and last indexes, which is cheap and enough to detect a node that is still running. */
 function checkUnchanged(source: RaftLogEngine, before: readonly SourceRegion[]): void {
   const after = regionsOf(source)
   const changed = after.find(({ regionId, firstIndex, endIndex }, at) => {
@@ -185,7 +187,7 @@ function byteCountOf(entries: readonly Uint8Array[]): number {
   return byteCount
 }
 
-/** Collects changes into batches. One batch is filled while the one before it is written. */
+/** Collects changes into batches, filling one batch while the previous one is being written. */
 class CopyRun {
   readonly #target: RaftLogEngine
   readonly #options: RaftLogCopyOptions
@@ -217,14 +219,14 @@ class CopyRun {
     }
   }
 
-  /** Room that is left in the batch. */
+  /** Remaining capacity of the current batch. */
   get leftBytes(): number {
     return this.#bytesPerBatch - this.#batchBytes
   }
 
   async add(change: RaftLogChange, byteCount: number): Promise<void> {
     this.#batch.push(change)
-    // Count a byte for the change itself, so that a batch of empty changes has a limit too.
+    // Count one byte per change, so that a batch of empty changes is bounded too.
     this.#batchBytes += byteCount + 1
     this.#bytesDone += byteCount
     if (change.type === 'append') this.#entriesDone += change.entries.length
@@ -243,7 +245,7 @@ class CopyRun {
     this.#batchBytes = 0
     if (batch.length === 0) return
     this.#writing = this.#target.write(batch, { sync: false })
-    // The error is thrown when somebody awaits `#writing`. Until then it must not count as unhandled.
+    // The error surfaces when `#writing` is awaited. Suppress the unhandled rejection until then.
     this.#writing.catch(() => {})
     this.#options.onProgress?.(this.progress)
   }

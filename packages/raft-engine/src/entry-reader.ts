@@ -4,7 +4,7 @@ import type { BlockPlace } from './entry-rows.ts'
 import type { FileTable } from './log-file.ts'
 import type { RegionLog } from './region-log.ts'
 
-/** Consecutive entries that lie in the same block. */
+/** Consecutive entries in the same block. */
 interface BlockRun {
   readonly place: BlockPlace
   /** Two numbers for each entry: its offset and its length in the block. */
@@ -21,8 +21,8 @@ export class EntryReader {
   }
 
   /**
-   * Reads the payloads of up to `count` entries from `row` on: as many as fit into `maxBytes`, and at least one. The places are
-   * looked up at once, so writes and purges during the read do not change the result.
+   * Reads the payloads of up to `count` entries starting at `row`: as many as fit in `maxBytes`, but at least one.
+   * Locations are resolved synchronously, so concurrent writes and purges do not affect the result.
    */
   read(region: RegionLog, row: number, count: number, maxBytes: number): MaybePromise<Uint8Array[]> {
     const runs = runsOf(region, row, count, maxBytes)
@@ -42,7 +42,7 @@ export class EntryReader {
     first: Promise<Uint8Array>,
     entries: Uint8Array[],
   ): Promise<Uint8Array[]> {
-    // These files are still to be read, so a purge must not remove them yet.
+    // Pin the remaining files so that a purge cannot remove them before they are read.
     const files = runs.slice(from).map(({ place }) => this.#files.at(place.slot))
     for (const file of files) file.acquire()
     try {
@@ -65,7 +65,7 @@ export class EntryReader {
         throw new RaftLogCorruptionError(
           this.#pathOf(place),
           place.offset,
-          `an entry ends at ${end} of ${block.length}`,
+          `entry ends at offset ${end}, past the block size of ${block.length}`,
         )
       }
       entries.push(block.subarray(begin, end))
@@ -79,7 +79,7 @@ export class EntryReader {
 
 function runsOf(region: RegionLog, row: number, count: number, maxBytes: number): BlockRun[] {
   const { rows } = region
-  assert(row >= 0 && row + count <= rows.count, 'the rows are there')
+  assert(row >= 0 && row + count <= rows.count, 'rows must be in range')
   const runs: BlockRun[] = []
   let takenBytes = 0
   for (let at = row; at < row + count; at++) {

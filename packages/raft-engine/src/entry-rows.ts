@@ -1,25 +1,25 @@
 import { assert } from '@stratakv/core'
 
-/** The place of an entry takes five words of 32 bits. */
+/** An entry's location occupies five 32-bit words. */
 const wordsPerRow = 5
-/** Smallest capacity of the array. Most regions have only a few entries. */
+/** Minimum capacity. Most regions have only a few entries. */
 const minRowCount = 8
 /** Set in the length of an entry if its block is compressed. Lengths are below 2^31. */
 const compressedBit = 0x8000_0000
 
-/** The place of a block in a file. A block holds the entries of one batch. */
+/** The location of a block in a file. A block holds the entries of one batch. */
 export interface BlockPlace {
   readonly slot: number
   /** Offset in the file, in bytes. */
   readonly offset: number
-  /** Size in the file, with the checksum at its end. */
+  /** Size on disk, including the trailing checksum. */
   readonly storedBytes: number
   readonly isCompressed: boolean
 }
 
 /**
- * The places of a region's entries in order, as a ring buffer in one typed array. An entry takes 20 bytes; the array may be twice
- * as large as needed. Row 0 is the first entry.
+ * A region's entry index (Raft Engine's `EntryIndex` queue): the location of each entry, as a ring buffer in one typed
+ * array. Each entry is a 20-byte row, and the array may be twice as large as needed. Row 0 is the first entry.
  */
 export class EntryRows {
   #words = new Uint32Array(0)
@@ -36,7 +36,7 @@ export class EntryRows {
     return this.#words.byteLength
   }
 
-  /** Adds `count` entries of one block. The first begins at `begin`, and `ends` has the end of each. */
+  /** Adds `count` entries of one block. The first starts at `begin`, and `ends` holds the end offset of each. */
   pushRun(block: BlockPlace, begin: number, ends: ArrayLike<number>, count: number): void {
     const needed = this.#count + count
     if (needed > this.#capacity) this.#resize(powerOfTwo(needed))
@@ -93,20 +93,20 @@ export class EntryRows {
   }
 
   dropFirst(count: number): void {
-    assert(count <= this.#count, 'no more rows go than there are')
+    assert(count <= this.#count, 'cannot drop more rows than exist')
     this.#head = this.#capacity === 0 ? 0 : (this.#head + count) & (this.#capacity - 1)
     this.#count -= count
-    // Shrink only far below half: a log that grows and is compacted again and again must not resize each time.
+    // Shrink only well below half, so that repeated growth and compaction does not resize every time.
     if (this.#count <= this.#capacity / 8) this.#resize(powerOfTwo(this.#count * 2))
   }
 
-  /** Drops the rows from `row` on. */
+  /** Drops `row` and all later rows. */
   truncate(row: number): void {
-    assert(row <= this.#count, 'a log is cut at one of its rows')
+    assert(row <= this.#count, 'truncation point must be in range')
     this.#count = row
   }
 
-  /** Appends the rows of `next` to these, and returns these. */
+  /** Appends the rows of `next` and returns `this`. */
   joined(next: EntryRows): EntryRows {
     const needed = this.#count + next.#count
     if (needed > this.#capacity) this.#resize(powerOfTwo(needed))
@@ -137,7 +137,7 @@ export class EntryRows {
   }
 }
 
-/** The least power of two that is not below `count`; 1 for 0. */
+/** Rounds `count` up to a power of two. Returns 1 for 0. */
 function powerOfTwo(count: number): number {
   return 2 ** Math.ceil(Math.log2(Math.max(1, count)))
 }

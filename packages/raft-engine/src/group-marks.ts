@@ -1,9 +1,9 @@
 import { StrataError } from '@stratakv/core'
 
 /**
- * Key of the value that marks a batch as part of an atomic group. When the copies of a region need several batches, these form a
- * group, and recovery accepts all of them or none. The region field of the mark holds the number of the group. (raft-engine 0.4,
- * `src/purge.rs`. Older engines, such as TiKV 6.1's, take the marks for values of regions.)
+ * Key that marks a batch as part of an atomic group. If rewriting a region needs several batches, they form a group,
+ * and recovery applies all of them or none. The marker's region field holds the group id. (raft-engine 0.4,
+ * `src/purge.rs`. Older engines, such as TiKV 6.1's, treat the markers as ordinary region values.)
  */
 const groupMarkKey = Uint8Array.of(0x5f, 0x5f, 0x01)
 
@@ -19,16 +19,16 @@ export function isGroupMark(key: Uint8Array): boolean {
   return key.length === 3 && key[0] === 0x5f && key[1] === 0x5f && key[2] === 0x01
 }
 
-/** `undefined` when the value is not valid. */
+/** Returns `undefined` if the value is invalid. */
 export function groupPartOf(value: Uint8Array): GroupPart | undefined {
   return value.length === 1 ? groupParts[value[0]!] : undefined
 }
 
-/** A caller tried to store a value under the key that the log needs for its own marks. */
+/** A caller tried to store a value under the key reserved for atomic group markers. */
 export class RaftEngineReservedKeyError extends StrataError {
   readonly code = 'RAFT_ENGINE_RESERVED_KEY'
   constructor() {
-    super('the key 5F 5F 01 marks groups of batches in the log and cannot be a value of a region')
+    super('key 5F 5F 01 is reserved for atomic group markers')
   }
 }
 

@@ -2,11 +2,12 @@
 const weight = 1 / 16
 
 /**
- * Decides whether to prepare one group of writes while another is written to disk.
+ * Decides whether to pipeline write groups, that is, to assemble one while another is being written to disk.
  *
- * Callers that wait for their writes tend to come all at once, in one group; then the disk is idle while the group is assembled. Two
- * groups of half the size keep both busy, but need twice as many syncs. Let C be the time to assemble all waiting writes, and D the time
- * of one write with its sync. One group takes C + D per round, two groups take max(C, 2 D). Two are faster exactly when D < C.
+ * Callers that await their writes tend to arrive together, in one group, so the disk is idle while that group is
+ * assembled. Two half-sized groups keep both CPU and disk busy, but need twice as many syncs. Let C be the time to
+ * assemble all queued writes, and D the time of one write and sync. One group needs C + D per round, two groups need
+ * max(C, 2 D). Two are faster exactly when D < C.
  */
 export class GroupOverlap {
   #assemblyMsPerByte = 0
@@ -17,7 +18,7 @@ export class GroupOverlap {
     if (payloadBytes > 0) this.#assemblyMsPerByte += (elapsedMs / payloadBytes - this.#assemblyMsPerByte) * weight
   }
 
-  /** @param elapsedMs time of a write to the file with its sync */
+  /** @param elapsedMs duration of a file write and its sync */
   written(elapsedMs: number): void {
     if (this.#diskMs === Number.POSITIVE_INFINITY) this.#diskMs = elapsedMs
     else this.#diskMs += (elapsedMs - this.#diskMs) * weight

@@ -1,6 +1,6 @@
 /**
- * Stores the Raft logs of many regions in one sequence of files, so that one sync serves all of them. The files have the format
- * of the Rust raft-engine, which TiKV uses.
+ * Stores the Raft logs of many regions in one sequence of files, so that one sync serves all of them. The file format
+ * is that of TiKV's Raft Engine.
  *
  * @packageDocumentation
  */

@@ -1,15 +1,17 @@
 import { is } from '@stratakv/core'
 import type { LogQueue } from './format/file-name.ts'
 
-/** Is told what the engine does, synchronously and in order. Its methods must not throw. */
+/**
+ * Receives engine events synchronously and in order, like Raft Engine's `EventListener`. Its methods must not throw.
+ */
 export interface RaftEngineListener {
-  /** A file can take batches now. Called for each existing file when the engine is opened, and for each new one. */
+  /** A file was opened. Called for each existing file on startup, and for each new file. */
   onFileOpened?(queue: LogQueue, seq: number): void
   /** Batches were written to the file. They may not be synced yet. */
   onAppended?(queue: LogQueue, seq: number, writtenBytes: number): void
-  /** The index has the batches that were written to the file, so reads see them. */
+  /** The written batches were applied to the memtables and are visible to reads. */
   onApplied?(queue: LogQueue, seq: number): void
-  /** The file was removed or is kept to be used again. So were all files before it. */
+  /** The file, and all files before it, were removed or recycled. */
   onPurged?(queue: LogQueue, seq: number): void
 }
 

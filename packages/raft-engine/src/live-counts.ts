@@ -1,7 +1,9 @@
 import type { LogQueue } from './format/file-name.ts'
 import type { FileTable } from './log-file.ts'
 
-/** Counts the live entries and values of each file and queue, that is those that the index refers to. (As the Rust engine does.) */
+/**
+ * Counts the live entries and values (those referenced by a memtable) per file and per queue, as the Rust engine does.
+ */
 export class LiveCounts {
   readonly #files: FileTable
   readonly #live: Record<LogQueue, number> = { append: 0, rewrite: 0 }
@@ -12,7 +14,7 @@ export class LiveCounts {
     this.#files = files
   }
 
-  /** `count` more entries or values of the file are live. */
+  /** Adds `count` live entries or values to a file. */
   add(slot: number, count: number): void {
     const file = this.#files.at(slot)
     file.liveCount += count
@@ -39,12 +41,12 @@ export class LiveCounts {
     return this.#files.at(slot).queue === 'rewrite'
   }
 
-  /** The part of the rewrite queue that is dead, 0 to 1. */
+  /** The fraction of the rewrite queue that is dead, from 0 to 1. */
   get garbageRatio(): number {
     return this.#rewrittenCount === 0 ? 0 : 1 - this.#live.rewrite / this.#rewrittenCount
   }
 
-  /** The rewrite queue has been copied and its old files are gone, so all that is left is live. */
+  /** Called after the rewrite queue was rewritten and its old files purged: everything that remains is live. */
   rewriteQueueCopied(): void {
     this.#rewrittenCount = this.#live.rewrite
   }

@@ -2,7 +2,7 @@ import { type FileLock, type FileSystem, parentDirectory, RaftLogCorruptionError
 import { type LogQueue, parseFileName } from './format/file-name.ts'
 import type { RecoveryMode, SanitizedOptions } from './options.ts'
 
-/** A log file, as its name describes it. */
+/** A log file found in a directory listing. */
 export interface NamedFile {
   readonly seq: number
   readonly directory: string
@@ -35,7 +35,7 @@ export async function lockDirectories(fileSystem: FileSystem, options: Sanitized
   }
 }
 
-/** @throws RaftLogCorruptionError when a file is missing or is there twice */
+/** @throws RaftLogCorruptionError if a file is missing or duplicated */
 export async function listLogFiles(fileSystem: FileSystem, options: SanitizedOptions): Promise<LogDirectoryContents> {
   const found: Record<LogQueue | 'reserved', NamedFile[]> = { append: [], rewrite: [], reserved: [] }
   for (const directory of directoriesOf(options)) {
@@ -57,9 +57,9 @@ function directoriesOf({ directory, spillDirectory }: SanitizedOptions): string[
 }
 
 /**
- * The files after the last gap. A purge removes the oldest file first, and each removal is durable before the next. So a gap is
- * not caused by a crash: somebody has removed a file that is still needed, or added an old one. (The Rust engine silently ignores
- * the files before a gap. We do so only in the mode that tolerates any corruption.)
+ * Returns the files after the last sequence gap. A purge removes the oldest file first, and each removal is durable
+ * before the next, so a crash cannot cause a gap: a needed file was deleted by hand, or an old one was restored. (The
+ * Rust engine silently ignores the files before a gap. We do so only in `tolerate-any-corruption` mode.)
  */
 function lastRun(files: readonly NamedFile[], mode: RecoveryMode): readonly NamedFile[] {
   let start = files.length
@@ -69,11 +69,11 @@ function lastRun(files: readonly NamedFile[], mode: RecoveryMode): readonly Name
   if (mode === 'tolerate-any-corruption') return files.slice(start)
   const isTwice = files[start - 1]!.seq === seq
   const detail = isTwice
-    ? `the same file is there twice, also as ${files[start - 1]!.path}`
-    : `the file before it is missing; the last that is there is ${files[start - 1]!.path}`
+    ? `duplicate log file, also found at ${files[start - 1]!.path}`
+    : `the preceding log file is missing; the last file before the gap is ${files[start - 1]!.path}`
   throw new RaftLogCorruptionError(
     path,
     undefined,
-    `${detail}. With raft-engine.recovery-mode = "tolerate-any-corruption" the log begins here`,
+    `${detail}. Set raft-engine.recovery-mode = "tolerate-any-corruption" to start the log at this file`,
   )
 }

@@ -14,8 +14,8 @@ export interface LogRange {
 }
 
 /**
- * Predicts where each region's log will begin and end after the writes that are ahead. A new write is checked against this before
- * any of its bytes go to the disk. Only regions that those writes change are stored here.
+ * Tracks each region's log range as it will be after the pending writes. A new write is validated against it before
+ * anything is written to disk. Stores only the regions that those writes change.
  */
 export class LogEnds {
   readonly #current: (regionId: RegionId) => LogRange | undefined
@@ -26,7 +26,7 @@ export class LogEnds {
     this.#current = current
   }
 
-  /** Adds the changes of a write. If one of them does not fit, none is added. @throws RaftLogGapError, RaftLogCompactedError */
+  /** Adds the changes of a write. If any is invalid, none is added. @throws RaftLogGapError, RaftLogCompactedError */
   advance(changes: readonly RaftLogChange[]): void {
     // The old ranges, restored after an error. Most writes have few changes, so this is cheap.
     const undo: (readonly [RegionId, boolean, LogRange | undefined])[] = []
@@ -36,14 +36,14 @@ export class LogEnds {
     }
     try {
       for (const change of changes) {
-        assert(isWhole(change.regionId), 'a region id is a safe integer, not negative')
+        assert(isWhole(change.regionId), 'region id must be a non-negative safe integer')
         switch (change.type) {
           case 'append': {
             if (change.entries.length > 0) set(change.regionId, appended(this.range(change.regionId), change))
             break
           }
           case 'compact': {
-            assert(isWhole(change.index), 'an index is a safe integer, not negative')
+            assert(isWhole(change.index), 'index must be a non-negative safe integer')
             const range = this.range(change.regionId)
             if (range === undefined || change.index <= range.firstIndex) break
             set(change.regionId, change.index < range.nextIndex ? { ...range, firstIndex: change.index } : undefined)
@@ -54,7 +54,7 @@ export class LogEnds {
             break
           case 'put':
           case 'delete':
-            assert(change.key.length > 0, 'a key is not empty')
+            assert(change.key.length > 0, 'key must not be empty')
         }
       }
     } catch (error) {
@@ -80,7 +80,7 @@ function appended(
   { regionId, firstIndex, entries }: Extract<RaftLogChange, { type: 'append' }>,
 ): LogRange {
   const nextIndex = firstIndex + entries.length
-  assert(isWhole(firstIndex) && isWhole(nextIndex), 'an index is a safe integer, not negative')
+  assert(isWhole(firstIndex) && isWhole(nextIndex), 'index must be a non-negative safe integer')
   if (range === undefined) return { firstIndex, nextIndex }
   if (firstIndex < range.firstIndex) throw new RaftLogCompactedError(regionId, firstIndex, range.firstIndex)
   if (firstIndex > range.nextIndex) throw new RaftLogGapError(regionId, firstIndex, range.nextIndex)

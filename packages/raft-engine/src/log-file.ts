@@ -4,21 +4,21 @@ import type { FileHeader } from './format/file-header.ts'
 import type { LogQueue } from './format/file-name.ts'
 
 /**
- * A file of a queue. The index refers to it by its `slot`, a small number. When no entry or value in it is needed any more, it
- * can be removed, after all files before it.
+ * A log file. Memtables refer to it by `slot`, a small integer. It can be purged once it has no live data and all
+ * earlier files are purged.
  */
 export class LogFile {
   readonly queue: LogQueue
   readonly seq: number
-  /** Number of the file in the {@link FileTable}. */
+  /** Index of the file in the {@link FileTable}. */
   readonly slot: number
   readonly directory: string
   readonly path: string
   readonly handle: File
   readonly header: FileHeader
-  /** End of the last batch, where the next one goes. */
+  /** End of the last batch, which is the offset of the next write. */
   endOffset: number
-  /** Number of entries and values here that the index refers to, and of atomic groups that begin here and are still needed. */
+  /** Number of live entries and values in this file, plus the live atomic groups that begin in it. */
   liveCount = 0
   #readerCount = 0
   #whenUnread: (() => void) | undefined
@@ -36,25 +36,27 @@ export class LogFile {
     this.endOffset = fields.endOffset
   }
 
-  /** What the file's batches are signed with: the low 32 bits of its sequence, or 0 in version 1, which has no signatures. */
+  /**
+   * The signature of the file's batches: the low 32 bits of its sequence, or 0 in version 1, which has no signatures.
+   */
   get signature(): number {
     return batchSignature(this.header.version, this.seq)
   }
 
-  /** Keeps the file from being removed or used again until `release` is called. */
+  /** Prevents the file from being removed or recycled until `release` is called. */
   acquire(): void {
     this.#readerCount++
   }
 
   release(): void {
     this.#readerCount--
-    assert(this.#readerCount >= 0, 'a file is released as often as it was acquired')
+    assert(this.#readerCount >= 0, 'release() must match an acquire()')
     if (this.#readerCount === 0) this.#whenUnread?.()
   }
 
   /**
-   * Resolves when no reader has the file. Call this only when the index does not refer to the file any more, so that no new
-   * reader can come.
+   * Resolves when all readers have released the file. Call it only once no memtable refers to the file, so that no new
+   * reader can acquire it.
    */
   async unread(): Promise<void> {
     if (this.#readerCount === 0) return
@@ -64,18 +66,18 @@ export class LogFile {
   }
 }
 
-/** All files of both queues by slot. Free slots are used again, so that the numbers stay small. */
+/** All files of both queues, by slot. Free slots are reused to keep the numbers small. */
 export class FileTable {
   readonly #files: (LogFile | undefined)[] = []
   readonly #freeSlots: number[] = []
   readonly #onRemoved: (file: LogFile) => void
 
-  /** `onRemoved` is called before the slot can get another file. */
+  /** `onRemoved` is called before the slot can be reused. */
   constructor(onRemoved: (file: LogFile) => void) {
     this.#onRemoved = onRemoved
   }
 
-  /** Gives a file its slot. */
+  /** Assigns a slot to a file. */
   add(fields: Omit<ConstructorParameters<typeof LogFile>[0], 'slot'>): LogFile {
     const slot = this.#freeSlots.pop() ?? this.#files.length
     const file = new LogFile({ ...fields, slot })
@@ -85,12 +87,12 @@ export class FileTable {
 
   at(slot: number): LogFile {
     const file = this.#files[slot]
-    assert(file !== undefined, 'the index refers to files that are there')
+    assert(file !== undefined, 'a memtable must not refer to a removed file')
     return file
   }
 
   remove(file: LogFile): void {
-    assert(file.liveCount === 0, 'a file goes when nothing refers to it')
+    assert(file.liveCount === 0, 'a removed file must have no live data')
     this.#onRemoved(file)
     this.#files[file.slot] = undefined
     this.#freeSlots.push(file.slot)

@@ -8,7 +8,7 @@ import type { SanitizedOptions } from './options.ts'
 import type { Poison } from './poison.ts'
 import { type RecycledFiles, removeDurably } from './recycled-files.ts'
 
-/** Disk space is allocated ahead of the writes, at most this much at a time. */
+/** Maximum amount of disk space to preallocate at a time. */
 const maxAllocateBytes = MiB(2)
 
 export interface LogPipeDeps {
@@ -18,29 +18,30 @@ export interface LogPipeDeps {
   readonly metrics: RaftEngineMetrics
   readonly listeners: readonly RaftEngineListener[]
   readonly poison: Poison
-  /** Keeps purged files to be used again. Undefined when the option is off. */
+  /** The pool of recycled files, or undefined if log recycling is disabled. */
   readonly recycled: RecycledFiles | undefined
 }
 
 /**
- * The files of one queue, oldest first. New batches go to the last file, the active one. All other files end exactly with their
- * last batch and are durable.
+ * The pipe log of one queue: its files, oldest first. New batches are appended to the last (active) file. All other
+ * files are durable and end exactly at their last batch.
  *
- * `append`, `rotate` and `sync` must not overlap. `purgeTo` may run at the same time as them, but not twice at once.
+ * `append`, `rotate` and `sync` must not overlap. `purgeTo` may run concurrently with them, but not with itself.
  */
 export class LogPipe {
   readonly queue: LogQueue
   readonly #deps: LogPipeDeps
   readonly #options: SanitizedOptions
   readonly #files: LogFile[]
-  /** Purged files that are closed, but not yet removed or kept to be used again. Oldest first. */
+  /** Purged files that are closed, but not yet removed or recycled. Oldest first. */
   readonly #retired: LogFile[] = []
   /** The active file has disk space allocated at least up to this offset. */
   #allocatedBytes: number
   #unsyncedBytes = 0
 
   /**
-   * `files` are the files of this queue, oldest first; they belong to the pipe now. If there are none, {@link LogPipe.start} creates one.
+   * Takes ownership of `files`, the queue's existing files, oldest first. If there are none, {@link PipeLog.start}
+   * creates one.
    */
   constructor(queue: LogQueue, deps: LogPipeDeps, options: SanitizedOptions, files: readonly LogFile[]) {
     this.queue = queue
@@ -69,7 +70,7 @@ export class LogPipe {
     return this.#files[0]!.seq
   }
 
-  /** Size of the queue for purging. It counts every file with its full target size, as the Rust engine does. */
+  /** Queue size for purge decisions. Every file counts with its full target size, as in the Rust engine. */
   get sizeBytes(): number {
     return this.#files.length * this.#options.targetFileSize
   }
@@ -88,8 +89,8 @@ export class LogPipe {
   }
 
   /**
-   * Writes whole batches after the last one. After an error the file is as it was, or the engine is poisoned.
-   * @param bytes batches signed for the active file. They must not change until the promise settles
+   * Appends whole batches. On error, either the file is rolled back or the engine is poisoned.
+   * @param bytes batches signed for the active file; must not be modified until the promise settles
    */
   async append(bytes: Uint8Array, sync: boolean): Promise<void> {
     const file = this.active
@@ -97,7 +98,8 @@ export class LogPipe {
     const wantsSync =
       sync || (this.#options.bytesPerSync > 0 && this.#unsyncedBytes + bytes.length >= this.#options.bytesPerSync)
     const started = this.#deps.clock.now()
-    // Write and sync in one call only if nothing else is unsynced. If that fails, only these bytes are in doubt, and can be removed again.
+    // Combine write and sync only if nothing else is unsynced. Then a failure affects only these bytes, which can be
+    // rolled back.
     const isOneCall = wantsSync && this.#unsyncedBytes === 0
     try {
       await this.#allocate(file, offset + bytes.length)
@@ -144,20 +146,20 @@ export class LogPipe {
     this.#deps.metrics.fileCount(this.queue, this.#files.length)
   }
 
-  /** Sequence of the first file with something live in it, or of the active file. */
+  /** Sequence of the first file with live data, or of the active file. */
   firstLiveSeq(): number {
     return (this.#files.find(({ liveCount }) => liveCount > 0) ?? this.active).seq
   }
 
   /**
-   * Removes the files below `seq`, which must have nothing live. Each removal is durable before the next begins, so that a crash
-   * leaves no gap. If a removal fails, the next purge tries it again before it removes other files.
+   * Removes the files below `seq`, which must have no live data. Each removal is durable before the next starts, so a
+   * crash leaves no gap. A failed removal is retried by the next purge before any other file is removed.
    */
   async purgeTo(seq: number): Promise<void> {
-    assert(seq <= this.active.seq, 'the active file is not purged')
+    assert(seq <= this.active.seq, 'the active file must not be purged')
     while (this.#files[0]!.seq < seq) {
       const file = this.#files.shift()!
-      assert(file.liveCount === 0, 'a purged file holds nothing that is needed')
+      assert(file.liveCount === 0, 'a purged file must have no live data')
       await file.unread()
       this.#deps.files.remove(file)
       this.#retired.push(file)
@@ -174,7 +176,7 @@ export class LogPipe {
     this.#deps.metrics.fileCount(this.queue, this.#files.length)
   }
 
-  /** Cuts the active file after its last batch and makes it durable. */
+  /** Truncates the active file to its last batch, syncs it and closes all files. */
   async close(): Promise<void> {
     try {
       if (!this.#deps.poison.isSet && this.#files.length > 0) {
@@ -206,7 +208,7 @@ export class LogPipe {
       this.#unsyncedBytes = 0
     } catch (error) {
       throw this.#deps.poison.set(
-        new AggregateError([cause, error], 'a write failed, and the file could not be restored'),
+        new AggregateError([cause, error], 'write failed and could not be rolled back'),
       )
     }
   }
@@ -240,7 +242,7 @@ export class LogPipe {
     this.#tell((listener) => listener.onFileOpened?.(this.queue, seq))
   }
 
-  /** Removes a file that could not be completed. If it stayed, recovery would no longer take the file before it for the last one. */
+  /** Removes a partially created file. Otherwise recovery would no longer treat its predecessor as the last file. */
   async #discard(handle: File | undefined, path: string, directory: string, cause: unknown): Promise<void> {
     const { fileSystem } = this.#deps
     try {
@@ -248,12 +250,12 @@ export class LogPipe {
       await removeDurably(fileSystem, { path, directory })
     } catch (error) {
       throw this.#deps.poison.set(
-        new AggregateError([cause, error], 'a new file could not be completed, and could not be removed'),
+        new AggregateError([cause, error], 'failed to create a log file and to remove the partial file'),
       )
     }
   }
 
-  /** The first directory with room for a whole file, or the main directory when neither has room. */
+  /** The first directory with free space for a whole file, or the main directory if neither has enough. */
   async #directoryWithRoom(): Promise<string> {
     const { directory, spillDirectory, targetFileSize } = this.#options
     if (spillDirectory === undefined) return directory

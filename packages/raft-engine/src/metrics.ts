@@ -3,7 +3,7 @@ import type { LogQueue } from './format/file-name.ts'
 
 const sizeBuckets = Array.from({ length: 22 }, (_, power) => 256 * 2 ** power)
 
-/** TiKV's metrics of its Raft Engine, by TiKV's names. Durations come in milliseconds and leave in seconds. */
+/** TiKV's Raft Engine metrics, under the same names. Durations are passed in milliseconds and exported in seconds. */
 export class RaftEngineMetrics {
   readonly #write: Histogram
   readonly #preprocess: Histogram
@@ -28,47 +28,47 @@ export class RaftEngineMetrics {
 
   constructor(telemetry: Telemetry) {
     const histogram = (name: string, help: string) => telemetry.histogram({ name: `raft_engine_${name}`, help })
-    this.#write = histogram('write_duration_seconds', 'From the call of a write to its end')
+    this.#write = histogram('write_duration_seconds', 'Total duration of a write')
     this.#preprocess = histogram(
       'write_preprocess_duration_seconds',
-      'From the call of a write until its group is written',
+      'Time a write is queued before its group is written',
     )
-    this.#leader = histogram('write_leader_duration_seconds', 'Writing a group, its sync included')
-    this.#apply = histogram('write_apply_duration_seconds', 'Bringing a group into memory')
+    this.#leader = histogram('write_leader_duration_seconds', 'Duration of writing a write group, including sync')
+    this.#apply = histogram('write_apply_duration_seconds', 'Duration of applying a write group to the memtables')
     this.#writeSize = telemetry.histogram({
       name: 'raft_engine_write_size',
-      help: 'Bytes of a write',
+      help: 'Size of a write in bytes',
       buckets: sizeBuckets,
     })
     this.#compressionRatio = telemetry.histogram({
       name: 'raft_engine_write_compression_ratio',
-      help: 'Stored bytes of a compressed block of entries to its own',
+      help: 'Ratio of compressed to uncompressed size of an entries block',
       buckets: Array.from({ length: 20 }, (_, step) => (step + 1) / 20),
     })
-    this.#allocate = histogram('allocate_log_duration_seconds', 'Reserving blocks')
-    this.#sync = histogram('sync_log_duration_seconds', 'Syncing the log')
-    this.#rotate = histogram('rotate_log_duration_seconds', 'Ending a file and beginning the next')
-    this.#readEntry = histogram('read_entry_duration_seconds', 'Reading entries')
+    this.#allocate = histogram('allocate_log_duration_seconds', 'Duration of preallocating log file space')
+    this.#sync = histogram('sync_log_duration_seconds', 'Duration of a log sync')
+    this.#rotate = histogram('rotate_log_duration_seconds', 'Duration of a log file rotation')
+    this.#readEntry = histogram('read_entry_duration_seconds', 'Duration of reading entries')
     this.#readEntryCount = telemetry.histogram({
       name: 'raft_engine_read_entry_count',
-      help: 'Entries of a read',
+      help: 'Number of entries per read',
       buckets: Array.from({ length: 20 }, (_, power) => 2 ** power),
     })
-    this.#readMessage = histogram('read_message_duration_seconds', 'Reading a value')
-    this.#purge = histogram('purge_duration_seconds', 'Purging')
-    this.#rewriteAppend = histogram('rewrite_append_duration_seconds', 'Copying out of the append queue')
-    this.#rewriteRewrite = histogram('rewrite_rewrite_duration_seconds', 'Copying the rewrite queue')
+    this.#readMessage = histogram('read_message_duration_seconds', 'Duration of reading a value')
+    this.#purge = histogram('purge_duration_seconds', 'Duration of a purge')
+    this.#rewriteAppend = histogram('rewrite_append_duration_seconds', 'Duration of rewriting the append queue')
+    this.#rewriteRewrite = histogram('rewrite_rewrite_duration_seconds', 'Duration of rewriting the rewrite queue')
     this.#backgroundBytes = telemetry.counter({
       name: 'raft_engine_background_rewrite_bytes',
-      help: 'Bytes that purging wrote, by the queue they came from',
+      help: 'Bytes rewritten by purge, by source queue',
       labels: ['type'],
     })
     const gauge = (name: string, help: string) =>
       telemetry.gauge({ name: `raft_engine_${name}`, help, labels: ['type'] })
-    this.#fileCount = gauge('log_file_count', 'Files of a queue')
-    this.#recycledCount = gauge('recycled_file_count', 'Files that wait to be used again')
-    this.#entryCount = gauge('log_entry_count', 'Live entries and values of a queue')
-    this.#memory = telemetry.gauge({ name: 'raft_engine_memory_usage', help: 'Bytes of the index and the values' })
+    this.#fileCount = gauge('log_file_count', 'Number of log files per queue')
+    this.#recycledCount = gauge('recycled_file_count', 'Number of recycled log files')
+    this.#entryCount = gauge('log_entry_count', 'Number of live entries and values per queue')
+    this.#memory = telemetry.gauge({ name: 'raft_engine_memory_usage', help: 'Memory used by the memtables in bytes' })
   }
 
   writeDone(durationMs: number, writtenBytes: number): void {
@@ -117,7 +117,7 @@ export class RaftEngineMetrics {
     this.#purge.observe(durationMs / 1000)
   }
 
-  /** Bytes copied out of `queue`. */
+  /** Records bytes rewritten from `queue`. */
   rewritten(queue: LogQueue, durationMs: number, writtenBytes: number): void {
     ;(queue === 'append' ? this.#rewriteAppend : this.#rewriteRewrite).observe(durationMs / 1000)
     this.#backgroundBytes.add(writtenBytes, queue)

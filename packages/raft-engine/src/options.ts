@@ -2,12 +2,12 @@ import { GiB, is, KiB, MiB, StrataError } from '@stratakv/core'
 import { type FormatVersion, formatVersionCheck } from './format/file-header.ts'
 
 /**
- * What to do with damaged files when the engine is opened.
+ * How recovery handles corrupt files.
  *
- * - `absolute-consistency`: refuse the log. Even the preallocated end that a crash leaves is not accepted.
- * - `tolerate-tail-corruption`: cut off what a crash can leave at the end of the last file of each queue. Refuse any other
- * damage.
- * - `tolerate-any-corruption`: cut every file at its first fault. Entries in the middle of the log may be lost.
+ * - `absolute-consistency`: fail on any corruption, even the preallocated tail that a crash leaves.
+ * - `tolerate-tail-corruption`: truncate a torn tail in the last file of each queue, and fail on any other corruption.
+ * - `tolerate-any-corruption`: truncate every file at its first corruption. Entries in the middle of the log may be
+ *   lost.
  */
 export type RecoveryMode = 'absolute-consistency' | 'tolerate-tail-corruption' | 'tolerate-any-corruption'
 
@@ -15,65 +15,77 @@ export type RecoveryMode = 'absolute-consistency' | 'tolerate-tail-corruption' |
 export interface RaftEngineOptions {
   /** Directory of the log. It is created if it does not exist; its parent directory must exist. */
   readonly directory: string
-  /** A second directory for files that do not fit into the first. */
+  /** A second directory, used when the first is full. */
   readonly spillDirectory?: string
   /** Default `tolerate-tail-corruption`. */
   readonly recoveryMode?: RecoveryMode
-  /** Size of the smallest read during recovery. Reads grow while a file is read from start to end. Default 16 KiB, at least 512 B. */
+  /** Minimum read size during recovery. Reads grow while they are sequential. Default 16 KiB, at least 512 B. */
   readonly recoveryReadBlockSize?: number
-  /** How many files are read at a time when the engine is opened. Default 4, at least 1. */
+  /** Number of files read concurrently during recovery. Default 4, at least 1. */
   readonly recoveryThreads?: number
   /** Batches with this many bytes of entries or more are compressed. 0 turns compression off. Default 8 KiB. */
   readonly batchCompressionThreshold?: number
   /** LZ4 acceleration, 1 to 65537: higher is faster and compresses less. Default 1. */
   readonly compressionLevel?: number
   /**
-   * Sync the log as soon as this many bytes are unsynced, even if no write asked for it. 0: sync only on request. Default 4 MiB,
-   * as in TiKV 6.1. The limit keeps a later sync from having much to write.
+   * Sync the log once this many bytes are unsynced, even if no write requested it, which bounds the cost of a later
+   * sync. 0 syncs only on request. Default 4 MiB, as in TiKV 6.1.
    */
   readonly bytesPerSync?: number
   /** Format of new files. Version 1 is what TiKV 6.1 reads and writes. Default 2. */
   readonly formatVersion?: FormatVersion
-  /** A file that has reached this size gets no further batches. Default 128 MiB, at most 2 GiB. */
+  /** A log file is rotated when it reaches this size. Default 128 MiB, at most 2 GiB. */
   readonly targetFileSize?: number
   /** `purge` removes old files when the append queue is larger than this. Default 10 GiB, at least `targetFileSize`. */
   readonly purgeThreshold?: number
-  /** `purge` copies the rewrite queue only when it is larger than this. Default: a tenth of `purgeThreshold`, at least `targetFileSize`. */
+  /**
+   * `purge` rewrites the rewrite queue only when it is larger than this. Default: a tenth of `purgeThreshold`, at least
+   * `targetFileSize`.
+   */
   readonly purgeRewriteThreshold?: number
-  /** `purge` copies the rewrite queue only when more than this part of it is dead, from 0 to 1. Default 0.6. */
+  /**
+   * `purge` rewrites the rewrite queue only when more than this fraction of it is garbage, from 0 to 1. Default 0.6.
+   */
   readonly purgeRewriteGarbageRatio?: number
   /**
-   * Limit for the memory of index and values. Above it `purge` also names the regions with the longest logs, however new their
-   * files are. Default: no limit. (TiKV's engine moves the index to disk instead, in a build that TiKV does not ship.)
+   * Memory limit for the memtables. Above it, `purge` also returns the regions with the longest logs, regardless of
+   * file age. Default: no limit. (Raft Engine swaps memtables to disk instead, in a build that TiKV does not ship.)
    */
   readonly memoryLimit?: number
-  /** Use purged files again instead of removing them. Needs format version 2. Default true with version 2, false with version 1. */
+  /**
+   * Recycle purged files instead of removing them. Requires format version 2. Default true with version 2, false with
+   * version 1.
+   */
   readonly enableLogRecycle?: boolean
-  /** Create files for later use when the engine is opened, and keep them when it is closed. Needs `enableLogRecycle`. Default false. */
+  /**
+   * Prefill the recycled file pool on open, and keep the files on close. Requires `enableLogRecycle`. Default false.
+   */
   readonly prefillForRecycle?: boolean
-  /** Limit for the total size of these files. Default `purgeThreshold`. */
+  /** Maximum total size of the prefilled files. Default `purgeThreshold`. */
   readonly prefillLimit?: number
-  /** Memory for blocks of entries that were read. Default 8 MiB. TiKV has no such option: its engine keeps one block per thread. */
+  /**
+   * Size of the cache for entry blocks. Default 8 MiB. TiKV has no such option: its engine caches one block per thread.
+   */
   readonly readCacheSize?: number
 }
 
 export type SanitizedOptions = Required<Omit<RaftEngineOptions, 'spillDirectory' | 'memoryLimit'>> &
   Pick<RaftEngineOptions, 'spillDirectory' | 'memoryLimit'>
 
-/** An option has a value that is not possible. The process should not start with it. */
+/** An option has an invalid value. The process should not start. */
 export class RaftEngineOptionError extends StrataError {
   readonly code = 'RAFT_ENGINE_OPTION'
   /** Name of the option as in TiKV's configuration file, such as `raft-engine.purge-threshold`. */
   readonly key: string
   readonly value: unknown
   constructor(key: string, value: unknown, takes: string) {
-    super(`raft-engine.${key} is ${String(value)}; it takes ${takes}`)
+    super(`raft-engine.${key} is ${String(value)}; expected ${takes}`)
     this.key = `raft-engine.${key}`
     this.value = value
   }
 }
 
-/** Offsets in a file have 32 bits, and a file can pass its target size by one group of writes. */
+/** File offsets are 32-bit, and a file can exceed its target size by one write group. */
 const maxTargetFileSize = GiB(2)
 
 /** Fills in the defaults. @throws RaftEngineOptionError */
@@ -92,8 +104,8 @@ export function sanitizeOptions(options: RaftEngineOptions): SanitizedOptions {
     return value
   }
   const { directory, spillDirectory, memoryLimit } = options
-  check(directory !== '', 'dir', directory, 'the name of a folder')
-  check(spillDirectory !== directory, 'spill-dir', spillDirectory, 'a folder other than raft-engine.dir')
+  check(directory !== '', 'dir', directory, 'a directory path')
+  check(spillDirectory !== directory, 'spill-dir', spillDirectory, 'a directory other than raft-engine.dir')
   const recoveryMode = options.recoveryMode ?? 'tolerate-tail-corruption'
   check(
     ['absolute-consistency', 'tolerate-tail-corruption', 'tolerate-any-corruption'].includes(recoveryMode),
@@ -123,14 +135,14 @@ export function sanitizeOptions(options: RaftEngineOptions): SanitizedOptions {
     !(enableLogRecycle && formatVersion === 1),
     'enable-log-recycle',
     enableLogRecycle,
-    'false while raft-engine.format-version is 1, because files of that version cannot be used again',
+    'false when raft-engine.format-version is 1, because version 1 files cannot be recycled',
   )
   const prefillForRecycle = options.prefillForRecycle ?? false
   check(
     enableLogRecycle || !prefillForRecycle,
     'prefill-for-recycle',
     prefillForRecycle,
-    'false while raft-engine.enable-log-recycle is',
+    'false when raft-engine.enable-log-recycle is false',
   )
   return {
     directory,
@@ -148,7 +160,7 @@ export function sanitizeOptions(options: RaftEngineOptions): SanitizedOptions {
       'batch-compression-threshold',
       options.batchCompressionThreshold ?? KiB(8),
       0,
-      'a number of bytes, 0 for none',
+      'a number of bytes, or 0 to disable compression',
     ),
     compressionLevel: size('compression-level', options.compressionLevel ?? 1, 1, '1 to 65537', 65537),
     bytesPerSync: size('bytes-per-sync', options.bytesPerSync ?? MiB(4), 0, 'a number of bytes, 0 for never'),

@@ -1,6 +1,6 @@
 import { RaftLogPoisonedError } from '@stratakv/core'
 
-/** Remembers that the end of the log is in doubt. Once set, it refuses all further writes. */
+/** Records a fatal I/O error that left the log tail in an unknown state. Once set, all writes are rejected. */
 export class Poison {
   #cause: unknown
   #isSet = false
@@ -9,7 +9,7 @@ export class Poison {
     return this.#isSet
   }
 
-  /** Returns the error for the callers. Only the first cause is kept. */
+  /** Poisons the engine and returns the error to throw. Only the first cause is kept. */
   set(cause: unknown): RaftLogPoisonedError {
     if (!this.#isSet) this.#cause = cause
     this.#isSet = true

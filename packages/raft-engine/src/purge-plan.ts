@@ -1,22 +1,22 @@
 import type { RegionId } from '@stratakv/core'
 
-/** A region with this many entries in old files should compact its log, because copying them would cost much. */
+/** A region with this many entries in old files should compact its log, because rewriting them would be expensive. */
 export const heavyEntryCount = 32
-/** How often a region is asked to compact before its entries are copied after all. */
+/** How many times a region is reported for compaction before its entries are rewritten anyway. */
 const maxReportCount = 9
 
-/** What the plan needs to know of a region. Sequences are those of append files. */
+/** The region state that purge planning needs. Sequences refer to append files. */
 export interface PurgeCandidate {
   readonly regionId: RegionId
-  /** The oldest append file with something live of this region. Undefined when there is none. */
+  /** The oldest append file with live data of this region, or undefined if there is none. */
   readonly firstSeq: number | undefined
   readonly rewriteCount: number
-  /** True when the region's first `count` entries all lie in the rewrite queue or in append files up to `seq`. */
+  /** True when the region's first `count` entries are all in the rewrite queue or in append files up to `seq`. */
   hasEntriesUpTo(count: number, seq: number): boolean
 }
 
 export interface PurgeMarks {
-  /** A region with something live in files before this one counts as old. */
+  /** A region with live data in files before this one counts as old. */
   readonly compactSeq: number
   /** The purge tries to empty the files up to this one. */
   readonly rewriteSeq: number
@@ -26,11 +26,11 @@ export interface PurgePlan {
   readonly rewrite: readonly RegionId[]
   /** Regions that the caller of `purge` should compact. */
   readonly report: readonly RegionId[]
-  /** How many purges in a row have reported each region. */
+  /** Number of consecutive purges that have reported each region. */
   readonly reportCounts: ReadonlyMap<RegionId, number>
 }
 
-/** Marks at two and at seven tenths of the files from `firstSeq` to `activeSeq`. Neither is the active file. */
+/** Watermarks at 20% and 70% of the files from `firstSeq` to `activeSeq`. Neither is the active file. */
 export function purgeMarks(firstSeq: number, activeSeq: number): PurgeMarks {
   const fileCount = activeSeq - firstSeq + 1
   const mark = (tenths: number) => Math.min(firstSeq + Math.floor((fileCount * tenths) / 10), activeSeq - 1)
@@ -38,11 +38,11 @@ export function purgeMarks(firstSeq: number, activeSeq: number): PurgeMarks {
 }
 
 /**
- * Chooses the regions that are copied out of old append files, and those that are asked to compact.
+ * Chooses the regions to rewrite out of old append files, and those to report for compaction.
  *
- * A region with few entries there is copied. One with many entries is reported instead: copying would cost much, and its leader
- * will probably compact it soon. That can fail, for example while a follower is down, and the log would then grow without limit.
- * So after nine reports in a row the region is copied too. (raft-engine `src/purge.rs`.)
+ * A region with few old entries is rewritten. One with many is reported instead: rewriting would be expensive, and its
+ * leader will probably compact it soon. That can fail, for example while a follower is down, and the log would then
+ * grow without bound. So after nine consecutive reports the region is rewritten too. (raft-engine `src/purge.rs`.)
  */
 export function planPurge(
   candidates: Iterable<PurgeCandidate>,

@@ -20,11 +20,11 @@ export interface PurgerDeps {
   readonly rewriter: Rewriter
   readonly metrics: RaftEngineMetrics
   readonly poison: Poison
-  /** Syncs all writes that the index has. */
+  /** Syncs all writes that have been applied to the memtables. */
   readonly syncAppended: () => Promise<void>
 }
 
-/** Removes old files, after it has copied what is still needed of them to the rewrite queue. */
+/** Purges old files after moving their live data to the rewrite queue (Raft Engine's `PurgeManager`). */
 export class Purger {
   readonly #deps: PurgerDeps
   readonly #options: SanitizedOptions
@@ -80,7 +80,7 @@ export class Purger {
     return append.fileCount > 1 && append.sizeBytes > this.#options.purgeThreshold
   }
 
-  /** Copies everything live in the rewrite queue to new files at its end, and removes the old files. */
+  /** Rewrites all live data of the rewrite queue to new files at its end, and purges the old files. */
   async #copyRewriteQueue(named: Set<RegionId>): Promise<void> {
     const { rewrite, rewriter, regions, counts } = this.#deps
     await rewrite.rotate()
@@ -96,7 +96,8 @@ export class Purger {
   /** Empties the oldest append files and removes them. */
   async #purgeAppendQueue(named: Set<RegionId>): Promise<void> {
     const { append, rewriter, regions } = this.#deps
-    // The index has all writes to the files before this one: groups are written one after another, and a group starts a new file first.
+    // All writes to files before this one are in the memtables: groups are written sequentially, and a group rotates
+    // before it writes.
     const barrierSeq = append.active.seq
     await this.#writeMarks(regions.takeMarks())
     const { compactSeq, rewriteSeq } = purgeMarks(append.firstSeq, barrierSeq)
@@ -107,7 +108,8 @@ export class Purger {
     await rewriter.copyAppended(present(chosen, regions), rewriteSeq)
     await rewriter.sync()
     const deadSeq = Math.min(barrierSeq, append.firstLiveSeq())
-    // These marks belong to the files that are removed now. A file that becomes dead from here on waits for the next purge, with its marks.
+    // These tombstones cover the files purged now. A file that becomes dead later waits, with its tombstones, for the
+    // next purge.
     if (deadSeq > append.firstSeq) await this.#writeMarks(regions.takeCompactions())
     await this.#purgeTo(append, deadSeq)
   }
@@ -121,7 +123,10 @@ export class Purger {
     }
   }
 
-  /** Removes the oldest files below `seq` that have nothing live. First syncs the writes that replaced their contents. */
+  /**
+   * Removes the oldest files below `seq` that have no live data, after syncing the writes that superseded their
+   * contents.
+   */
   async #purgeTo(pipe: LogPipe, seq: number): Promise<void> {
     const liveSeq = Math.min(seq, pipe.firstLiveSeq())
     if (liveSeq > pipe.firstSeq) await this.#deps.syncAppended()
@@ -154,7 +159,9 @@ export class Purger {
     return first
   }
 
-  /** If the index takes more memory than the limit, names the regions with the longest logs until they make up for the excess. */
+  /**
+   * If the memtables exceed the memory limit, reports the regions with the longest logs until they cover the excess.
+   */
   #nameLongLogs(named: Set<RegionId>): void {
     const { memoryLimit } = this.#options
     if (memoryLimit === undefined) return
@@ -171,7 +178,7 @@ export class Purger {
   }
 }
 
-/** Skips regions that were cleaned before their turn came. */
+/** Skips regions that were cleaned before the iteration reaches them. */
 function* present(chosen: readonly RegionLog[], regions: RegionLogs): Iterable<RegionLog> {
   for (const region of chosen) if (regions.get(region.id) === region) yield region
 }

@@ -46,9 +46,9 @@ import { Replay } from './replay.ts'
 import { Rewriter } from './rewriter.ts'
 import { WriteQueue } from './write-queue.ts'
 
-/** What the engine needs from its caller. */
+/** The engine's dependencies. */
 export interface RaftEngineDeps {
-  /** The disk with the log. The engine does not close it. */
+  /** The file system that holds the log. The engine does not close it. */
   readonly fileSystem: FileSystem
   /** Measures durations for metrics. Nothing else depends on it. */
   readonly clock: Clock
@@ -56,7 +56,7 @@ export interface RaftEngineDeps {
   readonly listeners?: readonly RaftEngineListener[]
 }
 
-/** A {@link RaftLogEngine} that also reports its state. */
+/** A {@link RaftLogEngine} that also exposes statistics. */
 export interface RaftEngine extends RaftLogEngine {
   readonly stats: RaftEngineStats
 }
@@ -71,9 +71,9 @@ export interface RaftEngineStats {
   /** Number of live entries and values in the append queue. */
   readonly appendLiveCount: number
   readonly rewriteLiveCount: number
-  /** Part of the rewrite queue that is dead, from 0 to 1. */
+  /** Fraction of the rewrite queue that is garbage, from 0 to 1. */
   readonly rewriteGarbageRatio: number
-  /** Memory of the index, the values and the cached blocks. */
+  /** Memory used by the memtables and the block cache. */
   readonly memoryBytes: number
 }
 
@@ -86,7 +86,7 @@ const raftEngineDepsCheck = is.object<RaftEngineDeps>({
 const changesCheck = is.arrayOf(raftLogChangeCheck)
 
 /**
- * Opens the log in `options.directory` and reads it back. No other engine may have it open.
+ * Opens the log in `options.directory` and recovers it. No other engine may have it open.
  * @throws RaftEngineOptionError, RaftLogCorruptionError, FileLockedError, NoSpaceError, FileIoError
  */
 export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOptions): Promise<RaftEngine> {
@@ -183,7 +183,7 @@ export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOp
   }
 }
 
-/** Limit for the WASM memory of one batch writer. It holds the longest write together with its compressed form. */
+/** Maximum WASM memory of one batch writer, which must hold the largest write and its compressed form. */
 const maxArenaBytes = 2 ** 32 - 65536
 
 interface Parts {

@@ -18,12 +18,13 @@ export interface RecoveryDeps {
 interface OpenedFile {
   readonly handle: File
   readonly header: FileHeader
-  /** Undefined when the file had no valid header and was started anew. */
+  /** Undefined if the file had no valid header and was reinitialized. */
   readonly scan: BatchScan | undefined
 }
 
 /**
- * Reads one queue back, oldest file first, and repairs what the recovery mode allows. A few files are read ahead while one is replayed.
+ * Recovers one queue, oldest file first, repairing what the recovery mode allows. A few files are read ahead while one
+ * is replayed.
  */
 export async function recoverQueue(
   queue: LogQueue,
@@ -37,7 +38,8 @@ export async function recoverQueue(
   const readAhead = (): void => {
     while (nextAt < names.length && ahead.length < options.recoveryThreads) {
       const opened = openFile(names[nextAt]!, nextAt === names.length - 1, deps, options)
-      // The error is thrown when the file's turn comes. Without this, Node.js would report it as unhandled if another file fails first.
+      // The error surfaces when this file is replayed. Suppress the unhandled rejection in case another file fails
+      // first.
       opened.catch(() => {})
       ahead.push(opened)
       nextAt++
@@ -73,8 +75,9 @@ async function openFile(
     const start = new Uint8Array(Math.min(sizeBytes, maxFileHeaderBytes))
     const header = decodeFileHeader(start.subarray(0, await handle.readAt(start, 0)))
     if ('fault' in header) {
-      // If a crash came while the file was created, it is not longer than a header and can be started anew. A longer file had data: it is
-      // damaged, encrypted or from a newer engine, and must not be emptied. (TiKV 6.1 refuses it too; later engines empty it.)
+      // A crash during file creation leaves at most a header, so the file can be reinitialized. A longer file had
+      // data: it is corrupt, encrypted or from a newer engine, and must not be truncated. (TiKV 6.1 rejects it too;
+      // later engines truncate it.)
       const mayBeNew = sizeBytes <= maxFileHeaderBytes && header.fault !== 'version'
       if (!mayBeNew || mode === 'absolute-consistency' || (!isLast && mode !== 'tolerate-any-corruption')) {
         throw new RaftLogCorruptionError(path, 0, header.detail)
@@ -114,7 +117,7 @@ async function recoverFile(
   try {
     let fault = scan?.fault
     for (const batch of scan?.batches ?? []) {
-      const detail = batch.isBlockBad ? 'a block of entries does not have its checksum' : replay.batch(file, batch)
+      const detail = batch.isBlockBad ? 'checksum mismatch in an entries block' : replay.batch(file, batch)
       if (detail !== undefined) {
         fault = { offset: file.endOffset, detail }
         break

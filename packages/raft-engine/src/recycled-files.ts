@@ -14,21 +14,21 @@ interface SpareFile {
 }
 
 /**
- * Purged append files that are kept to be used again (spare files), oldest first. Writing over existing blocks costs the disk
- * less than allocating new ones. A spare file keeps its old name and contents until it is used. Its old batches then have the
- * wrong signature, so readers do not take them for new ones; this needs format version 2.
+ * The pool of recycled append files (spare files), oldest first. Overwriting existing blocks is cheaper than allocating
+ * new ones. A spare file keeps its old name and contents until it is reused. Its stale batches then have the wrong
+ * signature, so readers cannot mistake them for new ones; this requires format version 2.
  *
- * After a crash, spare files are read back as the oldest files of the log. The result is the same, because the log is only
- * replayed from an earlier point.
+ * After a crash, spare files are recovered as the oldest files of the log. The result is the same, because replay
+ * merely starts from an earlier point.
  */
 export class RecycledFiles {
   readonly #fileSystem: FileSystem
   readonly #options: SanitizedOptions
   readonly #metrics: RaftEngineMetrics
   #spare: SpareFile[] = []
-  /** Files that are older than the spare ones and are still to be removed. */
+  /** Files older than the spare ones, awaiting removal. */
   readonly #leaving: SpareFile[] = []
-  /** Set while a spare file gets its new name. */
+  /** Set while a spare file is being renamed. */
   #naming: Promise<void> | undefined
 
   constructor(fileSystem: FileSystem, options: SanitizedOptions, metrics: RaftEngineMetrics) {
@@ -41,14 +41,15 @@ export class RecycledFiles {
     return this.#spare.length
   }
 
-  /** Limit for the number of append files and spare files together: 1.5 times as many as fill the purge threshold. */
+  /** Maximum number of append files plus spare files: 1.5 times the number that fills the purge threshold. */
   get capacityCount(): number {
     return capacityOf(this.#options.purgeThreshold, this.#options.targetFileSize)
   }
 
   /**
-   * Keeps a purged file as a spare one, or removes it. Removes the oldest spare files if there are too many. Each removal is
-   * durable before the next, so that a crash leaves no gap in the sequences. If this fails, call it again with the same file.
+   * Keeps a purged file as a spare one, or removes it. Removes the oldest spare files if there are too many. Each
+   * removal is durable before the next, so that a crash leaves no gap in the sequences. On failure, retry with the same
+   * file.
    * @param activeCount number of append files in use
    */
   async retire(file: LogFile, activeCount: number): Promise<void> {
@@ -75,8 +76,8 @@ export class RecycledFiles {
   }
 
   /**
-   * Runs a function that takes a spare file and makes its new name durable. No file is removed meanwhile. Otherwise, after a
-   * power cut, the spare file could be there under its old name while files after it are gone, which is a gap.
+   * Runs a function that takes a spare file and durably renames it, blocking removals meanwhile. Otherwise a power
+   * failure could leave the spare file under its old name with later files removed, which is a sequence gap.
    */
   async whileNaming<T>(run: () => Promise<T>): Promise<T> {
     const named = run()
@@ -89,12 +90,12 @@ export class RecycledFiles {
   }
 
   /**
-   * Gives the oldest spare file a new header and the name of the append file `seq`. To be called within `whileNaming`, and the
-   * caller must sync the directory. The header is durable before the name changes, because a file of this name with old contents
-   * would look damaged.
+   * Writes a new header to the oldest spare file and renames it to append file `seq`. Must be called within
+   * `whileRenaming`, and the caller must sync the directory. The header is synced before the rename, because a file
+   * with the new name and old contents would appear corrupt.
    */
   async take(seq: number, headerBytes: Uint8Array): Promise<SpareFile | undefined> {
-    // An older file is still to be removed. Renaming this one would leave a gap after it.
+    // An older file is awaiting removal. Renaming this one would leave a gap after it.
     const spare = this.#leaving.length > 0 ? undefined : this.#spare.shift()
     if (spare === undefined) return undefined
     this.#metrics.recycledCount(this.#spare.length)
@@ -114,7 +115,7 @@ export class RecycledFiles {
     return { ...spare, path }
   }
 
-  /** Called when the engine is opened. Keeps as many reserved files as the options want, removes the others, and creates missing ones. */
+  /** Called on open. Keeps as many reserved files as configured, removes the others, and creates missing ones. */
   async prefill(
     reservedPaths: readonly { readonly directory: string; readonly path: string }[],
     appendCount: number,
@@ -144,14 +145,14 @@ export class RecycledFiles {
     this.#metrics.recycledCount(this.#spare.length)
   }
 
-  /** Renames the spare files to reserved files if the options want them at the next start. Otherwise removes them. */
+  /** Renames the spare files to reserved files if `prefillForRecycle` is set. Otherwise removes them. */
   async close(): Promise<void> {
     await this.#removeLeaving()
     const spare = this.#spare
     this.#spare = []
     const takenSeqs = new Set(spare.map(({ path }) => reservedSeqOf(path)))
     let seq = 1
-    // The oldest file goes first, so that a crash leaves no gap.
+    // Process the oldest file first, so that a crash leaves no gap.
     for (const { directory, path } of spare) {
       if (reservedSeqOf(path) !== undefined) continue
       while (takenSeqs.has(seq)) seq++
@@ -185,7 +186,7 @@ export class RecycledFiles {
 
 function nothing(): void {}
 
-/** Removes a file if it is there, and makes that durable. May be repeated after a failed sync. */
+/** Durably removes a file if it exists. Can be retried after a failed sync. */
 export async function removeDurably(
   fileSystem: FileSystem,
   { path, directory }: { readonly path: string; readonly directory: string },

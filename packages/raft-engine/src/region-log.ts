@@ -16,7 +16,10 @@ export interface StoredValue {
   readonly slot: number
 }
 
-/** Consecutive entries from one item of a batch. In the block the first begins at `begin`, and `ends` has the end of each. */
+/**
+ * Consecutive entries from one batch item. Within the block, the first starts at `begin`, and `ends` holds the end
+ * offset of each.
+ */
 export interface EntryRun {
   readonly firstIndex: LogIndex
   readonly count: number
@@ -29,16 +32,16 @@ export function keyText(key: Uint8Array): string {
   return key.length === 1 ? String.fromCharCode(key[0]!) : String.fromCharCode(...key)
 }
 
-/** Approximate heap memory of a value besides its bytes, for the memory figure. */
+/** Approximate heap overhead of a value, for the memory usage metric. */
 const valueOverheadBytes = 200
-/** Approximate heap memory of a region besides its entries and values. */
+/** Approximate heap overhead of a region, excluding its entries and values. */
 export const regionOverheadBytes = 400
 
 /**
- * The index of one region: the places of its entries, and its values.
+ * The in-memory index of one region: the locations of its entries, and its values.
  *
- * Invariants: the first `rewriteCount` entries lie in the rewrite queue, all others in the append queue. Within each queue, a
- * later entry never lies in an older file. Every entry and value is counted in `liveCount` of its file.
+ * Invariants: the first `rewriteCount` entries are in the rewrite queue, all others in the append queue. Within each
+ * queue, a later entry is never in an older file. Every entry and value is counted in the `liveCount` of its file.
  */
 export class RegionLog {
   readonly id: RegionId
@@ -46,16 +49,17 @@ export class RegionLog {
   /** Number of entries in the rewrite queue. They are the first rows. */
   rewriteCount = 0
   /**
-   * True when rewrite files may hold something of this region, live or dead. If the append queue then drops some of that, the
-   * rewrite queue needs a mark before the append files are removed. Otherwise the old data would be back after a restart.
+   * True if rewrite files may hold data of this region, live or dead. If the append queue deletes such data, a
+   * tombstone must be written to the rewrite queue before the append files are purged. Otherwise the old data would
+   * reappear after a restart.
    */
   mayHaveRewrites = false
-  /** Keys that were deleted since the last purge. The rewrite queue needs a mark for each. */
+  /** Keys deleted since the last purge. Each needs a tombstone in the rewrite queue. */
   readonly unmarkedDeletes = new KeySet()
   #isCompactionUnmarked = false
   /**
-   * Slot of the file with the first batch of the region's latest atomic group. Recovery accepts the other batches only with that
-   * one, so the file must stay as long as they do.
+   * Slot of the file with the first batch of the region's latest atomic group. Recovery ignores the other batches
+   * without it, so the file must outlive them.
    */
   #pinnedSlot: number | undefined
   #firstIndex: LogIndex = 0
@@ -86,11 +90,11 @@ export class RegionLog {
     return bytes
   }
 
-  /** Adds entries, which must fit the log. (`LogEnds` checks that before a write.) */
+  /** Appends entries, which must not leave a gap. (`PendingLogRanges` validates this before the write.) */
   append(block: BlockPlace, run: EntryRun): void {
     if (this.rows.count === 0) this.#firstIndex = run.firstIndex
     const row = run.firstIndex - this.#firstIndex
-    assert(row >= 0 && row <= this.rows.count, 'an append fits the log')
+    assert(row >= 0 && row <= this.rows.count, 'append must start within or directly after the log')
     this.#truncate(row)
     this.rows.pushRun(block, run.begin, run.ends, run.count)
     this.#counts.add(block.slot, run.count)
@@ -112,8 +116,8 @@ export class RegionLog {
   }
 
   /**
-   * The index below which the rewrite queue must drop entries. Undefined if it has been told. For an empty log it is the highest
-   * possible index, because the rewrite queue may still hold later entries that an append had replaced.
+   * Returns the index for a compaction tombstone in the rewrite queue, or undefined if none is pending. For an empty
+   * log it is the maximum index, because the rewrite queue may still hold later entries that an append overwrote.
    */
   takeCompaction(): LogIndex | undefined {
     if (!this.#isCompactionUnmarked) return undefined
@@ -121,7 +125,7 @@ export class RegionLog {
     return this.firstIndex ?? Number.MAX_SAFE_INTEGER
   }
 
-  /** Drops the entries from `index` on. */
+  /** Drops the entries at `index` and above. */
   cutFrom(index: LogIndex): void {
     this.#truncate(Math.max(0, index - this.#firstIndex))
   }
@@ -150,7 +154,7 @@ export class RegionLog {
     return reverse === true ? found.reverse() : found
   }
 
-  /** Stores a value. Its bytes belong to the log from now on. */
+  /** Stores a value, taking ownership of its bytes. */
   put(stored: StoredValue): void {
     const text = keyText(stored.key)
     const replaced = this.#values.get(text)
@@ -172,7 +176,7 @@ export class RegionLog {
     this.#counts.drop(removed.slot, 1)
   }
 
-  /** Drops everything and corrects the counts of the files. The object must not be used afterwards. */
+  /** Drops everything and updates the files' live counts. The object must not be used afterwards. */
   clear(): void {
     this.dropEntries()
     for (const { slot } of this.#values.values()) this.#counts.drop(slot, 1)
@@ -180,12 +184,15 @@ export class RegionLog {
     this.unpin()
   }
 
-  /** Adds what `newer` holds of the same region. It replaces older values and entries. `newer` must not be used afterwards. */
+  /**
+   * Merges a newer memtable of the same region, whose values and entries take precedence. `newer` must not be used
+   * afterwards.
+   */
   mergeNewer(newer: RegionLog): void {
     const firstIndex = newer.firstIndex
     if (firstIndex !== undefined) {
       const row = firstIndex - this.#firstIndex
-      assert(this.rows.count === 0 || row >= this.rows.count, 'an append has cut off what it replaces')
+      assert(this.rows.count === 0 || row >= this.rows.count, 'overwritten entries must already be truncated')
       // There is a gap between old and new entries, so the old ones had been compacted.
       if (row > this.rows.count) this.dropEntries()
       if (this.rows.count === 0) this.#firstIndex = firstIndex
@@ -199,10 +206,10 @@ export class RegionLog {
   }
 
   /**
-   * Moves entries to their copies in the rewrite queue. An entry moves only if it still lies where it was copied from, and if all
-   * entries before it are in the rewrite queue already. All other copies are garbage.
-   * @param from the old place of each entry of the run
-   * @returns how many entries moved
+   * Points entries at their copies in the rewrite queue. An entry moves only if it is still at the location it was
+   * copied from and all earlier entries are already in the rewrite queue. All other copies are garbage.
+   * @param from the old location of each entry of the run
+   * @returns the number of entries moved
    */
   rewriteEntries(block: BlockPlace, run: EntryRun, from: readonly CopiedFrom[]): number {
     let begin = run.begin
@@ -237,12 +244,12 @@ export class RegionLog {
     else this.#counts.addDead('rewrite', 1)
   }
 
-  /** Counts copies of a region that was cleaned while they were made. They are garbage. */
+  /** Counts as garbage the copies of a region that was cleaned during the rewrite. */
   countDeadCopies(count: number): void {
     this.#counts.addDead('rewrite', count)
   }
 
-  /** Keeps this file: the region's latest atomic group begins there. */
+  /** Prevents purging the file in which the region's latest atomic group begins. */
   pin(slot: number): void {
     this.unpin()
     this.#counts.add(slot, 1)
@@ -292,7 +299,7 @@ export class KeySet {
   }
 }
 
-/** The old place of an entry that was copied. */
+/** The old location of a rewritten entry. */
 export interface CopiedFrom {
   readonly slot: number
   readonly blockOffset: number

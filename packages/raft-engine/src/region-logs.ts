@@ -17,24 +17,27 @@ export type ReplayedCommand =
   | { readonly type: 'compact'; readonly index: LogIndex }
   | { readonly type: 'delete'; readonly key: Uint8Array }
 
-/** What the rewrite queue must be told before append files are removed. See {@link RegionLog.mayHaveRewrites}. */
+/**
+ * Tombstones that must be written to the rewrite queue before append files are purged. See
+ * {@link MemTable.mayHaveRewrites}.
+ */
 export interface RewriteMarks {
   readonly cleaned: readonly RegionId[]
-  /** Entries below `index` are gone. */
+  /** Entries below `index` are compacted. */
   readonly compacted: readonly { readonly regionId: RegionId; readonly index: LogIndex }[]
   readonly deleted: readonly { readonly regionId: RegionId; readonly key: Uint8Array }[]
 }
 
 /**
- * The index of all regions. A write changes it when the write is on disk.
+ * The memtables of all regions. A write is applied to them once it is on disk.
  *
- * When the engine is opened, the files are replayed: first the rewrite queue, then the append queue into a {@link RegionLogs} of
- * its own. Commands of the append queue count for both. In the end `mergeNewer` puts the append queue on top.
+ * Recovery replays the rewrite queue first, then the append queue into a separate {@link MemTables}. Commands in the
+ * append queue apply to both. Finally `mergeNewer` merges the append queue on top.
  */
 export class RegionLogs {
   readonly #regions = new Map<RegionId, RegionLog>()
   readonly #counts: LiveCounts
-  /** Regions that were cleaned since the last purge, while rewrite files may hold something of them. */
+  /** Regions cleaned since the last purge that may still have data in rewrite files. */
   readonly #unmarkedCleans = new Set<RegionId>()
 
   constructor(counts: LiveCounts) {
@@ -50,7 +53,8 @@ export class RegionLogs {
     let region = this.#regions.get(regionId)
     if (region === undefined) {
       region = new RegionLog(regionId, this.#counts)
-      // If a region of this id was cleaned and the rewrite queue has no mark of it yet, that queue may still hold the old region's data.
+      // If a region with this id was cleaned and its tombstone is still pending, the rewrite queue may hold the old
+      // region's data.
       region.mayHaveRewrites = this.#unmarkedCleans.has(regionId)
       this.#regions.set(regionId, region)
     }
@@ -110,7 +114,8 @@ export class RegionLogs {
   replayRewritten(regionId: RegionId, block: BlockPlace, run: EntryRun): void {
     const region = this.region(regionId)
     const range = this.range(regionId)
-    // The new entries do not continue the old ones. So the old ones had been compacted, by an engine that left no mark of it.
+    // The new entries are not contiguous with the old ones, so those were compacted by an engine that wrote no
+    // tombstone.
     if (range !== undefined && (run.firstIndex < range.firstIndex || run.firstIndex > range.nextIndex)) {
       region.dropEntries()
     }
@@ -125,7 +130,10 @@ export class RegionLogs {
     region.mayHaveRewrites = true
   }
 
-  /** Replays a command of the rewrite queue. These commands are the marks themselves, so they need no further mark. */
+  /**
+   * Replays a command of the rewrite queue. These commands are tombstones themselves, so they need no further
+   * tombstone.
+   */
   replayMark(regionId: RegionId, mark: ReplayedCommand): void {
     const region = this.#regions.get(regionId)
     if (region === undefined) return
@@ -138,8 +146,8 @@ export class RegionLogs {
   }
 
   /**
-   * Replays entries of an append file. They may begin below the first entry found so far, because older files have been purged;
-   * then they replace all entries. Returns the gap if entries are missing, which cannot happen in an undamaged log.
+   * Replays entries of an append file. They may start below the first entry found so far, because older files have been
+   * purged; they then replace all entries. Returns the gap if entries are missing, which indicates corruption.
    */
   replayAppended(regionId: RegionId, block: BlockPlace, run: EntryRun): ReplayGap | undefined {
     const region = this.region(regionId)
@@ -158,23 +166,23 @@ export class RegionLogs {
     else {
       const region = this.#regions.get(regionId)
       region?.compactTo(command.index)
-      // A mark is needed even if nothing is dropped here: an earlier append may have replaced the rewritten entries that this
-      // command covers.
+      // A tombstone is needed even if nothing is dropped here: an earlier append may have overwritten the rewritten
+      // entries that this command covers.
       if (region?.mayHaveRewrites === true) region.markCompacted()
     }
   }
 
   /**
-   * Puts the append queue on top of the rewrite queue. Where both have something the append queue wins, because copies are always
-   * older than what it still holds. `newer` must not be used afterwards.
+   * Merges the append queue over the rewrite queue. The append queue wins conflicts, because rewritten data is always
+   * older. `newer` must not be used afterwards.
    */
   mergeNewer(newer: RegionLogs): void {
     for (const region of newer.all()) this.region(region.id).mergeNewer(region)
   }
 
   /**
-   * Takes the marks of cleaned regions and deleted values. They must be written before any copies, or they would delete newer
-   * data. Later marks wait for the next purge. If they cannot be written, return them with `giveBack`.
+   * Takes the tombstones of cleaned regions and deleted values. They must be written before any rewritten data, or they
+   * would delete newer data. Later tombstones wait for the next purge. If the write fails, call `restoreTombstones`.
    */
   takeMarks(): RewriteMarks {
     const cleaned = [...this.#unmarkedCleans]
@@ -187,9 +195,9 @@ export class RegionLogs {
   }
 
   /**
-   * Takes the marks of compactions, for append files that are about to be removed. Such a file may hold an append that had
-   * replaced rewritten entries, and was compacted later. Once the append is gone, only the mark keeps the replaced entries from
-   * coming back after a restart.
+   * Takes the compaction tombstones for append files that are about to be purged. Such a file may hold an append that
+   * overwrote rewritten entries and was later compacted. Once that append is purged, only the tombstone prevents the
+   * overwritten entries from reappearing after a restart.
    */
   takeCompactions(): RewriteMarks {
     const compacted: { regionId: RegionId; index: LogIndex }[] = []
@@ -207,6 +215,6 @@ export class RegionLogs {
       const region = this.#regions.get(regionId)
       if (region !== undefined && region.get(key) === undefined) region.unmarkedDeletes.add(key)
     }
-    assert(this.#unmarkedCleans.size >= cleaned.length, 'marks that could not be written are kept')
+    assert(this.#unmarkedCleans.size >= cleaned.length, 'unwritten tombstones must be retained')
   }
 }

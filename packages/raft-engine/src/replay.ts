@@ -14,14 +14,16 @@ interface PlacedBatch {
   readonly batch: ScannedBatch
 }
 
-/** Replays batches into the index, in their order. The batches of an atomic group are replayed when the whole group has been read. */
+/**
+ * Replays batches into the memtables, in order. An atomic group is replayed only after all its batches have been read.
+ */
 export class Replay {
   readonly #reader: BatchReader
-  /** Groups that have begun and not ended, by number. What is left here in the end was cut off by a crash and is ignored. */
+  /** Open atomic groups, by id. Groups that remain at the end were interrupted by a crash and are ignored. */
   readonly #groups = new Map<number, PlacedBatch[]>()
   readonly #marks = new MarkFinder()
   readonly #regions: RegionLogs
-  /** What the append queue holds. {@link Replay.finish} puts it on top of the rewrite queue. */
+  /** The memtables of the append queue. {@link Replay.finish} merges them over the rewrite queue. */
   readonly #appended: RegionLogs
   readonly #items: ItemReplay
 
@@ -32,7 +34,7 @@ export class Replay {
     this.#items = new ItemReplay(regions, appended)
   }
 
-  /** To be called when all files of both queues have been replayed. */
+  /** Call after all files of both queues have been replayed. */
   finish(): void {
     this.#regions.mergeNewer(this.#appended)
   }
@@ -48,9 +50,9 @@ export class Replay {
     if (fault !== undefined) return fault
     const { groupId, part } = this.#marks
     if (groupId === undefined) return this.#apply({ file, batch }, this.#items)
-    if (part === undefined) return 'a mark of a group that is neither begin, middle nor end'
+    if (part === undefined) return 'invalid atomic group marker: expected begin, middle or end'
     if (part === 'begin') this.#groups.set(groupId, [{ file, batch }])
-    // A part without the first batch of its group is ignored: an earlier crash has cut the group off.
+    // Ignore a part whose group has no first batch: an earlier crash interrupted the group.
     else this.#groups.get(groupId)?.push({ file, batch })
     if (part === 'end') this.#applyGroup(groupId)
     return undefined
@@ -83,7 +85,7 @@ export class Replay {
   }
 }
 
-/** Finds the mark of an atomic group and ignores everything else. */
+/** Finds the marker of an atomic group and ignores everything else. */
 class MarkFinder implements LogItemVisitor {
   groupId: number | undefined
   part: GroupPart | undefined
@@ -106,9 +108,9 @@ class MarkFinder implements LogItemVisitor {
 }
 
 class ItemReplay implements LogItemVisitor {
-  /** Describes the missing entries, if some are missing before those of this batch. */
+  /** Describes the gap if entries are missing before those of this batch. */
   gap: string | undefined
-  /** If set, collects the regions that the batch has something of. */
+  /** If set, collects the regions that the batch touches. */
   regionIds: Set<RegionId> | undefined
   readonly #regions: RegionLogs
   readonly #appended: RegionLogs

@@ -11,13 +11,13 @@ import type { RaftEngineMetrics } from './metrics.ts'
 import type { CopiedFrom, EntryRun, RegionLog, StoredValue } from './region-log.ts'
 import type { RegionLogs, RewriteMarks } from './region-logs.ts'
 
-/** A batch of copies ends when it has this many bytes of entries, as in the Rust engine. */
+/** Maximum entry bytes in a rewrite batch, as in the Rust engine. */
 const maxCopyBytes = KiB(128)
-/** A batch of copies also ends when it has this many regions, because each takes a few bytes even without entries. */
+/** Maximum number of regions in a rewrite batch, because each needs a few bytes even without entries. */
 const maxCopyRegions = 4096
-/** The queue is synced after this many bytes of copies, so that no later sync has much to write. */
+/** The queue is synced after this many rewritten bytes, to bound the cost of each sync. */
 const copySyncBytes = KiB(512)
-/** Limit for the number of marks in one batch. */
+/** Maximum number of tombstones in one batch. */
 const maxMarks = 4096
 
 export interface RewriterDeps {
@@ -30,13 +30,13 @@ export interface RewriterDeps {
   readonly writer: LogBatchWriter
   readonly metrics: RaftEngineMetrics
   /**
-   * Syncs all writes that the index has. Copies show the state after those writes. If a crash kept a copy but lost such a write,
-   * the copy would hide data that the write had replaced and that is valid again.
+   * Syncs all writes that have been applied to the memtables. Rewritten data reflects those writes. If it survived a
+   * crash that lost such a write, it would hide the older data that is then valid again.
    */
   readonly syncAppended: () => Promise<void>
 }
 
-/** What to copy of a region, with the places of its entries at the time of planning. */
+/** The data to rewrite for a region, with its entry locations at planning time. */
 interface CopyPlan {
   readonly region: RegionLog
   /** The queue that the entries are copied from. */
@@ -53,7 +53,7 @@ interface PlannedRow extends CopiedFrom {
   readonly entryBytes: number
 }
 
-/** A copy that is on the disk and not yet in the index. */
+/** Rewritten data that is on disk but not yet applied to the memtable. */
 interface WrittenPart {
   readonly region: RegionLog
   readonly wasRewritten: boolean
@@ -65,8 +65,8 @@ interface WrittenPart {
 }
 
 /**
- * Copies live entries and values into the rewrite queue. After a copy is written, the index moves to it only what has not changed
- * in the meantime; the rest of the copy is garbage. Calls must not overlap.
+ * Copies live entries and values into the rewrite queue. After the write, the memtable is updated only for data that
+ * has not changed in the meantime; the rest of the copy is garbage. Calls must not overlap.
  */
 export class Rewriter {
   readonly #deps: RewriterDeps
@@ -77,7 +77,10 @@ export class Rewriter {
     this.#deps = deps
   }
 
-  /** Writes marks durably into the rewrite queue. They say what append files have dropped that are about to be removed. */
+  /**
+   * Durably writes tombstones to the rewrite queue. They preserve the deletions recorded in append files that are about
+   * to be purged.
+   */
   async writeMarks({ cleaned, compacted, deleted }: RewriteMarks): Promise<void> {
     const adds: ((writer: LogBatchWriter) => void)[] = [
       ...cleaned.map((regionId) => (writer: LogBatchWriter) => writer.addClean(regionId)),
@@ -102,12 +105,13 @@ export class Rewriter {
     await this.sync()
   }
 
-  /** Copies what the regions have in append files up to `lastSeq`. Small copies share a batch. */
+  /** Rewrites the regions' live data in append files up to `lastSeq`. Small copies share a batch. */
   async copyAppended(regions: Iterable<RegionLog>, lastSeq: number): Promise<void> {
     const pending = new PendingCopies()
     for (const region of regions) {
       const plan = this.#plan(region, 'append', lastSeq)
-      // From now on the rewrite queue has something of this region, even if the region changes before the copy is done.
+      // From now on the rewrite queue may hold data of this region, even if the region changes before the copy
+      // completes.
       region.mayHaveRewrites = true
       for (const part of partsOf(plan)) {
         if (!pending.hasRoomFor(part)) await this.#copy(pending.take())
@@ -118,19 +122,20 @@ export class Rewriter {
   }
 
   /**
-   * Copies what the regions have in rewrite files up to `lastSeq`. A region's copy is either within one batch, or an atomic group
-   * of batches that recovery accepts as a whole.
+   * Rewrites the regions' live data in rewrite files up to `lastSeq`. Each region is written either in one batch or as
+   * an atomic group.
    */
   async copyRewritten(regions: Iterable<RegionLog>, lastSeq: number): Promise<void> {
     const pending = new PendingCopies()
     for (const region of regions) {
       const plan = this.#plan(region, 'rewrite', lastSeq)
       if (plan.rows.length === 0 && plan.values.length === 0) {
-        // The region has nothing live in the old files, so the first file of its earlier group is no longer needed.
+        // The region has no live data in the old files, so the first file of its earlier group is no longer needed.
         region.unpin()
         continue
       }
-      // Version 1 has no marks for groups. If a crash cut such a copy in two, it would look like a log with a gap, so it is one batch.
+      // Version 1 has no atomic groups. A partial copy after a crash would look like a log with a gap, so use a single
+      // batch.
       const parts = this.#deps.pipe.active.header.version === 1 ? [plan] : partsOf(plan)
       if (parts.length > 1) {
         await this.#copy(pending.take())
@@ -143,7 +148,7 @@ export class Rewriter {
     await this.#copy(pending.take())
   }
 
-  /** Writes one batch. It has whole copies, or parts of copies that are valid without each other. */
+  /** Writes one batch of whole copies, or of parts that are valid on their own. */
   async #copy(plans: readonly CopyPlan[]): Promise<void> {
     if (plans.length === 0) return
     const written = await this.#writeParts(plans, undefined)
@@ -154,8 +159,8 @@ export class Rewriter {
   }
 
   /**
-   * Writes several batches as an atomic group. The index moves to them only when all are written, because recovery ignores an
-   * unfinished group.
+   * Writes several batches as an atomic group. The memtable is updated only after all are written, because recovery
+   * ignores an incomplete group.
    */
   async #copyGroup(region: RegionLog, parts: readonly CopyPlan[]): Promise<void> {
     const groupId = this.#nextGroupId++
@@ -314,7 +319,7 @@ function sizeOf({ rows, values }: CopyPlan): number {
   return values.reduce((sum, { key, value }) => sum + key.length + value.length, entriesBytes)
 }
 
-/** Cuts a plan into batches. The values go into the first one, which may have no entries. */
+/** Splits a plan into batches. The values go into the first one, which may have no entries. */
 function partsOf(plan: CopyPlan): CopyPlan[] {
   const parts: CopyPlan[] = []
   let begin = 0

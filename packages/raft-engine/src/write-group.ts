@@ -12,7 +12,7 @@ import type { RegionLogs } from './region-logs.ts'
  */
 const maxMergedEntriesBytes = KiB(64)
 
-/** A write that a caller waits for. The group reads `changes` until the write is settled. */
+/** A pending write. The group reads `changes` until the write is settled. */
 export interface Write {
   readonly changes: readonly RaftLogChange[]
   readonly sync: boolean
@@ -39,7 +39,7 @@ export interface WriteGroupDeps {
   readonly range: (regionId: number) => LogRange | undefined
 }
 
-/** Writes that go to the disk together: first assembled, then written, then added to the index, then answered. */
+/** A group commit: writes that are assembled, written to disk, applied to the memtables and acknowledged together. */
 export class WriteGroup {
   readonly #deps: WriteGroupDeps
   readonly #ends: LogEnds
@@ -49,7 +49,7 @@ export class WriteGroup {
   #members: Write[] = []
   #payloadBytes = 0
   #wantsSync = false
-  /** Ends of an append's entries. The array is reused for each append. */
+  /** End offsets of an append's entries. Reused for each append. */
   readonly #entryEnds: number[] = []
 
   constructor(deps: WriteGroupDeps) {
@@ -65,7 +65,7 @@ export class WriteGroup {
     return this.#payloadBytes
   }
 
-  /** True when at least one of the writes must be durable before it is answered. */
+  /** True when at least one of the writes must be durable before it is acknowledged. */
   get wantsSync(): boolean {
     return this.#wantsSync
   }
@@ -75,12 +75,15 @@ export class WriteGroup {
     return this.#ends.range(regionId)
   }
 
-  /** Checks that a write fits after those that were added, and reserves its place. @throws RaftLogGapError, RaftLogCompactedError */
+  /**
+   * Validates a write against those already added, and reserves its log range. @throws RaftLogGapError,
+   * RaftLogCompactedError
+   */
   reserve({ changes }: Write): void {
     this.#ends.advance(changes)
   }
 
-  /** Assembles a write whose place is reserved. After an error the group cannot be used any more. @throws RaftLogBatchTooLargeError */
+  /** Assembles a reserved write. After an error the group is unusable. @throws RaftLogBatchTooLargeError */
   add(write: Write): void {
     const { writer } = this.#deps
     this.#writes.push(write)
@@ -93,7 +96,7 @@ export class WriteGroup {
     for (const change of write.changes) addChange(writer, change)
   }
 
-  /** Ends the batch that is being assembled, if there is one. */
+  /** Seals the batch that is being assembled, if there is one. */
   seal(): void {
     if (this.#members.length === 0) return
     const { writer, metrics } = this.#deps
@@ -103,7 +106,7 @@ export class WriteGroup {
     this.#members = []
   }
 
-  /** True when there is nothing to write: the group has at most syncs. */
+  /** True if there is nothing to write: the group holds only sync requests, if anything. */
   get isEmpty(): boolean {
     return this.#batches.length === 0
   }
@@ -121,8 +124,8 @@ export class WriteGroup {
   }
 
   /**
-   * Adds the batches to the index. They lie in `file` from `offset` on. This is synchronous, so a reader sees a write whole or
-   * not at all.
+   * Applies the batches, written to `file` at `offset`, to the memtables. It is synchronous, so writes are atomic for
+   * readers.
    */
   apply(file: LogFile, offset: number): void {
     let at = offset
@@ -132,7 +135,7 @@ export class WriteGroup {
     }
   }
 
-  /** Answers the callers. To be called after `apply`. */
+  /** Acknowledges the writes. Call after `apply`. */
   resolve(): void {
     for (const write of this.#writes) if (write.changes.length === 0) write.resolve(0)
     const now = this.#deps.clock.now()

@@ -18,15 +18,15 @@ import type { Poison } from './poison.ts'
 import type { RegionLogs } from './region-logs.ts'
 import { type Write, WriteGroup } from './write-group.ts'
 
-/** A group that has this many bytes takes no further write, because later writes should not wait long for it. */
+/** A group accepts no more writes once it reaches this size, which bounds the wait of later writes. */
 const maxGroupBytes = MiB(4)
 
 /** Limit for the payload of one write: half of what a batch can hold. It keeps every offset in a file within 32 bits. */
 export const maxWriteBytes = GiB(1)
 
 /**
- * How many turns of the microtask queue a new group waits for more writes. Callers whose writes were answered together write
- * again within a few turns of each other, and should be in one group again.
+ * Number of microtask ticks that a new group waits for more writes. Callers that were acknowledged together write again
+ * within a few ticks of each other, and should share a group again.
  */
 const gatherTurns = 4
 
@@ -39,7 +39,10 @@ export interface WriteQueueDeps {
   readonly metrics: RaftEngineMetrics
   readonly listeners: readonly RaftEngineListener[]
   readonly poison: Poison
-  /** True when a new file may find room although the disk of the active file is full. */
+  /**
+   * True if a new file may find space (in the spill directory or a recycled file) although the active file's disk is
+   * full.
+   */
   readonly hasOtherRoom: () => boolean
 }
 
@@ -50,8 +53,9 @@ interface Draft {
 }
 
 /**
- * Collects the writes that come while the disk is busy into groups. A group needs one write to the file and one sync. Groups are written
- * one after another, and each is added to the index before the next is written. While one is written, the next is assembled.
+ * Implements group commit: writes that arrive while the disk is busy form a group, which needs one file write and one
+ * sync. Groups are written sequentially, and each is applied to the memtables before the next is written. The next
+ * group is assembled while one is in flight.
  */
 export class WriteQueue {
   readonly #deps: WriteQueueDeps
@@ -59,7 +63,7 @@ export class WriteQueue {
   readonly #overlap = new GroupOverlap()
   #waiting: Write[] = []
   #waitingBytes = 0
-  /** Number of writes at the front of `#waiting` that must be written one by one, because the group they were in has failed. */
+  /** Number of writes at the front of `#waiting` that must be retried individually, because their group failed. */
   #singles = 0
   #flight: Draft | undefined
   /** The group after the one in flight. */
@@ -88,21 +92,21 @@ export class WriteQueue {
     })
   }
 
-  /** Resolves when no write waits or runs. */
+  /** Resolves when no write is queued or in flight. */
   async idle(): Promise<void> {
     while (this.#running !== undefined) await this.#running
   }
 
   async #run(): Promise<void> {
     await gathered()
-    /** A group that is written but not answered yet. If the next group is ready, it goes to the disk first. */
+    /** A group that is written but not yet acknowledged. If the next group is ready, it is submitted first. */
     let written: Draft | undefined
     while (written !== undefined || this.#next !== undefined || this.#waiting.length > 0) {
       if (written !== undefined && !this.#goesAtOnce(written.group)) {
         this.#answer(written)
         written = undefined
-        // The callers that were just answered may write again. If others wait already, they should be in one group. If not, the next
-        // write starts a new run, which gathers them.
+        // The callers that were just acknowledged may write again. If other writes are queued, they should all share a
+        // group. Otherwise the next write starts a new run, which gathers them.
         if (this.#next === undefined && this.#waiting.length === 0) break
         await gathered()
       }
@@ -114,11 +118,13 @@ export class WriteQueue {
       written = (await writing) ? draft : undefined
     }
     this.#running = undefined
-    // A write may have come after the last check.
+    // A write may have arrived after the last check.
     if (this.#waiting.length > 0) this.#running = this.#run()
   }
 
-  /** True when the next group should be written at once. Otherwise the callers that are answered now may still join it. */
+  /**
+   * True if the next group should be written immediately. Otherwise the callers being acknowledged may still join it.
+   */
   #goesAtOnce(written: WriteGroup): boolean {
     if (this.#next === undefined) return false
     const nextBytes = this.#next.group.payloadBytes
@@ -142,12 +148,15 @@ export class WriteQueue {
     this.#isGathering = true
     await gathered()
     this.#isGathering = false
-    // After a failure, writes go one by one, each when the one before it is done.
+    // After a failure, writes are retried sequentially, one per group.
     if (this.#flight === undefined || this.#singles > 0) return
     this.#assemble(maxGroupBytes)
   }
 
-  /** Adds waiting writes to the next group until it has `maxBytes` bytes. Ends its batch unless more writes may join it. */
+  /**
+   * Adds waiting writes to the next group until it has `maxBytes` bytes. Seals its batch unless more writes may join
+   * it.
+   */
   #assemble(maxBytes: number): void {
     const { clock, poison } = this.#deps
     const started = clock.now()
@@ -161,7 +170,7 @@ export class WriteQueue {
         poison.check()
         this.#next.group.reserve(write)
       } catch (error) {
-        // The write may still fit when those ahead of it are done, or have failed. Check it again then.
+        // The write may become valid once those ahead of it have completed or failed. Validate it again then.
         if (isAhead || this.#next.group.writes.length > 0) break
         taken++
         write.reject(error)
@@ -198,7 +207,8 @@ export class WriteQueue {
   }
 
   /**
-   * Writes a group to disk and adds it to the index. After a failure its writes wait again or are rejected. Returns whether it succeeded.
+   * Writes a group to disk and applies it to the memtables. On failure its writes are requeued or rejected. Returns
+   * whether it succeeded.
    */
   async #write(draft: Draft): Promise<boolean> {
     const { clock, metrics } = this.#deps
@@ -253,7 +263,7 @@ export class WriteQueue {
     try {
       group.apply(file, file.endOffset - group.storedBytes)
     } catch (error) {
-      // This is a bug. The index no longer matches the file, so nothing more may be written.
+      // This is a bug. The memtables no longer match the file, so nothing more may be written.
       throw poison.set(error)
     }
     metrics.groupApplied(clock.now() - started)
@@ -266,8 +276,8 @@ export class WriteQueue {
   }
 
   /**
-   * Puts the writes of a group back to the front of the queue. After an error they are tried one by one, because one of them may
-   * be the cause, for example one that is too large for the disk. A write that has failed alone is rejected.
+   * Puts a group's writes back at the front of the queue. After an error they are retried individually, because one of
+   * them may be the cause, for example by being too large for the disk. A write that failed on its own is rejected.
    */
   #takeBack(draft: Draft, error: unknown): void {
     const { writes } = draft.group

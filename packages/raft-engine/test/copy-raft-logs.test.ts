@@ -71,12 +71,12 @@ async function caught(call: () => unknown): Promise<unknown> {
   return undefined
 }
 
-describe('a copy', () => {
+describe('copyRaftLogs', () => {
   for (const [name, open, tags] of [
     ['LevelDB', (path: string) => openLevelEngine({ path }), []],
     ['RocksDB', (path: string) => openRocksdbEngine({ path }), ['tools']],
   ] as const) {
-    it(`goes from ${name} into Raft Engine and back, entry for entry`, { tags: [...tags] }, () =>
+    it(`copies from ${name} into Raft Engine and back, entry for entry`, { tags: [...tags] }, () =>
       withDirectory(async (directory) => {
         for (const seed of [1, 2, 3]) {
           const source = await openKvRaftLog({ engine: await open(join(directory, `source-${seed}`)) })
@@ -86,7 +86,7 @@ describe('a copy', () => {
           const middle = await onDisk(disk)
           await copyRaftLogs(source, middle, { bytesPerBatch: 500 })
           await source.close()
-          // Durable when it resolves: a power cut takes nothing.
+          // Durable once it resolves: a power failure loses nothing.
           const afterCut = await onDisk(disk.clonePowerCut())
           expect([seed, ...(await describeRaftLog(afterCut))]).toEqual([seed, ...state])
           expect(await isUnfinishedCopy(afterCut)).toBe(false)
@@ -103,7 +103,7 @@ describe('a copy', () => {
     )
   }
 
-  it('holds batches to the size asked for, whatever the shape of the logs, and counts', async () => {
+  it('limits batches to the requested size for any log shape, and reports progress', async () => {
     const source = createMemoryRaftLog()
     const entries = (count: number, length: number) => Array.from({ length: count }, () => new Uint8Array(length))
     await source.write(
@@ -144,7 +144,7 @@ describe('a copy', () => {
     expect(await describeRaftLog(inner)).toEqual(await describeRaftLog(source))
   })
 
-  it('refuses a target with regions, and changes nothing there', async () => {
+  it('rejects a non-empty target without modifying it', async () => {
     const [source, target] = [createMemoryRaftLog(), createMemoryRaftLog()]
     await fill(source, 1)
     await target.write([putKey(9, Uint8Array.of(1))], unsynced)
@@ -152,7 +152,7 @@ describe('a copy', () => {
     expect(await describeRaftLog(target)).toEqual(['9; 01=[01]'])
   })
 
-  it('refuses a source that is an unfinished copy', async () => {
+  it('rejects a source that is an unfinished copy', async () => {
     const [source, middle] = [createMemoryRaftLog(), createMemoryRaftLog()]
     await fill(source, 1)
     const stop = new AbortController()
@@ -161,7 +161,7 @@ describe('a copy', () => {
     expect(await caught(() => copyRaftLogs(middle, createMemoryRaftLog()))).toBeInstanceOf(RaftLogUnfinishedCopyError)
   })
 
-  it('tells that the source changed meanwhile, and is then unfinished', async () => {
+  it('detects a source that changed during the copy, and leaves the target unfinished', async () => {
     for (const change of [
       append(1, 21, [new Uint8Array(3)]),
       { type: 'compact', regionId: 1, index: 15 },
@@ -184,7 +184,7 @@ describe('a copy', () => {
     }
   })
 
-  it('passes on what reading the source throws', async () => {
+  it('propagates read errors from the source', async () => {
     const source = createMemoryRaftLog()
     await fill(source, 1)
     const damaged: RaftLogEngine = {
@@ -199,8 +199,8 @@ describe('a copy', () => {
   })
 })
 
-describe('a copy that is cut short', () => {
-  it('by a power cut at any sync is unfinished or complete, and a further one makes it complete', async () => {
+describe('an interrupted copy', () => {
+  it('is unfinished or complete after a power failure at any sync, and a retry completes it', async () => {
     for (const seed of [5, 6, 7]) {
       const source = await openKvRaftLog({ engine: createMemoryEngine() })
       const state = await fill(source, seed, 60)
@@ -233,7 +233,7 @@ describe('a copy that is cut short', () => {
     }
   })
 
-  it('by a full disk fails with that, and by a further one is begun anew from a source that went on', async () => {
+  it('fails on a full disk, and a retry restarts from the updated source', async () => {
     const source = await openKvRaftLog({ engine: createMemoryEngine() })
     await fill(source, 11)
     const disk = createMemoryDisk({ random: seededRandom(1) })
@@ -256,7 +256,7 @@ describe('a copy that is cut short', () => {
     await target.close()
   })
 
-  it('out of Raft Engine, when the engine that is written fails, is unfinished there', async () => {
+  it('leaves the target unfinished if the target engine fails', async () => {
     const disk = createMemoryDisk({ random: seededRandom(1) })
     const source = await onDisk(disk)
     const state = await fill(source, 12)
@@ -269,7 +269,7 @@ describe('a copy that is cut short', () => {
           if (++writeCount === 8) throw new NoSpaceError('/kv')
           await engine.write(batch, options)
         },
-        // It stays: the next one opens it again.
+        // Keep the engine: the next copy reopens it.
         close: async () => {},
       },
     })

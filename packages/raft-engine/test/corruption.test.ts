@@ -53,7 +53,7 @@ async function edit(disk: MemoryDisk, path: string, how: (bytes: Uint8Array) => 
   await file.close()
 }
 
-/** Opens and reads the log. Returns its contents as text, or `error` if it is damaged. */
+/** Opens and reads the log. Returns its contents as a string, or `error` if it is corrupt. */
 async function outcome(disk: MemoryDisk, recoveryMode: RecoveryMode): Promise<string> {
   let engine: RaftEngine
   try {
@@ -72,8 +72,8 @@ async function outcome(disk: MemoryDisk, recoveryMode: RecoveryMode): Promise<st
   }
 }
 
-describe('a damaged log', () => {
-  it('with any bit of its last file flipped: an error, a prefix, or found at the latest when it is read', async () => {
+describe('a corrupt log', () => {
+  it('with a bit flip in the last file fails to open, recovers a prefix, or fails on read', async () => {
     await forSeeds(60, async (seed, random) => {
       const disk = newDisk(seed)
       const states = await writeLog(disk, { formatVersion: below(random, 2) === 0 ? 1 : 2 })
@@ -87,19 +87,19 @@ describe('a damaged log', () => {
     })
   })
 
-  it('with any bit of an earlier file flipped is refused, or found when it is read, unless all is tolerated', async () => {
+  it('with a bit flip in an earlier file fails to open or fails on read, except with tolerate-any-corruption', async () => {
     await forSeeds(60, async (seed, random) => {
       const disk = newDisk(seed)
       const states = await writeLog(disk)
       await edit(disk, fileName(1 + below(random, 2)), (bytes) => flipped(bytes, random))
       for (const mode of modes.slice(0, 2)) {
-        // A flip in an entry passes the opening, which looks at the items alone, and never a read.
+        // Recovery verifies only the items, so a flip in an entry is detected on read.
         expect(['error', states.at(-1)]).toContain(await outcome(disk.clonePowerCut(), mode))
       }
     })
   })
 
-  it('cut anywhere in its last file is a prefix, and refused where nothing is tolerated', async () => {
+  it('with a truncated last file recovers a prefix, and is rejected with absolute-consistency', async () => {
     await forSeeds(60, async (seed, random) => {
       const disk = newDisk(seed)
       const states = await writeLog(disk)
@@ -111,12 +111,12 @@ describe('a damaged log', () => {
       })
       expect(states).toContain(await outcome(disk.clonePowerCut(), 'tolerate-tail-corruption'))
       expect(states).toContain(await outcome(disk.clonePowerCut(), 'tolerate-any-corruption'))
-      // A cut between two batches cannot be told from a log that ended there.
+      // Truncation between two batches is indistinguishable from a log that ended there.
       expect(['error', ...states]).toContain(await outcome(disk.clonePowerCut(), 'absolute-consistency'))
     })
   })
 
-  it('with zeros behind its last batch, as a crash leaves them, is whole; refused where nothing is tolerated', async () => {
+  it('with trailing zeros left by a crash recovers fully, and is rejected with absolute-consistency', async () => {
     const disk = newDisk(1)
     const states = await writeLog(disk)
     const last = (await appendSeqs(disk)).at(-1)!
@@ -126,7 +126,7 @@ describe('a damaged log', () => {
     expect(await outcome(disk.clonePowerCut(), 'tolerate-any-corruption')).toBe(states.at(-1))
   })
 
-  it('without one of its files is refused, and without its first as well once others name it', async () => {
+  it('with a missing file is rejected', async () => {
     const disk = newDisk(1)
     const states = await writeLog(disk)
     const seqs = await appendSeqs(disk)
@@ -135,7 +135,7 @@ describe('a damaged log', () => {
     await disk.syncDirectory(directory)
     expect(await outcome(disk.clonePowerCut(), 'absolute-consistency')).toBe('error')
     expect(await outcome(disk.clonePowerCut(), 'tolerate-tail-corruption')).toBe('error')
-    // What lies behind the gap is a log of its own: it begins later.
+    // The files after the gap form a valid log that starts later.
     const engine = await open(disk.clonePowerCut(), { recoveryMode: 'tolerate-any-corruption' })
     expect([engine.lastIndex(1), engine.lastIndex(2)]).toEqual([14, 13])
     expect(engine.firstIndex(1)).toBeGreaterThan(1)
@@ -143,7 +143,7 @@ describe('a damaged log', () => {
     expect(states.length).toBe(40)
   })
 
-  it('with a file there twice, in both folders, is refused', async () => {
+  it('with the same file in both directories is rejected', async () => {
     const disk = newDisk(1)
     await writeLog(disk)
     await disk.createDirectory('/spill')
@@ -151,7 +151,7 @@ describe('a damaged log', () => {
     await expect(open(disk, { spillDirectory: '/spill' })).rejects.toThrow(/there twice/)
   })
 
-  it('of one file of a foreign kind is refused and left as it is: a missing decryption must not wipe it', async () => {
+  it('with a single unrecognized file is rejected and left unchanged, because it may be encrypted', async () => {
     for (const mode of modes) {
       const disk = newDisk(1)
       const engine = await open(disk, { targetFileSize: KiB(64) })
@@ -166,7 +166,7 @@ describe('a damaged log', () => {
     }
   })
 
-  it('of a version to come is refused in every mode', async () => {
+  it('with a future format version is rejected in every mode', async () => {
     for (const mode of modes) {
       const disk = newDisk(1)
       await writeLog(disk)
@@ -176,10 +176,10 @@ describe('a damaged log', () => {
     }
   })
 
-  it('with entries that are wrong in an old file opens, and says so when they are read', async () => {
+  it('with corrupt entries in an old file opens, and fails when they are read', async () => {
     const disk = newDisk(1)
     await writeLog(disk)
-    // Behind the header, the first batch's entries: 69 and 16 bytes on.
+    // The first batch's entries follow the file header (69 bytes) and the batch header (16 bytes).
     await edit(disk, fileName(1), (bytes) => bytes.with(69 + 16 + 20, bytes[69 + 16 + 20]! ^ 1))
     const engine = await open(disk)
     const refused = await Promise.resolve(engine.entry(1, 1)).then(
@@ -192,7 +192,7 @@ describe('a damaged log', () => {
     await engine.close()
   })
 
-  it('torn before its last batch is cut there, not only at its last batch', async () => {
+  it('with a torn write before its last batch is truncated at the torn write', async () => {
     const disk = newDisk(1)
     const states = await writeLog(disk)
     const last = (await appendSeqs(disk)).at(-1)!
@@ -205,7 +205,7 @@ describe('a damaged log', () => {
     expect(await outcome(disk, 'tolerate-tail-corruption')).toBe(states[39 - batchCount])
   })
 
-  it('is not opened by two engines', async () => {
+  it('cannot be opened by two engines', async () => {
     const disk = newDisk(1)
     const engine = await open(disk)
     await expect(open(disk)).rejects.toBeInstanceOf(FileLockedError)

@@ -15,8 +15,8 @@ const rowsOf = (rows: EntryRows): Row[] =>
     rows.entryBytes(row),
   ])
 
-describe('rows of entries', () => {
-  it('are an array to which rows are pushed, and from which both ends are cut', async () => {
+describe('EntryRows', () => {
+  it('behaves like an array with push and truncation at both ends', async () => {
     await forSeeds(50, (_seed, random) => {
       let rows = new EntryRows()
       let twin: Row[] = []
@@ -58,7 +58,7 @@ describe('rows of entries', () => {
     })
   })
 
-  it('take 20 bytes each and at most as much again, also after they were many', () => {
+  it('uses 20 to 40 bytes per row, also after shrinking', () => {
     const rows = new EntryRows()
     const block = { slot: 1, offset: 2, storedBytes: 3, isCompressed: false }
     for (let count = 0; count < 100_000; count++) rows.pushRun(block, 0, [1], 1)

@@ -9,7 +9,7 @@ import { checksum, compressor, type Item, readBatch } from './format/batch-items
 import { goldenBatches } from './format/golden-batches.ts'
 import { naiveBatch } from './format/naive-batch.ts'
 
-/** Thrown when the format layer returns a fault, because a fuzz target refuses an input by throwing. */
+/** Wraps a fault of the format layer, because a fuzz target rejects an input by throwing. */
 class Refused extends Error {}
 
 function accepted<T extends object>(answer: T | BatchFault | HeaderFault): T {
@@ -49,7 +49,8 @@ export const batchTarget: FuzzTarget<Item[]> = {
 }
 
 /**
- * Sets the checksums of the damaged batch right before it is read. Otherwise nearly every batch would be refused for its checksum alone.
+ * Recomputes the checksums of the mutated batch before reading it. Otherwise nearly every input would fail on the
+ * checksum alone.
  */
 export const sealedBatchTarget: FuzzTarget<Item[]> = {
   name: 'raft-engine/batch-with-right-checksums',
@@ -61,7 +62,7 @@ export const sealedBatchTarget: FuzzTarget<Item[]> = {
       const view = new DataView(batch.buffer)
       const footerOffset = Number(view.getBigUint64(8))
       const end = batch.length - 4
-      // The length is set right as well.
+      // Fix the length as well.
       view.setUint32(0, 0)
       view.setUint32(4, (batch.length << 8) | batch[7]!)
       if (footerOffset > 20 && footerOffset <= end) {
@@ -76,7 +77,7 @@ export const sealedBatchTarget: FuzzTarget<Item[]> = {
   check: checkItems,
 }
 
-/** Reads a block of compressed entries after its checksum has been set right. */
+/** Reads a block of compressed entries after recomputing its checksum. */
 export const entriesBlockTarget: FuzzTarget<Uint8Array> = {
   name: 'raft-engine/entries-block',
   refusals: [Refused],
@@ -120,7 +121,7 @@ export const fileNameTarget: FuzzTarget<LogFileName> = {
     ),
   decode(input) {
     const parsed = parseFileName(String.fromCharCode(...input))
-    if (parsed === undefined) throw new Refused('none of ours')
+    if (parsed === undefined) throw new Refused('not a log file name')
     return parsed
   },
   check({ kind, seq }, input) {

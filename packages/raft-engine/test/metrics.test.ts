@@ -56,8 +56,8 @@ function halfRandom(random: Random): Uint8Array {
   return new Uint8Array(600).map((_, at) => (at < 300 ? below(random, 256) : 0))
 }
 
-describe('what the engine tells', () => {
-  it("goes to metrics of TiKV's names, every one of which is told something by a log that is written, read and purged", async () => {
+describe('engine instrumentation', () => {
+  it('reports every TiKV metric when a log is written, read and purged', async () => {
     const { telemetry, told, declared } = recording()
     const disk = createMemoryDisk({ random: seededRandom(1) })
     const engine = await openRaftEngine(
@@ -102,7 +102,7 @@ describe('what the engine tells', () => {
     expect(told.get('raft_engine_write_compression_ratio')!.every((ratio) => ratio > 0 && ratio < 1)).toBe(true)
   })
 
-  it('comes to listeners in its order: the file, then bytes in it, then what they did', async () => {
+  it('notifies listeners in order: file opened, appended, applied', async () => {
     const events: string[] = []
     const listener: RaftEngineListener = {
       onFileOpened: (queue, seq) => events.push(`open ${queue} ${seq}`),

@@ -24,7 +24,7 @@ async function open(file: Uint8Array) {
 }
 
 describe('a file with padding before its batches', () => {
-  it('is read, and written on', async () => {
+  it('can be read and appended to', async () => {
     const engine = await open(paddedFile())
     expect(await engine.entries(1, 1, 5)).toEqual([1, 2, 3, 4].map((index) => payload(1, index)))
     await engine.write([{ type: 'append', regionId: 1, firstIndex: 5, entries: [payload(1, 5)] }], { sync: true })
@@ -32,7 +32,7 @@ describe('a file with padding before its batches', () => {
     await engine.close()
   })
 
-  it('is refused when the padding does not begin and end with a zero', async () => {
+  it('is rejected when the padding does not begin and end with a zero', async () => {
     for (const at of [69, alignment - 1]) {
       const file = paddedFile()
       file[at] = 9

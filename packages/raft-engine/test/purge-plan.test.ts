@@ -15,8 +15,8 @@ const region = (regionId: number, seqs: readonly number[], rewriteCount = 0): Pu
 const times = (count: number, seq: number) => new Array<number>(count).fill(seq)
 const marks = { compactSeq: 3, rewriteSeq: 8 }
 
-describe('what to copy and whom to ask', () => {
-  it('puts the marks at a fifth and seven tenths, and never at the active file', () => {
+describe('planPurge', () => {
+  it('puts the watermarks at 20% and 70%, and never at the active file', () => {
     expect(purgeMarks(1, 10)).toEqual({ compactSeq: 3, rewriteSeq: 8 })
     expect(purgeMarks(11, 20)).toEqual({ compactSeq: 13, rewriteSeq: 18 })
     expect(purgeMarks(1, 2)).toEqual({ compactSeq: 1, rewriteSeq: 1 })
@@ -24,16 +24,16 @@ describe('what to copy and whom to ask', () => {
 
   const cases: readonly (readonly [string, PurgeCandidate, 'copy' | 'ask' | 'leave'])[] = [
     ['few entries in an old file', region(1, times(5, 1)), 'copy'],
-    ['few entries in a file up to the mark', region(1, times(5, 8)), 'copy'],
-    ['few entries behind the mark', region(1, times(5, 9)), 'leave'],
+    ['few entries in a file up to the watermark', region(1, times(5, 8)), 'copy'],
+    ['few entries after the watermark', region(1, times(5, 9)), 'leave'],
     ['nothing in the append queue', region(1, [], 4), 'leave'],
     ['31 entries in old files', region(1, times(31, 1)), 'copy'],
     ['32 entries in old files', region(1, times(32, 1)), 'ask'],
     ['32 entries, the first in a file that is not old', region(1, times(32, 4)), 'leave'],
-    ['32 entries, the last of them behind the mark', region(1, [...times(31, 1), 9]), 'copy'],
-    ['rewritten ones, and many behind them', region(1, times(32, 5), 3), 'ask'],
-    ['31 rewritten ones, and one behind them', region(1, times(1, 5), 31), 'ask'],
-    ['a few rewritten ones, and few behind them', region(1, times(4, 5), 3), 'copy'],
+    ['32 entries, the last of them after the watermark', region(1, [...times(31, 1), 9]), 'copy'],
+    ['rewritten ones, and many after them', region(1, times(32, 5), 3), 'ask'],
+    ['31 rewritten ones, and one after them', region(1, times(1, 5), 31), 'ask'],
+    ['a few rewritten ones, and few after them', region(1, times(4, 5), 3), 'copy'],
   ]
   for (const [name, candidate, expected] of cases) {
     it(`${name}: ${expected}`, () => {
@@ -45,7 +45,7 @@ describe('what to copy and whom to ask', () => {
     })
   }
 
-  it('asks nine times in a row and copies at the tenth; a region that compacts begins anew', () => {
+  it('reports a region nine times in a row and rewrites it the tenth time; compaction resets the count', () => {
     const heavy = region(1, times(40, 1))
     let counts: ReadonlyMap<number, number> = new Map()
     for (let round = 1; round <= 10; round++) {

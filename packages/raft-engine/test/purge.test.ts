@@ -19,7 +19,7 @@ function open(disk: MemoryDisk, options: Partial<RaftEngineOptions> = {}, listen
 
 const newDisk = () => createMemoryDisk({ random: seededRandom(1) })
 
-/** Makes writes for one region: one entry each, and now and then a compaction that keeps `keptCount` entries. */
+/** Generates writes for one region: one entry each, with an occasional compaction that keeps `keptCount` entries. */
 class Region {
   readonly id: number
   #nextIndex = 1
@@ -61,7 +61,7 @@ async function run(
 
 describe('a region that stops compacting', () => {
   for (const [name, options] of [
-    ['with files used again', {}],
+    ['with recycling', {}],
     ['in version 1', { formatVersion: 1 }],
   ] as const) {
     it(`cannot make the log grow: 999 active ones and one idle, disk use flat, ${name}`, {
@@ -69,14 +69,15 @@ describe('a region that stops compacting', () => {
     }, async () => {
       const disk = newDisk()
       const engine = await open(disk, { targetFileSize: KiB(128), purgeThreshold: KiB(2048), ...options })
-      // Five entries, and then never anything: they lie in the oldest file for good.
+      // Five entries and no further writes: they would stay in the oldest file forever.
       const idle = new Region(1000)
       for (let count = 0; count < 5; count++) await engine.write(idle.next(64, 5), { sync: true })
       const active = Array.from({ length: 999 }, (_, at) => new Region(at + 1))
       const used = await run(engine, disk, active, 150)
       const settled = Math.max(...used.slice(50, 100))
       expect(Math.max(...used.slice(100))).toBeLessThanOrEqual(settled * 1.1)
-      // What was written is several times what may stay: the threshold, half as much again of spare files, and the copies.
+      // The total written is several times the bound: the threshold, half as much again in spare files, and the
+      // rewritten data.
       expect(settled).toBeLessThan(KiB(2048) * 2)
       expect(engine.stats.appendSpan[1] * KiB(128)).toBeGreaterThan(KiB(2048) * 3)
       expect([engine.firstIndex(1000), engine.lastIndex(1000)]).toEqual([1, 5])
@@ -85,7 +86,7 @@ describe('a region that stops compacting', () => {
     })
   }
 
-  it('with many entries is asked to compact nine times and copied at the tenth', async () => {
+  it('with many entries is reported nine times and rewritten the tenth time', async () => {
     const disk = newDisk()
     const engine = await open(disk)
     const heavy = new Region(1)
@@ -106,7 +107,7 @@ describe('a region that stops compacting', () => {
 })
 
 describe('purging', () => {
-  it('copies a region in several batches as one group, and finds it after a restart and a second copy', async () => {
+  it('rewrites a large region as an atomic group, and recovers it after a restart and a second rewrite', async () => {
     const disk = newDisk()
     const options = { purgeThreshold: KiB(32), purgeRewriteThreshold: KiB(16), purgeRewriteGarbageRatio: 0 }
     let engine = await open(disk, options)
@@ -132,7 +133,7 @@ describe('purging', () => {
     await engine.close()
   })
 
-  it('uses the files it purged again, under new names, and what was in them does not come back', async () => {
+  it('recycles purged files under new names without resurrecting their contents', async () => {
     const disk = newDisk()
     const purged: number[] = []
     const opened: number[] = []
@@ -146,7 +147,7 @@ describe('purging', () => {
     expect(purged.length).toBeGreaterThan(5)
     expect(engine.stats.recycledFileCount).toBeGreaterThan(0)
     expect(opened).toEqual(Array.from({ length: opened.length }, (_, at) => at + 1))
-    // Cut off as it is: the last file has old batches behind its own.
+    // Crash without closing: the last file has stale batches after its current ones.
     const after = disk.clonePowerCut()
     const indexes = regions.map(({ id }) => [engine.firstIndex(id), engine.lastIndex(id)])
     await engine.sync()
@@ -158,11 +159,11 @@ describe('purging', () => {
     await (await open(after)).close()
   })
 
-  it('keeps reserved files over a restart only where they are asked for', async () => {
+  it('keeps reserved files across a restart only if configured', async () => {
     const disk = newDisk()
     const reserved = async () => (await disk.list('/log')).filter(({ name }) => name.endsWith('.reserved')).length
     const engine = await open(disk, { prefillForRecycle: true, prefillLimit: KiB(64) })
-    // Six were made, and the first file of the log is one of them.
+    // Six were created, and the first log file is one of them.
     expect(engine.stats.recycledFileCount).toBe(5)
     await engine.close()
     expect(await reserved()).toBe(5)
@@ -177,7 +178,7 @@ describe('purging', () => {
     expect(await reserved()).toBe(0)
   })
 
-  it('never gives up a file that a reader is in', async () => {
+  it('never removes a file that is being read', async () => {
     const disk = newDisk()
     const engine = await open(disk, { readCacheSize: 0 })
     const first = new Region(1)

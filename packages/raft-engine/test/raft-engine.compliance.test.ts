@@ -5,9 +5,9 @@ import { describe, expect, it } from 'vitest'
 import { openRaftEngine, type RaftEngineOptions } from '../src/index.ts'
 
 const profiles: readonly (readonly [string, Omit<RaftEngineOptions, 'directory'>])[] = [
-  ['as it comes', {}],
+  ['default options', {}],
   [
-    'small files, purged and used again',
+    'small files, purged and recycled',
     { targetFileSize: KiB(4), purgeThreshold: KiB(12), purgeRewriteThreshold: KiB(4), batchCompressionThreshold: 64 },
   ],
   [

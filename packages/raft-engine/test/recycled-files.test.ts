@@ -12,7 +12,7 @@ import { RecycledFiles } from '../src/recycled-files.ts'
 const directory = '/log'
 const header = encodeFileHeader(2)
 
-it('lets no file go while an older one gets a new name', async () => {
+it('removes no file while an older one is being renamed', async () => {
   const disk = createMemoryDisk({ random: seededRandom(1) })
   let rename = (): void => {}
   const renamed = new Promise<void>((resolve) => {
@@ -22,7 +22,7 @@ it('lets no file go while an older one gets a new name', async () => {
     if (call.operation === 'rename') await renamed
     return run()
   })
-  // Three files in all: the one in use, and two that wait.
+  // Three files in total: one active and two spare.
   const options = sanitizeOptions({ directory, targetFileSize: KiB(1), purgeThreshold: KiB(2) })
   const recycled = new RecycledFiles(fileSystem, options, new RaftEngineMetrics(noTelemetry()))
   const purged = async (seq: number): Promise<LogFile> => {

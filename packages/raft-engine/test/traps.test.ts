@@ -13,7 +13,7 @@ import {
 import { clock } from './crash/log-workload.ts'
 
 /** Ways in which other engines of this format have lost data. Each has a test here. */
-describe('traps', () => {
+describe('known data-loss scenarios', () => {
   const newDisk = () => createMemoryDisk({ random: seededRandom(3) })
   const small = {
     targetFileSize: KiB(4),
@@ -47,7 +47,7 @@ describe('traps', () => {
     return open(disk)
   }
 
-  it('a sync that does nothing: what was written is there after a power cut', async () => {
+  it('sync makes earlier writes survive a power failure', async () => {
     const disk = newDisk()
     const counting = countingFileSystem(disk)
     const engine = await openRaftEngine({ fileSystem: counting, clock }, { directory: '/log' })
@@ -63,7 +63,7 @@ describe('traps', () => {
     await engine.close()
   })
 
-  it('a write that does not fit leaves no byte: a hole on the disk would stop every start', async () => {
+  it('a write that does not fit leaves no bytes behind, which would block recovery', async () => {
     const disk = newDisk()
     const engine = await open(disk)
     await engine.write([{ type: 'append', regionId: 1, firstIndex: 5, entries: [entry(1)] }], unsynced)
@@ -74,7 +74,7 @@ describe('traps', () => {
     await (await reopened(engine, disk)).close()
   })
 
-  it("a caller's mistake that takes others down with it", async () => {
+  it('an invalid write does not fail the other writes of its group', async () => {
     const disk = newDisk()
     const engine = await open(disk)
     const outcomes = await Promise.allSettled([
@@ -89,7 +89,7 @@ describe('traps', () => {
     await engine.close()
   })
 
-  it('a deleted value that comes back, once the file that deleted it was purged', async () => {
+  it('a deleted value stays deleted after the file with the delete is purged', async () => {
     const disk = newDisk()
     let engine = await open(disk)
     await engine.write([{ type: 'put', regionId: 1, key, value: entry(7) }], unsynced)
@@ -102,7 +102,7 @@ describe('traps', () => {
     await engine.close()
   })
 
-  it('compacted entries that come back, once the file that compacted them was purged', async () => {
+  it('compacted entries stay compacted after the file with the compaction is purged', async () => {
     const disk = newDisk()
     let engine = await open(disk)
     const entries = Array.from({ length: 10 }, (_, at) => entry(at))
@@ -115,7 +115,7 @@ describe('traps', () => {
     await engine.close()
   })
 
-  it('entries cut off that come back behind a log that was emptied', async () => {
+  it('overwritten entries do not reappear after the log is emptied', async () => {
     const disk = newDisk()
     let engine = await open(disk)
     const entries = Array.from({ length: 10 }, (_, at) => entry(at))
@@ -129,7 +129,7 @@ describe('traps', () => {
     await engine.close()
   })
 
-  it('entries cut off that come back, when a compaction emptied the log in the middle of the purge', async () => {
+  it('overwritten entries do not reappear if a compaction empties the log during a purge', async () => {
     const disk = newDisk()
     let duringPurge: (() => Promise<unknown>) | undefined
     const fileSystem = new InterceptedFileSystem(disk, async (call, run) => {
@@ -142,7 +142,7 @@ describe('traps', () => {
     const entries = Array.from({ length: 10 }, (_, at) => entry(at))
     await engine.write([{ type: 'append', regionId: 1, firstIndex: 1, entries }], unsynced)
     await purgeAll(engine)
-    // The cut is in a file that will go, the compaction in one that stays.
+    // The overwrite is in a file that will be purged, the compaction in one that stays.
     await engine.write([{ type: 'append', regionId: 1, firstIndex: 4, entries: [entry(40)] }], unsynced)
     duringPurge = () => engine.write([{ type: 'compact', regionId: 1, index: 5 }], unsynced)
     const cutSeq = engine.stats.appendSpan[1]
@@ -155,7 +155,7 @@ describe('traps', () => {
     await again.close()
   })
 
-  it('a compaction that is forgotten, since a restart met an append over the same entries before it', async () => {
+  it('a compaction is not lost if recovery first replays an append over the same entries', async () => {
     const disk = newDisk()
     let engine = await open(disk)
     const entries = Array.from({ length: 5 }, (_, at) => entry(at))
@@ -170,7 +170,7 @@ describe('traps', () => {
     await engine.close()
   })
 
-  it('a region made anew that the cleaning of the old one takes along', async () => {
+  it('the clean tombstone of an old region does not delete a recreated one', async () => {
     const disk = newDisk()
     let engine = await open(disk)
     await engine.write([{ type: 'append', regionId: 1, firstIndex: 1, entries: [entry(1), entry(2)] }], unsynced)
@@ -187,14 +187,14 @@ describe('traps', () => {
     await engine.close()
   })
 
-  it('copies that outlive the unsynced write they followed from', async () => {
+  it('rewritten data does not outlive the unsynced write that it depends on', async () => {
     const disk = newDisk()
     const engine = await open(disk)
     const entries = Array.from({ length: 10 }, (_, at) => entry(at))
     await engine.write([{ type: 'append', regionId: 1, firstIndex: 1, entries }], { sync: true })
     await purgeAll(engine)
     const synced = (await describeRaftLog(engine))[0]
-    // Not synced by its writer. The purge that then drops what it replaced has to.
+    // The writer does not sync, so the purge must sync before dropping the replaced data.
     await engine.write([{ type: 'append', regionId: 1, firstIndex: 3, entries: [entry(33)] }], unsynced)
     const replaced = (await describeRaftLog(engine))[0]
     await purgeAll(engine, 98)
@@ -206,7 +206,7 @@ describe('traps', () => {
     await engine.close()
   })
 
-  it("a block that another engine's cache answers for", async () => {
+  it('engines do not share cached blocks', async () => {
     const [left, right] = [newDisk(), newDisk()]
     const engines = [await open(left), await open(right)]
     for (const [at, engine] of engines.entries()) {
@@ -220,7 +220,7 @@ describe('traps', () => {
     for (const engine of engines) await engine.close()
   })
 
-  it("the log's own key in the hands of a user", async () => {
+  it('the reserved marker key is rejected', async () => {
     const engine = await open(newDisk())
     const write = engine.write([{ type: 'put', regionId: 1, key: Uint8Array.of(0x5f, 0x5f, 1), value: key }], unsynced)
     await expect(write).rejects.toBeInstanceOf(RaftEngineReservedKeyError)
@@ -228,17 +228,17 @@ describe('traps', () => {
     await engine.close()
   })
 
-  it('files of version 1 used again: their old batches pass for new ones, so it is refused', async () => {
+  it('recycling is rejected for version 1, whose stale batches would pass as new', async () => {
     const refused = open(newDisk(), { formatVersion: 1, enableLogRecycle: true })
     await expect(refused).rejects.toBeInstanceOf(RaftEngineOptionError)
-    await expect(refused).rejects.toThrow(/raft-engine\.enable-log-recycle is true; it takes false while/)
+    await expect(refused).rejects.toThrow(/raft-engine\.enable-log-recycle is true; expected false when/)
     const engine = await open(newDisk(), { formatVersion: 1 })
     await purgeAll(engine)
     expect(engine.stats.recycledFileCount).toBe(0)
     await engine.close()
   })
 
-  it('a full disk is known by its error, and the log goes on in the second folder', async () => {
+  it('a full disk gives a typed error, and the log continues in the spill directory', async () => {
     const disk = newDisk()
     let isFull = false
     const fileSystem = new InterceptedFileSystem(disk, async (call, run) => {
@@ -262,7 +262,7 @@ describe('traps', () => {
     const again = await openRaftEngine({ fileSystem: disk, clock }, options)
     expect((await again.entries(1, 1, 4)).map((bytes) => bytes[0])).toEqual([1, 2, 3])
     await again.close()
-    // Without a second directory the error goes to the caller, and nothing is lost by it.
+    // Without a spill directory the caller gets the error, and no data is lost.
     isFull = true
     await disk.removeDirectory('/log')
     isFull = false

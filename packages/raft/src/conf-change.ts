@@ -10,10 +10,11 @@ export interface ConfChangeSingle {
 }
 
 /**
- * How the group gets from the old members to the new ones.
- * - `auto`: a single change takes effect at once. Several go through a joint configuration, which the leader leaves by itself.
- * - `implicit`: always through a joint configuration, which the leader leaves by itself.
- * - `explicit`: always through a joint configuration, which lasts until somebody proposes an empty change.
+ * How the group transitions from the old configuration to the new one.
+ * - `auto`: a single change takes effect immediately. Several go through a joint configuration, which the leader leaves
+ *   automatically.
+ * - `implicit`: always through a joint configuration, which the leader leaves automatically.
+ * - `explicit`: always through a joint configuration, which lasts until the host proposes an empty change.
  */
 export type ConfChangeTransition = 'auto' | 'implicit' | 'explicit'
 
@@ -21,20 +22,21 @@ export type ConfChangeTransition = 'auto' | 'implicit' | 'explicit'
 export interface ConfChange {
   readonly transition: ConfChangeTransition
   readonly changes: readonly ConfChangeSingle[]
-  /** Bytes of the caller. The core does not read them. */
+  /** Opaque application data. */
   readonly context: Uint8Array
 }
 
 /**
- * Writes and reads membership changes as the `data` of an entry. The host supplies the codec, because eraftpb and etcd number the
- * change types differently. The core itself only reads: it checks each change when it is proposed.
+ * Encodes and decodes membership changes as the `data` of an entry. The host supplies the codec, because eraftpb and
+ * etcd number the change types differently. The core only decodes, to validate each change when it is proposed.
  */
 export interface ConfChangeCodec {
   /** The `data` of an entry of type `conf-change-v2`. */
   encode(change: ConfChange): Uint8Array
   /**
-   * Reads an entry of either type. Empty `data` is the empty change: the leader proposes it to leave a joint configuration.
-   * @throws when the bytes are damaged
+   * Decodes an entry of either type. Empty `data` is the empty change: the leader proposes it to leave a joint
+   * configuration.
+   * @throws if the bytes are corrupt
    */
   decode(type: Exclude<EntryType, 'normal'>, data: Uint8Array): ConfChange
 }

@@ -13,7 +13,10 @@ export interface ConfState {
   readonly votersOutgoing: readonly NodeId[]
   /** Members of `votersOutgoing` that become learners when the joint configuration is left. */
   readonly learnersNext: readonly NodeId[]
-  /** True when the leader leaves the joint configuration by itself, as soon as the change that entered it is applied. */
+  /**
+   * True when the leader leaves the joint configuration automatically, as soon as the change that entered it is
+   * applied.
+   */
   readonly autoLeave: boolean
 }
 

@@ -3,7 +3,7 @@ import type { Message } from './message.ts'
 import { votersOf } from './quorum/joint.ts'
 import type { RaftCore } from './raft-core.ts'
 
-/** `transfer`: the leader asked this node to take over. Voters then answer although they still hear from their leader. */
+/** `transfer`: the leader asked this node to take over. Voters then respond even if their leader is still active. */
 export type Campaign = 'pre-election' | 'election' | 'transfer'
 
 /** Context of a vote request that belongs to a leadership transfer. */
@@ -16,7 +16,7 @@ export function isForced({ context }: Message): boolean {
   return context.length === transferContext.length && context.every((byte, at) => byte === transferContext[at])
 }
 
-/** Starts a campaign, unless this node leads already or may not lead. */
+/** Starts a campaign, unless this node is already the leader or is not promotable. */
 export function startElection(core: RaftCore, campaign: Campaign): void {
   if (core.role === 'leader') {
     core.debug(() => `${core.name} ignoring MsgHup because already leader`)
@@ -41,7 +41,7 @@ export function askForVotes(core: RaftCore, campaign: Campaign): void {
   if (isPre) core.becomePreCandidate()
   else core.becomeCandidate()
   const type = isPre ? 'pre-vote' : 'vote'
-  // A pre-vote asks about the next term, which has not begun.
+  // A pre-vote is for the next term, which has not begun.
   const term = isPre ? core.term + 1 : core.term
   const index = core.log.lastIndex
   const logTerm = core.log.lastTerm
@@ -58,13 +58,13 @@ export function askForVotes(core: RaftCore, campaign: Campaign): void {
   }
 }
 
-/** Answers the vote request of a candidate or pre-candidate. (Raft paper, figure 2, RequestVote.) */
+/** Handles the vote request of a candidate or pre-candidate. (Raft paper, figure 2, RequestVote.) */
 export function answerCandidate(core: RaftCore, message: Message): void {
   const { from, type, term, index, logTerm } = message
   const isPre = type === 'pre-vote'
   const mayVote =
-    // Yes to a candidate that already has this node's vote, to any candidate while the node knows neither vote nor leader in this
-    // term, and to a pre-vote for a later term.
+    // Grant a repeated request from the same candidate, any request while there is neither a vote nor a leader in this
+    // term, and a pre-vote for a later term.
     core.vote === from || (core.vote === 0 && core.leader === 0) || (isPre && term > core.term)
   if (isPre && outranks(core, message)) {
     core.info(() => voteText(core, message, 'ignored'))
@@ -77,7 +77,8 @@ export function answerCandidate(core: RaftCore, message: Message): void {
     return
   }
   core.info(() => voteText(core, message, 'cast'))
-  // The answer has the term of the request. A pre-candidate asks about the next term and would ignore an answer with its own.
+  // The response carries the term of the request. A pre-candidate campaigns for the next term and would ignore a
+  // response with the current one.
   core.send(answer, from, { term })
   if (isPre) {
     if (core.options.avoidsSplitVotes) leaveTimeToWin(core)
@@ -87,23 +88,23 @@ export function answerCandidate(core: RaftCore, message: Message): void {
   core.vote = from
 }
 
-/** True when this node campaigns for the same term as the sender of a pre-vote, and only this node should go on. */
+/** True when this node campaigns for the same term as the sender of a pre-vote, and only this node should continue. */
 function outranks({ options, role, id, term, log }: RaftCore, message: Message): boolean {
   if (!options.avoidsSplitVotes || role !== 'pre-candidate' || message.term !== term + 1) return false
   return id > message.from && message.logTerm === log.lastTerm && message.index === log.lastIndex
 }
 
 /**
- * Puts off this node's own campaign, because it has just encouraged another node. The limit is fixed: a node that asks again and again, and never
- * hears the answers, must not keep this node from campaigning for good.
+ * Defers this node's own campaign, because it has just granted a pre-vote. The timeout is capped, so that a node which
+ * keeps requesting votes but never receives the responses cannot block this one indefinitely.
  */
 function leaveTimeToWin(core: RaftCore): void {
   core.electionTimeout = 2 * core.options.electionTicks
 }
 
 /**
- * To be called for each tick of a pre-candidate. It repeats its question to voters that have not answered: they may have ignored it because they
- * still hoped for their leader. Otherwise it would wait for another election timeout.
+ * Must be called on each tick of a pre-candidate. Resends the pre-vote to voters that have not responded: they may have
+ * ignored it because their leader's lease had not expired. Otherwise the node would wait for another election timeout.
  */
 export function repeatPreVote(core: RaftCore): void {
   const { options, electionElapsed, log, votes } = core

@@ -2,14 +2,17 @@ import { is, type LogIndex, type Term } from '@stratakv/core'
 
 export type EntryType = 'normal' | 'conf-change' | 'conf-change-v2'
 
-/** One record of the log. Its byte arrays belong to the log as soon as it is handed over: nobody may write to them any more. */
+/** A log entry. Its byte arrays belong to the log once it is passed in, and must not be modified afterwards. */
 export interface Entry {
   readonly type: EntryType
   readonly term: Term
   readonly index: LogIndex
-  /** The payload. The group's {@link ConfChangeCodec} writes membership changes. Empty in the first entry of each leader's term. */
+  /**
+   * The payload. The group's {@link ConfChangeCodec} encodes membership changes. Empty in the first entry of each
+   * leader's term.
+   */
   readonly data: Uint8Array
-  /** Small flags of the caller that are stored with the entry. The core does not read them. */
+  /** Opaque application flags that are stored with the entry. */
   readonly context: Uint8Array
 }
 

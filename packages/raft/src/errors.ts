@@ -1,7 +1,10 @@
 import { StrataError } from '@stratakv/core'
 import type { MessageType } from './message.ts'
 
-/** The proposal was refused: there is no leader, the leader is handing over, or too much is uncommitted. It may be proposed again. */
+/**
+ * The proposal was dropped: there is no leader, a leader transfer is in progress, or too many bytes are uncommitted. It
+ * may be retried.
+ */
 export class RaftProposalDroppedError extends StrataError {
   readonly code = 'RAFT_PROPOSAL_DROPPED'
   constructor() {

@@ -56,7 +56,8 @@ function forward(core: RaftCore, message: Message, what: string): boolean {
     return false
   }
   const { type, from, entries, context } = message
-  // The forwarded message keeps its sender: answers to reads go there, and a leadership transfer names its target in `from`.
+  // The forwarded message keeps its sender: responses to reads go there, and a leadership transfer names its target in
+  // `from`.
   const term = type === 'transfer-leader' ? core.term : 0
   core.messages.push(newMessage(type, core.leader, from === 0 ? core.id : from, term, { entries, context }))
   return true
@@ -78,7 +79,7 @@ function appendEntries(core: RaftCore, { from, index, logTerm, entries, commit }
     answer(core, 'append-response', from, { index, reject: true, requestSnapshot: log.committed })
     return
   }
-  // An old append: all that it could bring is committed here already.
+  // A stale append: it starts below the local commit index.
   if (index < log.committed) {
     answer(core, 'append-response', from, { index: log.committed })
     return

@@ -1,9 +1,9 @@
 /**
- * The Raft consensus algorithm for one group, as a state machine. The program that embeds it (the host) passes in ticks, messages
- * and proposals, and gets back what it has to write, send and apply. The package itself does no I/O.
+ * The Raft consensus algorithm for one group, as a state machine. The application that embeds it (the host) passes in
+ * ticks, messages and proposals, and gets back what it has to write, send and apply. The package itself does no I/O.
  *
- * There are three kinds of node. They differ in how the host reports that something is durable: {@link SyncNode}, {@link
- * AppendMessagesNode} and {@link ReadyNumbersNode}.
+ * There are three kinds of node. They differ in how the host reports that something is durable: {@link SyncNode},
+ * {@link AppendMessagesNode} and {@link ReadyNumbersNode}.
  *
  * @packageDocumentation
  */

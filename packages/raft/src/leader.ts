@@ -145,7 +145,7 @@ function appendRefused(core: RaftCore, progress: Progress, message: Message): vo
 }
 
 function appendTaken(core: RaftCore, progress: Progress, { from, index }: Message): void {
-  // An answer to a probe counts even if `match` was known before: replication can go on.
+  // A response to a probe counts even if `match` is unchanged, because replication can resume.
   const isNews = progress.acknowledge(index) || (progress.match === index && progress.state === 'probe')
   if (!isNews) return
   const { log } = core
@@ -165,7 +165,7 @@ function appendTaken(core: RaftCore, progress: Progress, { from, index }: Messag
   } else if (from !== core.id && progress.canRaiseCommit(log.committed) && !hearsCommitLater(core, progress)) {
     sendAppend(core, from, true)
   }
-  // One acknowledgement may free room for several appends.
+  // One acknowledgement may free several slots of the in-flight window.
   if (from !== core.id) while (sendAppend(core, from, false));
   if (from === core.transferee && progress.match === log.lastIndex) {
     core.info(() => `${core.name} sent MsgTimeoutNow to ${idText(from)} after received MsgAppResp`)
@@ -189,7 +189,7 @@ function snapshotEnded(core: RaftCore, progress: Progress, { from, reject }: Mes
   core.debug(() => {
     return `${core.name} snapshot ${how}, resumed sending replication messages to ${idText(from)} [${progressText(progress)}]`
   })
-  // Wait for the follower: it acknowledges a snapshot that it has taken, and otherwise answers the next heartbeat.
+  // Pause until the follower acknowledges the snapshot or responds to the next heartbeat.
   progress.isFlowPaused = true
 }
 
@@ -214,7 +214,7 @@ function transfer(core: RaftCore, progress: Progress, { from }: Message): void {
     return
   }
   core.info(() => `${core.name} [term ${core.term}] starts to transfer leadership to ${idText(from)}`)
-  // The transfer is given up after one election timeout.
+  // The transfer is aborted after one election timeout.
   core.electionElapsed = 0
   core.transferee = from
   if (progress.match === core.log.lastIndex) {
@@ -229,8 +229,8 @@ function transfer(core: RaftCore, progress: Progress, { from }: Message): void {
 }
 
 function readIndex(core: RaftCore, request: Message): void {
-  // Before it has committed an entry of its own term, a leader does not know how far its predecessors had committed. This holds
-  // for the only voter of a group too: the stored commit index may be older than what clients were told.
+  // Until it has committed an entry of its own term, a leader does not know how far its predecessors had committed.
+  // This also holds for a sole voter: the stored commit index may be behind what was acknowledged to clients.
   if (!core.hasCommittedInTerm) {
     core.earlyReads.push(request)
     return

@@ -1,12 +1,13 @@
 import { checkArgument, type Instant, is, type Term } from '@stratakv/core'
 
 /**
- * Until when a leader may answer reads by itself: nobody else can have been elected before, as voters that have heard of it
- * ignore candidates for an election timeout (check-quorum), which is longer than the lease by a tick at least. It is counted
- * from before the message that a majority answered was sent. (Raft dissertation, section 6.4.1.)
+ * The leader lease: the period in which a leader may serve reads locally. No other leader can be elected during it,
+ * because voters that have received a message from the leader ignore candidates for an election timeout (check-quorum),
+ * which is at least one tick longer than the lease. The lease is measured from before the message that a quorum
+ * acknowledged was sent. (Raft dissertation, section 6.4.1.)
  *
- * A hand-over breaks that promise, as it tells a voter to campaign at once, and the message may come late: once one was offered,
- * the term has no lease any more.
+ * A leader transfer breaks that guarantee: `timeout-now` makes a voter campaign immediately, and may arrive late. Once
+ * it is sent, the leader has no lease for the rest of the term.
  */
 export class Lease {
   readonly #lengthMs: number
@@ -19,7 +20,7 @@ export class Lease {
     this.#lengthMs = lengthMs
   }
 
-  /** A majority has heard of the leader of `term` from a message that was sent at `sentAt` or later. */
+  /** Extends the lease. A quorum has acknowledged a message that the leader of `term` sent at `sentAt` or later. */
   renew(term: Term, sentAt: Instant): void {
     checkArgument('term', term, is.anyNumber)
     checkArgument('sentAt', sentAt, is.anyNumber)
@@ -29,7 +30,7 @@ export class Lease {
     this.#until = Math.max(this.#until, sentAt + this.#lengthMs)
   }
 
-  /** Leadership was offered to another. */
+  /** Disables the lease for the rest of `term`, because of a leader transfer. */
   forfeit(term: Term): void {
     checkArgument('term', term, is.anyNumber)
     this.#forfeitedTerm = term
@@ -46,7 +47,7 @@ export class Lease {
     return term === this.#term && now < this.#until
   }
 
-  /** Whether it should be renewed before it runs out, as readers come. */
+  /** True in the last quarter of the lease, when a read should trigger its renewal. */
   isEnding(now: Instant): boolean {
     checkArgument('now', now, is.anyNumber)
     return now >= this.#until - this.#lengthMs / 4

@@ -36,7 +36,8 @@ export function switchMembers(core: RaftCore, members: Members): ConfState {
   if (core.role !== 'leader') return state
   const own = core.progress(core.id)
   if (own === undefined || own.isLearner) {
-    // By default the node leads on until another is elected, without counting itself, so that the others learn of this change.
+    // By default the node stays leader, without counting itself, until another is elected, so that the others learn of
+    // this change.
     if (core.options.stepsDownOnRemoval) core.becomeFollower(core.term, 0)
     return state
   }

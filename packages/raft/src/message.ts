@@ -2,7 +2,7 @@ import { checkArgument, is, type LogIndex, type Term } from '@stratakv/core'
 import { type ConfState, confStateCheck, type NodeId } from './conf-state.ts'
 import { type Entry, entryCheck } from './entry.ts'
 
-/** The state that a node must never forget. */
+/** The state that a node must persist. */
 export interface HardState {
   readonly term: Term
   /** 0 when no vote was cast in this term. */
@@ -15,7 +15,7 @@ export interface Snapshot {
   readonly index: LogIndex
   readonly term: Term
   readonly confState: ConfState
-  /** Bytes of the host. The core does not read them. */
+  /** Opaque data of the host. */
   readonly data: Uint8Array
 }
 
@@ -73,7 +73,7 @@ export interface Message {
   /** In a rejected append: the sender needs a snapshot at this index or later. Otherwise 0. See `RaftOptions.needsSnapshot`. */
   readonly requestSnapshot: LogIndex
   /**
-   * In a vote request: says that the leader asked for the election. In a heartbeat and its answer: identifies the reads that wait for it.
+   * In a vote request: marks a leader transfer. In a heartbeat and its response: identifies the reads that wait for it.
    */
   readonly context: Uint8Array
   /** In a storage message: messages to deliver when the storage has done its work. */

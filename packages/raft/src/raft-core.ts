@@ -18,7 +18,7 @@ import { ReadIndexes } from './read-indexes.ts'
 import type { RaftRole } from './role.ts'
 import type { RaftStorage } from './storage.ts'
 
-/** The answer to a read: the state machine may serve it once the entry at `index` is applied. */
+/** The result of a ReadIndex request: the state machine may serve the read once the entry at `index` is applied. */
 export interface ReadState {
   readonly index: LogIndex
   /** The bytes that the reader passed with its request. */
@@ -28,11 +28,12 @@ export interface ReadState {
 const noBytes = new Uint8Array(0)
 
 /**
- * The state of a Raft node and the small steps that change it. The rules of the protocol are in the files next to this one, by
- * role. Internal to this package.
+ * The state of a Raft node and its basic transitions. The protocol rules are in the sibling files, by role. Internal to
+ * this package.
  *
- * Outgoing messages are kept in two lists. Promises (answers to appends and votes, including those of the node to itself) must
- * not be sent before what they promise is durable. All other messages may be sent at any time.
+ * Outgoing messages are kept in two lists. Responses to appends and votes, including those of the node to itself, must
+ * not be sent before the state that they acknowledge is durable (etcd's `msgsAfterAppend`). All other messages may be
+ * sent at any time.
  */
 export class RaftCore {
   readonly id: NodeId
@@ -54,14 +55,15 @@ export class RaftCore {
   transferee: NodeId = 0
   /** On a leader: no membership change may be proposed until the entry at this index is applied. */
   pendingConfIndex: LogIndex = 0
-  /** On a leader: members hear at once when this entry is committed, even with `tellsCommitLater`. */
+  /** On a leader: the commit of this entry is broadcast immediately, even with `skipBroadcastCommit`. */
   urgentIndex: LogIndex = 0
   /** On a leader: payload bytes of the entries that are proposed and not applied yet. */
   uncommittedBytes = 0
   readonly votes = new Map<NodeId, boolean>()
   reads = new ReadIndexes()
   /**
-   * Reads that came before the leader had committed an entry of its own term. They wait, because it does not know the commit index yet.
+   * Reads that arrived before the leader had committed an entry of its own term. They wait, because it does not know
+   * the commit index yet.
    */
   earlyReads: Message[] = []
   electionElapsed = 0
@@ -69,7 +71,7 @@ export class RaftCore {
   electionTimeout = 0
   /** May be sent at any time. */
   messages: Message[] = []
-  /** To be sent only when the log and the hard state are durable as they are now. */
+  /** To be sent only when the current log and hard state are durable. */
   promises: Message[] = []
   readStates: ReadState[] = []
 
@@ -117,12 +119,12 @@ export class RaftCore {
 
   // Messages.
 
-  /** Queues a message from this node, with its current term. Votes must bring a term in `fields`. */
+  /** Queues a message from this node, with its current term. Votes must specify a term in `fields`. */
   send(type: MessageType, to: NodeId, fields: Partial<Message> = {}): void {
     const message = newMessage(type, to, this.id, this.#termOf(type, fields), fields)
     if (isPromise(type)) this.promises.push(message)
     else {
-      assert(to !== this.id, 'a node sends only promises to itself')
+      assert(to !== this.id, 'a node sends only append and vote responses to itself')
       this.messages.push(message)
     }
   }
@@ -137,7 +139,7 @@ export class RaftCore {
         return term
       case 'propose':
       case 'read-index':
-        // A forwarded request has no term: the node that leads when it arrives may take it.
+        // A forwarded request has no term, so that whichever node is the leader when it arrives can accept it.
         return 0
       default:
         return this.term
@@ -180,7 +182,7 @@ export class RaftCore {
     // One of the uncommitted entries may be a membership change. No other may be proposed before they are applied.
     this.pendingConfIndex = this.log.lastIndex
     const isTaken = this.appendProposals([{ type: 'normal', data: noBytes, context: noBytes }])
-    assert(isTaken, 'an empty entry is always taken')
+    assert(isTaken, 'an empty entry is always accepted')
     this.urgentIndex = this.log.lastIndex
     this.info(() => `${this.name} became leader at term ${this.term}`)
   }
@@ -211,7 +213,7 @@ export class RaftCore {
     this.earlyReads = []
   }
 
-  /** Records the vote of node `id`, if it is the first in this election, and returns how the election stands. */
+  /** Records the vote of node `id`, if it is the first in this election, and returns the tally. */
   recordVote(id: NodeId, isGranted: boolean): { granted: number; rejected: number; result: VoteResult } {
     if (!this.votes.has(id)) this.votes.set(id, isGranted)
     let granted = 0
@@ -225,7 +227,7 @@ export class RaftCore {
     return { granted, rejected, result: jointVote(this.voters, this.votes) }
   }
 
-  /** True when a majority of the voters has been heard from since the last quorum check. */
+  /** True when a majority of the voters has been active since the last quorum check. */
   get isQuorumActive(): boolean {
     const active = new Map<NodeId, boolean>()
     for (const [id, progress] of this.members.progress) {
@@ -240,8 +242,8 @@ export class RaftCore {
   appendProposals(proposals: readonly Proposal[]): boolean {
     const bytes = payloadBytes(proposals)
     const { maxUncommittedBytes } = this.options
-    // If nothing is uncommitted, proposals of any size are taken; otherwise large ones never could be. Those without payload are
-    // always taken.
+    // With nothing uncommitted, a proposal of any size is accepted; otherwise a large one never could be. Empty
+    // proposals are always accepted.
     if (this.uncommittedBytes > 0 && bytes > 0 && this.uncommittedBytes + bytes > maxUncommittedBytes) {
       this.say('warn', () => {
         return `${this.name} appending new entries to log would exceed uncommitted entry size limit; dropping proposal`

@@ -8,7 +8,7 @@ import { type RaftStorage, raftStorageCheck } from './storage.ts'
 export interface RaftDeps {
   readonly storage: RaftStorage
   readonly confChanges: ConfChangeCodec
-  /** Draws the election timeouts, so that nodes seldom campaign at the same time. */
+  /** Randomizes the election timeouts, so that nodes rarely campaign at the same time. */
   readonly random: Random
   readonly logger?: RaftLogger
 }
@@ -17,7 +17,8 @@ export interface RaftDeps {
 export interface RaftOptions {
   readonly id: NodeId
   /**
-   * Ticks without a sign of a leader before a follower campaigns. The actual timeout is drawn from `[electionTicks, 2 * electionTicks)`.
+   * Ticks without a message from a leader before a follower campaigns. The actual timeout is drawn from
+   * `[electionTicks, 2 * electionTicks)`.
    */
   readonly electionTicks: number
   /** Ticks between the heartbeats of a leader. Must be less than `electionTicks`. */
@@ -31,47 +32,57 @@ export interface RaftOptions {
   readonly maxMessageBytes?: number
   /** Limit for committed entries that are handed out and not applied yet. Default: the same as `maxMessageBytes`. */
   readonly maxApplyingBytes?: number
-  /** Payload of entries that a leader has taken and not yet applied. Above this limit it refuses proposals. Default: no limit. */
+  /**
+   * Limit for the payload of entries that a leader has accepted but not applied. Above it, proposals are dropped.
+   * Default: no limit.
+   */
   readonly maxUncommittedBytes?: number
   /** Number of appends to one follower that may be unacknowledged. Default: no limit. */
   readonly maxInflightCount?: number
   /** Payload of the unacknowledged appends to one follower. Default: no limit. */
   readonly maxInflightBytes?: number
   /**
-   * A leader steps down when it has not heard from a majority for an election timeout, and followers ignore candidates while they
-   * hear from their leader. Lease reads depend on this. Default: false.
+   * A leader steps down if a quorum has been inactive for an election timeout, and followers ignore candidates while
+   * their leader is active. Lease reads depend on this. Default: false.
    */
   readonly checkQuorum?: boolean
-  /** Before a node raises its term and disturbs the others, it asks them whether they would elect it. Default: false. */
+  /**
+   * A node checks that it could win an election before it increments its term and disrupts the group. Default: false.
+   */
   readonly preVote?: boolean
   /**
-   * - `safe`: a read waits until a majority has answered a heartbeat.
-   * - `lease`: the leader answers reads at once, because no other leader can have been elected yet. This needs `checkQuorum`, and
-   * clocks that run at about the same speed.
+   * - `safe`: a read waits until a majority has acknowledged a heartbeat.
+   * - `lease`: the leader serves reads immediately, because no other leader can have been elected yet. This needs
+   *   `checkQuorum`, and clocks that run at about the same speed.
    *
    * Default: `safe`.
    */
   readonly reads?: 'safe' | 'lease'
-  /** A leader that is no longer a voter steps down when it applies that change. Default: it leads on until another is elected. */
+  /**
+   * A leader that is no longer a voter steps down when it applies that change. Default: it stays leader until another
+   * is elected.
+   */
   readonly stepsDownOnRemoval?: boolean
   /**
-   * Takes every membership change, even if the present configuration does not allow it. For hosts that do their own checks.
-   * Default: false.
+   * Accepts every membership change, even if the current configuration does not allow it. For hosts that validate
+   * changes themselves. Default: false.
    */
   readonly skipsConfChangeChecks?: boolean
-  /** Followers report their commit index in their answers, as raft-rs' do. Merging regions needs it. Default: false. */
+  /** Followers report their commit index in their responses, as in raft-rs. Region merge needs it. Default: false. */
   readonly reportsCommit?: boolean
   /**
-   * A leader sends no message just to report a new commit index: the next append or heartbeat brings it. This saves half of the messages, and
-   * followers apply entries up to a heartbeat later. Followers hear at once of membership changes, of the first entry of a leader, of the
-   * entries that a read of theirs needs, and of those that `tellCommitOf` names. (raft-rs: `skip_bcast_commit`.) Default: false.
+   * A leader sends no message just to report a new commit index: the next append or heartbeat carries it. This halves
+   * the number of messages, and followers apply entries up to a heartbeat later. The commit is still broadcast
+   * immediately for membership changes, a leader's first entry, entries that a follower read needs, and those passed to
+   * `expediteCommit`. (raft-rs: `skip_bcast_commit`.) Default: false.
    */
   readonly tellsCommitLater?: boolean
   /**
-   * Lets only one of two nodes go on that campaign at the same time: the one with the better log, and if both have the same, the one with the
-   * greater id. Without this they can split the votes, and the group waits for another election timeout. That is likely when a group of three
-   * has lost its leader, because each of the two others needs the vote of the other one. Also makes a node that gets no answer to its pre-vote
-   * repeat it every `heartbeatTicks`. Needs `preVote`. Default: false.
+   * Breaks the tie when two nodes campaign at the same time: only the one with the more up-to-date log continues, or
+   * with equal logs the one with the greater id. Otherwise they can split the vote, and the group waits for another
+   * election timeout. That is likely when a group of three has lost its leader, because each survivor needs the other's
+   * vote. Also makes a node resend an unacknowledged pre-vote every `heartbeatTicks`. Requires `preVote`. Default:
+   * false.
    */
   readonly avoidsSplitVotes?: boolean
   /**
@@ -111,7 +122,7 @@ export function sanitizeRaftOptions(options: RaftOptions, logger: RaftLogger = s
     needsSnapshot: options.needsSnapshot ?? false,
     logger,
   }
-  assert(Number.isSafeInteger(sanitized.id) && sanitized.id > 0, 'a node id is a safe integer from 1 on')
+  assert(Number.isSafeInteger(sanitized.id) && sanitized.id > 0, 'a node id is a positive safe integer')
   assert(sanitized.heartbeatTicks > 0, 'heartbeatTicks is greater than 0')
   assert(sanitized.electionTicks > sanitized.heartbeatTicks, 'electionTicks is greater than heartbeatTicks')
   assert(sanitized.maxInflightCount > 0, 'maxInflightCount is greater than 0')

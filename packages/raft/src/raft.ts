@@ -16,8 +16,8 @@ import { RaftCore } from './raft-core.ts'
 import { type RaftDeps, type RaftOptions, sanitizeRaftOptions } from './raft-options.ts'
 
 /**
- * The consensus state machine of one node. Ticks and messages go in. What the host has to do collects in `core`, and one of the
- * nodes in `node/` hands it to the host.
+ * The consensus state machine of one node. It consumes ticks and messages. Its output accumulates in `core`, and one of
+ * the node types in `node/` returns it to the host.
  */
 export class Raft {
   readonly core: RaftCore
@@ -30,7 +30,7 @@ export class Raft {
     switchMembers(core, core.changer.restore(confState))
     const { term, vote, commit } = hardState
     if (term > 0 || vote > 0 || commit > 0) {
-      assert(commit >= log.committed && commit <= log.lastIndex, `committed ${commit} is outside of the log`)
+      assert(commit >= log.committed && commit <= log.lastIndex, `commit index ${commit} is outside the log`)
       log.commitTo(commit)
       core.term = term
       core.vote = vote
@@ -60,7 +60,8 @@ export class Raft {
     if (core.electionElapsed >= core.options.electionTicks) {
       core.electionElapsed = 0
       if (core.options.checkQuorum) this.step(newLocalMessage('check-quorum', core.id))
-      // A leadership transfer that takes longer than an election timeout is given up. The leader takes proposals again.
+      // Abort a leader transfer that takes longer than an election timeout, so that the leader accepts proposals
+      // again.
       core.transferee = 0
       if (!this.#leads) return
     }
@@ -131,7 +132,8 @@ export class Raft {
     const { membership } = core.members
     if (!membership.autoLeave || index < core.pendingConfIndex || core.role !== 'leader') return
     try {
-      // Empty data is the empty change, which leaves the joint configuration. The limit of uncommitted bytes never refuses it.
+      // Empty data is the empty change, which leaves the joint configuration. The limit of uncommitted bytes never
+      // rejects it.
       propose(core, [{ type: 'conf-change-v2', data: new Uint8Array(0), context: new Uint8Array(0) }])
       core.info(() => {
         return `initiating automatic transition out of joint configuration ${membershipText(membership)}`
@@ -145,8 +147,8 @@ export class Raft {
   }
 
   /**
-   * Handles a message with a higher term, which mostly makes this node a follower in that term. Returns false when the message
-   * must be ignored.
+   * Handles a message with a higher term, which usually makes this node a follower in that term. Returns false when the
+   * message must be ignored.
    */
   #meetsHigherTerm(message: Message): boolean {
     const { core } = this
@@ -155,14 +157,14 @@ export class Raft {
     const { electionElapsed, options } = core
     const isLeased = options.checkQuorum && core.leader !== 0 && electionElapsed < options.electionTicks
     if (isCandidacy && isLeased && !isForced(message)) {
-      // This node has a live leader. A node that was cut off and returns with a higher term must not depose it.
+      // This node has a live leader. A node that was partitioned and returns with a higher term must not depose it.
       core.info(() => {
         const left = options.electionTicks - electionElapsed
         return `${voteText(core, message, 'ignored')}: lease is not expired (remaining ticks: ${left})`
       })
       return false
     }
-    // The term of a pre-vote may never begin, so this node does not take it over.
+    // The term of a pre-vote may never begin, so this node does not adopt it.
     if (type === 'pre-vote' || (type === 'pre-vote-response' && !reject)) return true
     core.info(() => {
       return `${core.name} [term: ${core.term}] received a ${messageName(type)} message with higher term from ${idText(from)} [term: ${term}]`
@@ -177,8 +179,8 @@ export class Raft {
     const { type, term, from, index, snapshot } = message
     const { checkQuorum, preVote } = core.options
     if ((checkQuorum || preVote) && (type === 'heartbeat' || type === 'append')) {
-      // The sender leads an older term and would never hear of this one, because nodes ignore this node's campaigns. The answer
-      // carries the new term and makes it step down.
+      // The sender leads an older term and would never learn of this one, because other nodes ignore this node's
+      // campaigns. The response carries the new term and makes it step down.
       core.send('append-response', from)
     } else if (type === 'pre-vote') {
       core.info(() => voteText(core, message, 'rejected'))

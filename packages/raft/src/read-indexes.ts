@@ -11,8 +11,8 @@ export interface PendingRead {
 }
 
 /**
- * The waiting reads of a leader, in the order of arrival. They are numbered. Each heartbeat carries the number of the newest
- * read, and an answer to it confirms that read and all before it. (Raft dissertation, section 6.4.)
+ * The waiting reads of a leader, in the order of arrival. They are numbered. Each heartbeat carries the number of the
+ * newest read, and a response to it confirms that read and all before it. (Raft dissertation, section 6.4.)
  */
 export class ReadIndexes {
   #pending: PendingRead[] = []
@@ -35,7 +35,9 @@ export class ReadIndexes {
     return context
   }
 
-  /** The node `id` has answered a heartbeat with this context. Returns the reads that a majority has now confirmed. */
+  /**
+   * The node `id` has acknowledged a heartbeat with this context. Returns the reads that a majority has now confirmed.
+   */
   acknowledge(id: NodeId, context: Uint8Array, voters: JointVoters): readonly PendingRead[] {
     if (context.length !== 8) return []
     const view = new DataView(context.buffer, context.byteOffset)

@@ -28,7 +28,7 @@ export function sendAppend(core: RaftCore, to: NodeId, mayBeEmpty: boolean): boo
     return true
   } catch (error) {
     if (error instanceof RaftCompactedError) return sendSnapshot(core, to, progress)
-    // The storage does not have the entries in memory yet. The follower's next answer leads here again.
+    // The storage does not have the entries in memory yet. The follower's next response triggers a retry.
     if (error instanceof RaftUnavailableError) return false
     throw error
   }
@@ -38,7 +38,7 @@ export function broadcastAppend(core: RaftCore): void {
   for (const id of core.memberIds) if (id !== core.id) sendAppend(core, id, true)
 }
 
-/** Sends the new commit index to all members, except those that will hear of it with a later append. */
+/** Sends the new commit index to all members, except those that will receive it with a later append. */
 export function broadcastCommit(core: RaftCore): void {
   for (const id of core.memberIds) {
     if (id !== core.id && !hearsCommitLater(core, core.progress(id)!)) sendAppend(core, id, true)
@@ -46,15 +46,15 @@ export function broadcastCommit(core: RaftCore): void {
 }
 
 /**
- * True when a new commit index needs no message of its own: the follower has entries to acknowledge, after which this is asked again, or nothing
- * urgent is committed that it does not know of.
+ * True if a new commit index needs no message of its own: either the follower still has entries to acknowledge, which
+ * triggers this check again, or it knows of every urgent commit.
  */
 export function hearsCommitLater({ options, log, urgentIndex }: RaftCore, progress: Progress): boolean {
   if (!options.tellsCommitLater || progress.state !== 'replicate') return false
   return progress.match < log.lastIndex || progress.sentCommit >= urgentIndex
 }
 
-/** Members hear at once when the entry at `index` is committed, or now if it is. */
+/** Broadcasts the commit index as soon as the entry at `index` is committed, or now if it already is. */
 export function tellCommitOf(core: RaftCore, index: LogIndex): void {
   if (!core.options.tellsCommitLater || index <= core.urgentIndex) return
   core.urgentIndex = index

@@ -1,6 +1,8 @@
 import { is } from '@stratakv/core'
 
-/** A pre-candidate asks the others whether they would elect it, and only then raises its term. (Raft dissertation, section 9.6.) */
+/**
+ * A pre-candidate checks that it could win an election before it increments its term. (Raft dissertation, section 9.6.)
+ */
 export type RaftRole = 'follower' | 'pre-candidate' | 'candidate' | 'leader'
 
 export const raftRoleCheck = is.keyOf<RaftRole>({

@@ -4,13 +4,13 @@ import type { Entry } from './entry.ts'
 import type { HardState, Snapshot } from './message.ts'
 
 /**
- * How a node reads its stored log and state. All calls are synchronous: an entry that is not in memory throws {@link
- * RaftUnavailableError}, and the node asks again later. The log has the entries `[firstIndex, lastIndex]`, and the term of the
- * entry before them.
+ * How a node reads its stored log and state. All calls are synchronous: an entry that is not in memory throws
+ * {@link RaftUnavailableError}, and the node retries later. The log has the entries `[firstIndex, lastIndex]`, and the
+ * term of the entry before them.
  */
 export interface RaftStorage {
   initialState(): { readonly hardState: HardState; readonly confState: ConfState }
-  /** One more than the index of the last entry that was dropped. */
+  /** One more than the index of the last entry that was compacted. */
   firstIndex(): LogIndex
   lastIndex(): LogIndex
   /** Term of an entry in `[firstIndex - 1, lastIndex]`. @throws RaftCompactedError, RaftUnavailableError */
@@ -20,15 +20,15 @@ export interface RaftStorage {
    * @throws RaftCompactedError, RaftUnavailableError
    */
   entries(from: LogIndex, to: LogIndex, maxBytes: number): readonly Entry[]
-  /** The newest snapshot. @throws RaftSnapshotUnavailableError while one is being made; the node asks again later */
+  /** The newest snapshot. @throws RaftSnapshotUnavailableError while one is being generated; the node retries later */
   snapshot(): Snapshot
 }
 
-/** The entries were dropped from the log. Only a snapshot has their effects. */
+/** The entries were compacted. Only a snapshot has their effects. */
 export class RaftCompactedError extends StrataError {
   readonly code = 'RAFT_COMPACTED'
   constructor(index: LogIndex, firstIndex: LogIndex) {
-    super(`entry ${index} was dropped, the log begins at ${firstIndex}`)
+    super(`entry ${index} was compacted, the log begins at ${firstIndex}`)
   }
 }
 
@@ -40,7 +40,7 @@ export class RaftUnavailableError extends StrataError {
   }
 }
 
-/** The snapshot is still being made. */
+/** The snapshot is still being generated. */
 export class RaftSnapshotUnavailableError extends StrataError {
   readonly code = 'RAFT_SNAPSHOT_UNAVAILABLE'
   constructor() {

@@ -2,9 +2,9 @@ import { checkArgument, is } from '@stratakv/core'
 import type { Message } from './message.ts'
 
 /**
- * Keeps a replica from voting during the first election timeout after a restart. It may have heard from a leader just before the restart.
- * That leader's lease rests on the rule that whoever has heard from it votes for nobody else. Votes for a transfer of leadership are
- * allowed, because the leader itself has asked for them.
+ * Keeps a replica from voting during the first election timeout after a restart. It may have acknowledged a leader just
+ * before the restart, and that leader's lease relies on such a node not voting for another. Votes for a leader transfer
+ * are allowed, because the leader itself requested the election.
  */
 export class VoteEmbargo {
   #ticksLeft: number
@@ -18,7 +18,7 @@ export class VoteEmbargo {
     if (this.#ticksLeft > 0) this.#ticksLeft--
   }
 
-  /** True when the message may be given to Raft. */
+  /** True if the message may be stepped into Raft. */
   lets(message: Message): boolean {
     checkArgument('message', message, is.anyObject)
     const { type, context } = message

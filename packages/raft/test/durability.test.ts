@@ -17,10 +17,10 @@ const confStateOf = (...voters: number[]) => ({
 })
 const options = { id: 1, electionTicks: 10, heartbeatTicks: 1 }
 
-describe('what a crash may take', () => {
-  it('does not let a leader without others answer reads by a commit index that was not stored', () => {
+describe('durability across a crash', () => {
+  it('keeps a sole voter from serving reads at a commit index that was not persisted', () => {
     const storage = new MemoryRaftStorage({ index: 1, term: 1, confState: confStateOf(1), data: noBytes })
-    // Entry 2 was committed and the client was told, but the commit index of 2 was never synced.
+    // Entry 2 was committed and acknowledged, but the commit index of 2 was never synced.
     storage.setHardState({ term: 2, vote: 1, commit: 1 })
     storage.append([{ type: 'normal', term: 2, index: 2, data: text('x'), context: noBytes }])
     const node = new SyncNode({ storage, confChanges: noConfChanges, random: seededRandom(1) }, options)
@@ -41,7 +41,7 @@ describe('what a crash may take', () => {
     expect(reads.length).toBeGreaterThan(0)
   })
 
-  it('holds requests for votes back until the term and the log that they speak of are durable', () => {
+  it('holds back vote requests until their term and log are durable', () => {
     const storage = new MemoryRaftStorage({ index: 1, term: 1, confState: confStateOf(1, 2, 3), data: noBytes })
     const node = new ReadyNumbersNode({ storage, confChanges: noConfChanges, random: seededRandom(1) }, options)
     node.campaign()

@@ -5,8 +5,8 @@ import { describe, expect, it } from 'vitest'
 
 const seedCount = 100
 
-describe('the window of appends under way', () => {
-  it('is what a list says: full by number or bytes, freed from the oldest on', async () => {
+describe('the in-flight window', () => {
+  it('matches a list model: it fills by count or bytes, and frees the oldest first', async () => {
     await forSeeds(seedCount, (_seed, random) => {
       const maxCount = 1 + below(random, 600)
       const maxBytes = below(random, 2) === 0 ? Number.POSITIVE_INFINITY : 1 + below(random, 5000)
@@ -37,7 +37,7 @@ describe('the window of appends under way', () => {
   })
 })
 
-describe('what a leader knows of a follower', () => {
+describe("a follower's Progress", () => {
   it('keeps the next index above the match index when a late rejection has a lower hint', () => {
     const progress = new Progress({
       match: 5,
@@ -50,8 +50,8 @@ describe('what a leader knows of a follower', () => {
     expect(progress.next).toBe(6)
   })
 
-  /** The follower agrees with the leader's log up to `same`. Its answers come late, twice, or never. */
-  it('comes to where the logs part and goes on from there, whatever is lost or comes twice', async () => {
+  /** The follower agrees with the leader's log up to `same`. Its responses arrive late, twice, or never. */
+  it('finds where the logs diverge and replicates from there, despite lost and duplicated messages', async () => {
     await forSeeds(seedCount, (_seed, random) => {
       const leaderLast = 1 + below(random, 60)
       const same = below(random, leaderLast + 1)
@@ -73,7 +73,7 @@ describe('what a leader knows of a follower', () => {
         progress.entriesSent(count, count)
         expect(progress.inflights.count).toBeLessThanOrEqual(maxCount)
         if (isLost) return
-        // The follower's log is right up to `followerLast`.
+        // The follower's log matches up to `followerLast`.
         if (prevIndex > followerLast) answers.push({ isTaken: false, index: prevIndex, hint: followerLast })
         else {
           followerLast = Math.max(followerLast, prevIndex + count)
@@ -103,7 +103,7 @@ describe('what a leader knows of a follower', () => {
         expect(progress.match).toBeLessThanOrEqual(followerLast)
         expect(progress.next).toBeLessThanOrEqual(leaderLast + 1)
       }
-      // Nothing is lost any more; a heartbeat that is answered lets one more through.
+      // No more messages are lost. Each heartbeat response lets one more append through.
       for (let step = 0; step < 300 && progress.match < leaderLast; step++) {
         while (answers.length > 0) answer()
         progress.isFlowPaused = false

@@ -23,7 +23,7 @@ interface Member {
   readonly applied: string[]
 }
 
-/** Nodes 1 to `size` and the network between them. Everything that a node writes is durable at once. */
+/** Nodes 1 to `size` and the network between them. Everything that a node writes is durable immediately. */
 export class Group {
   readonly members = new Map<number, Member>()
   readonly sent: Message[] = []

@@ -4,7 +4,7 @@ import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { RaftLog } from '../src/log/raft-log.ts'
 
-/** Seeds of one test run. More by hand: STRATA_SEED=1..100000. */
+/** Seeds per test run. To run more, set STRATA_SEED=1..100000. */
 const seedCount = 100
 const stepCount = 80
 const noBytes = new Uint8Array(0)
@@ -103,7 +103,7 @@ class Run {
     this.#twin.append(entries)
   }
 
-  /** Takes entries from a leader whose log agrees with this one beyond the commit index and may differ after that. */
+  /** Appends entries from a leader whose log agrees with this one beyond the commit index and may differ after that. */
   #takeFromLeader(): void {
     const twin = this.#twin
     const prevIndex = this.#from(Math.max(twin.prev.index, twin.committed - 2), twin.lastIndex)
@@ -149,7 +149,7 @@ class Run {
     if (last !== undefined) this.#log.unstable.stableTo(last.index, last.term)
     if (snapshot !== undefined) {
       this.#log.unstable.stableSnapshotTo(snapshot.index)
-      // A newer one may be on its way.
+      // A newer one may be in flight.
       if (snapshot.index > this.#twin.applied) {
         this.#log.appliedTo(snapshot.index, 0)
         this.#twin.applied = snapshot.index
@@ -256,8 +256,8 @@ function fitting(entries: readonly Entry[], maxBytes: number): Entry[] {
   })
 }
 
-describe('a log that is appended to, replaced, written late, dropped and restored', () => {
-  it('is what a list says, and hands out each entry to be written and applied when it is time', async () => {
+describe('a log under random appends, truncations, late writes, compactions and restores', () => {
+  it('matches a list model, and returns each entry for writing and applying at the right time', async () => {
     await forSeeds(seedCount, (_seed, random) => {
       const run = new Run(random)
       for (let step = 0; step < stepCount; step++) run.step()

@@ -11,7 +11,7 @@ import {
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 
-/** Seeds of one test run. More by hand: STRATA_SEED=1..100000. */
+/** Seeds per test run. To run more, set STRATA_SEED=1..100000. */
 const seedCount = 400
 
 /** A simple model of a membership. In a joint configuration `outgoing` has the voters from before the change. */
@@ -29,7 +29,7 @@ function votersOf({ roles }: Pick<Twin, 'roles'>): number[] {
   return [...roles.keys()].filter((id) => roles.get(id) === 'voter').sort((left, right) => left - right)
 }
 
-/** The membership after a step, or undefined when the step must be refused. */
+/** The membership after a step, or undefined when the step must be rejected. */
 function changed(twin: Twin, step: Step): Twin | undefined {
   const isJoint = twin.outgoing.length > 0
   if (step.type === 'leave') return isJoint ? { ...twin, outgoing: [], autoLeave: false } : undefined
@@ -86,8 +86,8 @@ function changedBy(changer: MembershipChanger, members: Members, step: Step): Me
   }
 }
 
-describe('a membership that changes', () => {
-  it('is what a naive twin says, refuses what it refuses, and is found again from its stored form', async () => {
+describe('random membership changes', () => {
+  it('match a naive model, are rejected when it rejects them, and survive a ConfState round trip', async () => {
     await forSeeds(seedCount, (_seed, random) => {
       const changer = new MembershipChanger({ lastIndex: 10, maxInflightCount: 4, maxInflightBytes: 1000 })
       let members: Members = { membership: noMembership, progress: new Map() }

@@ -14,7 +14,7 @@ const words = (group: Group, id: number) =>
     .filter(({ data }) => data.length > 0)
     .map(({ data }) => new TextDecoder().decode(data))
 
-/** Gives the node a message and returns its answers. All other nodes are cut off. */
+/** Steps a message into the node and returns its responses. All other nodes are isolated. */
 function answersOf(group: Group, message: Message): Message[] {
   for (const id of group.members.keys()) if (id !== message.to) group.away.add(id)
   group.sent.length = 0
@@ -31,7 +31,7 @@ function follower(term: number, ...first: readonly Entry[]): Group {
 }
 
 describe('all servers', () => {
-  it('apply an entry once it is committed, in the order of the log, and once', () => {
+  it('apply committed entries in log order, exactly once', () => {
     const group = new Group(3)
     group.elect(1)
     for (const word of ['a', 'b', 'c']) group.node(1).propose(text(word))
@@ -40,7 +40,7 @@ describe('all servers', () => {
     for (const { applied } of group.members.values()) expect(applied).toEqual(['a', 'b', 'c'])
   })
 
-  it('become followers of a higher term, whatever brings it', () => {
+  it('become followers on any message with a higher term', () => {
     for (const type of ['append', 'append-response', 'vote', 'heartbeat', 'heartbeat-response'] as const) {
       const group = new Group(3)
       group.elect(1)
@@ -51,7 +51,7 @@ describe('all servers', () => {
     }
   })
 
-  it('do nothing that a lower term asks for', () => {
+  it('ignore requests with a lower term', () => {
     const group = follower(5, entry(2, 5, 'a'))
     for (const type of ['append', 'heartbeat', 'vote'] as const) {
       const entries = type === 'append' ? [entry(2, 4, 'old')] : []
@@ -64,7 +64,7 @@ describe('all servers', () => {
 })
 
 describe('a follower', () => {
-  it('refuses entries whose predecessor it does not have', () => {
+  it('rejects entries whose predecessor it does not have', () => {
     const group = follower(2, entry(2, 2, 'a'))
     for (const place of [
       { index: 3, logTerm: 2 },
@@ -84,7 +84,7 @@ describe('a follower', () => {
     expect(words(group, 1)).toEqual(['a', 'x'])
   })
 
-  it('keeps what it has behind entries that it has already: they may be old', () => {
+  it('does not truncate its log on a duplicate append, which may be stale', () => {
     const group = follower(2, entry(2, 2, 'a'), entry(3, 2, 'b'), entry(4, 2, 'c'))
     const [answer] = answersOf(
       group,
@@ -94,7 +94,7 @@ describe('a follower', () => {
     expect(words(group, 1)).toEqual(['a', 'b', 'c'])
   })
 
-  it('commits no more than its leader has, and no more than it knows to be the same', () => {
+  it("commits no further than the leader's commit index and the last matching entry", () => {
     const group = follower(2, entry(2, 2, 'a'), entry(3, 2, 'b'), entry(4, 2, 'c'))
     const append = (entries: readonly Entry[], commit: number) =>
       answersOf(group, newMessage('append', 1, 2, 2, { index: 1, logTerm: 1, entries, commit }))
@@ -104,7 +104,7 @@ describe('a follower', () => {
     expect(group.node(1).status.committed).toBe(3)
   })
 
-  it('campaigns after a timeout that no leader and no vote of its own has cut short', () => {
+  it("campaigns after a timeout unless a leader's message or its own vote resets it", () => {
     const group = new Group(3)
     group.away.add(2).add(3)
     group.node(1).electionTimeout = electionTicks
@@ -120,7 +120,7 @@ describe('a follower', () => {
     expect(group.node(1).role).toBe('candidate')
   })
 
-  it('votes for nobody else when it was granted, also after a restart', () => {
+  it('grants at most one vote per term, even across a restart', () => {
     const group = new Group(3)
     answersOf(group, newMessage('vote', 1, 2, 4, { index: 1, logTerm: 1 }))
     group.restart(1)
@@ -133,7 +133,7 @@ describe('a follower', () => {
 })
 
 describe('a candidate', () => {
-  it('votes for itself in a new term and asks all others', () => {
+  it('votes for itself in a new term and requests votes from all others', () => {
     const group = new Group(5)
     const { term } = group.node(1)
     for (const id of [2, 3, 4, 5]) group.away.add(id)
@@ -145,7 +145,7 @@ describe('a candidate', () => {
     expect(group.node(1).status.vote).toBe(1)
   })
 
-  it('leads with the votes of a majority, and not with fewer', () => {
+  it('becomes leader with the votes of a majority, and not with fewer', () => {
     for (const granted of [1, 2]) {
       const group = new Group(5)
       for (const id of [2, 3, 4, 5]) group.away.add(id)
@@ -167,7 +167,7 @@ describe('a candidate', () => {
     expect(group.node(1)).toMatchObject({ role: 'follower', leader: 3, term })
   })
 
-  it('campaigns anew when nobody wins, each after a time of its own', () => {
+  it('campaigns again after a randomized timeout if there is no winner', () => {
     const group = new Group(3)
     group.away.add(2).add(3)
     group.node(1).campaign()
@@ -189,7 +189,7 @@ describe('a candidate', () => {
 })
 
 describe('a leader', () => {
-  it('begins with an empty entry of its term (dissertation, section 6.4), and says so to all', () => {
+  it('appends an empty entry of its term (dissertation, section 6.4), and replicates it to all', () => {
     const group = new Group(3)
     group.elect(1)
     const { term } = group.node(1)
@@ -198,7 +198,7 @@ describe('a leader', () => {
     expect(first.map(({ to }) => to)).toEqual([2, 3])
   })
 
-  it('speaks to all within a heartbeat, with nothing to say', () => {
+  it('sends heartbeats to all while it is idle', () => {
     const group = new Group(3)
     group.elect(1)
     group.sent.length = 0
@@ -206,7 +206,7 @@ describe('a leader', () => {
     expect(group.sent.filter(({ type }) => type === 'heartbeat').map(({ to }) => to)).toEqual([2, 3])
   })
 
-  it('never changes what is in its own log', () => {
+  it('never overwrites its own log', () => {
     const group = new Group(3)
     group.elect(1)
     group.node(1).propose(text('a'))
@@ -219,7 +219,7 @@ describe('a leader', () => {
     expect(group.log(1)).toEqual(before)
   })
 
-  it('goes back with a follower that refuses, until both agree, and brings it all behind that', () => {
+  it('backs off after a rejected append until the logs match, then replicates the rest', () => {
     const group = new Group(3)
     group.elect(1)
     group.away.add(3)
@@ -230,7 +230,7 @@ describe('a leader', () => {
     expect(words(group, 3)).toEqual(['a', 'b', 'c', 'd'])
   })
 
-  it('commits when a majority has an entry, and tells the others', () => {
+  it('commits when a majority has an entry, and notifies the others', () => {
     const group = new Group(5)
     group.elect(1)
     for (const id of [3, 4, 5]) group.away.add(id)
@@ -244,7 +244,7 @@ describe('a leader', () => {
     expect(group.members.get(2)!.applied).toEqual(['a'])
   })
 
-  it('takes nothing while it hands over, and goes on where the other does not answer (dissertation, section 3.10)', () => {
+  it('drops proposals during a leader transfer, and aborts it if the target does not respond (dissertation, section 3.10)', () => {
     const group = new Group(3)
     group.elect(1)
     group.away.add(2)
@@ -257,7 +257,7 @@ describe('a leader', () => {
     expect(group.members.get(3)!.applied).toEqual(['y'])
   })
 
-  it('hands over to one that has its whole log, which is elected at once', () => {
+  it('transfers leadership to a caught-up node, which is elected immediately', () => {
     const group = new Group(3)
     group.elect(1)
     group.node(1).propose(text('a'))

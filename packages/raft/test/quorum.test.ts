@@ -3,7 +3,7 @@ import { type JointVoters, jointCommitted, jointVote } from '@stratakv/raft'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 
-/** Seeds of one test run. More by hand: STRATA_SEED=1..100000. */
+/** Seeds per test run. To run more, set STRATA_SEED=1..100000. */
 const seedCount = 2_000
 const ids = [1, 2, 3, 4, 5, 6, 7]
 
@@ -19,7 +19,7 @@ function naiveCommitted({ incoming, outgoing }: JointVoters, acked: ReadonlyMap<
   return 0
 }
 
-/** Counts the votes twice: all voters that have not answered say no, or all say yes. */
+/** Counts the votes twice, assuming that the missing ones are all rejections or all grants. */
 function naiveVote({ incoming, outgoing }: JointVoters, votes: ReadonlyMap<number, boolean>): string {
   const wins = (silentVote: boolean) =>
     [incoming, outgoing].every((half) => {
@@ -31,7 +31,7 @@ function naiveVote({ incoming, outgoing }: JointVoters, votes: ReadonlyMap<numbe
 }
 
 describe('joint majorities', () => {
-  it('are what a naive count says', async () => {
+  it('match a naive count', async () => {
     await forSeeds(seedCount, (_seed, random) => {
       const some = () => new Set(ids.filter(() => below(random, 2) === 0))
       const voters = {

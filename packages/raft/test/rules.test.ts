@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { electionTicks, Group, text } from './group.ts'
 
 describe('elections (Raft paper, sections 5.2 and 5.4.1)', () => {
-  it('give a node one vote a term, also to who asks again', () => {
+  it('allow a node one vote per term, which it repeats for the same candidate', () => {
     const group = new Group(5)
     const voter = group.node(1)
     const ask = (from: number) => newMessage('vote', 1, from, 5, { index: 1, logTerm: 1 })
@@ -29,7 +29,7 @@ describe('elections (Raft paper, sections 5.2 and 5.4.1)', () => {
     expect(group.members.get(3)!.applied).toEqual(['x'])
   })
 
-  it('do not disturb a group whose leader is well, with pre-vote and check-quorum', () => {
+  it('do not disrupt a group with a healthy leader, with pre-vote and check-quorum', () => {
     const group = new Group(3, { preVote: true, checkQuorum: true })
     group.elect(1)
     const { term } = group.node(1)
@@ -45,7 +45,7 @@ describe('elections (Raft paper, sections 5.2 and 5.4.1)', () => {
   it.each([
     [false, ['candidate', 'candidate']],
     [true, ['follower', 'leader']],
-  ])('have a winner when two of three nodes campaign at once: %s, with avoidsSplitVotes', (avoidsSplitVotes, roles) => {
+  ])('have a winner when two of three nodes campaign simultaneously: %s, with avoidsSplitVotes', (avoidsSplitVotes, roles) => {
     const group = new Group(3, { preVote: true, avoidsSplitVotes })
     group.away.add(3)
     for (const id of [1, 2]) {
@@ -53,7 +53,7 @@ describe('elections (Raft paper, sections 5.2 and 5.4.1)', () => {
       group.node(id).campaign()
     }
     group.run()
-    // The messages of the two cross each time.
+    // The messages of the two nodes cross in every round.
     while (group.held.length > 0) {
       for (const message of group.held.splice(0)) group.node(message.to).step(message)
       group.run()
@@ -61,7 +61,7 @@ describe('elections (Raft paper, sections 5.2 and 5.4.1)', () => {
     expect([group.node(1).role, group.node(2).role]).toEqual(roles)
   })
 
-  it('are left to the node that has asked first, with avoidsSplitVotes', () => {
+  it('are left to the node that campaigned first, with avoidsSplitVotes', () => {
     const group = new Group(3, { preVote: true, avoidsSplitVotes: true })
     group.away.add(3)
     group.slow.add(1)
@@ -69,12 +69,12 @@ describe('elections (Raft paper, sections 5.2 and 5.4.1)', () => {
     group.elect(1)
     group.tick(2, 2 * electionTicks - 1)
     expect(group.node(2).role).toBe('follower')
-    // Node 1 does not answer, so node 2 does not wait for longer.
+    // Node 1 does not respond, so node 2 does not wait for longer.
     group.tick(2, 1)
     expect(group.node(2).role).toBe('pre-candidate')
   })
 
-  it('are won by a node whose first request came too early, as soon as the other one also misses the leader', () => {
+  it('are won by a node whose first request was too early, as soon as the other one also loses the leader', () => {
     const group = new Group(3, { preVote: true, checkQuorum: true, avoidsSplitVotes: true })
     group.elect(3)
     group.away.add(3)
@@ -85,7 +85,7 @@ describe('elections (Raft paper, sections 5.2 and 5.4.1)', () => {
     expect(group.node(2).role).toBe('leader')
   })
 
-  it('end the rule of a leader that hears of no majority', () => {
+  it('depose a leader whose quorum is inactive', () => {
     const group = new Group(3, { checkQuorum: true })
     group.elect(1)
     group.away.add(1)
@@ -95,7 +95,7 @@ describe('elections (Raft paper, sections 5.2 and 5.4.1)', () => {
 })
 
 describe('replication (Raft paper, sections 5.3 and 5.4.2)', () => {
-  it('puts a leader’s entries in the place of those that were never committed', () => {
+  it("replaces uncommitted entries with the leader's", () => {
     const group = new Group(3)
     group.elect(1)
     group.away.add(1)
@@ -119,7 +119,7 @@ describe('replication (Raft paper, sections 5.3 and 5.4.2)', () => {
     const leader = group.node(1)
     const { committed, lastIndex: old } = leader.status
     expect(committed).toBe(old - 1)
-    // Node 1 is deposed and elected again. The test plays the answers of the other nodes.
+    // Node 1 is deposed and elected again. The test injects the responses of the other nodes.
     leader.step(newMessage('heartbeat', 1, 3, 9))
     group.elect(1)
     const { term } = leader
@@ -135,7 +135,7 @@ describe('replication (Raft paper, sections 5.3 and 5.4.2)', () => {
     expect(group.members.get(1)!.applied).toEqual(['old'])
   })
 
-  it('finds where two logs part in one question a term', () => {
+  it('finds where two logs diverge with one probe per term', () => {
     const group = new Group(3)
     group.elect(1)
     group.away.add(1)
@@ -152,22 +152,22 @@ describe('replication (Raft paper, sections 5.3 and 5.4.2)', () => {
   })
 })
 
-describe('what a leader is spared (Raft dissertation, section 10.2)', () => {
+describe('leader optimizations (Raft dissertation, section 10.2)', () => {
   const appendsTo = (group: Group, id: number) =>
     group.sent.filter(({ type, to }) => type === 'append' && to === id).map(({ entries }) => entries.length)
 
-  it('is an append an entry, where several are proposed together', () => {
+  it('batch entries that are proposed together into one append', () => {
     const group = new Group(3)
     group.elect(1)
     group.sent.length = 0
     group.node(1).proposeAll(['a', 'b', 'c'].map(text))
     group.run()
-    // The second append only tells the follower that the entries are committed.
+    // The second append only carries the new commit index.
     expect(appendsTo(group, 2)).toEqual([3, 0])
     expect(group.members.get(2)!.applied).toEqual(['a', 'b', 'c'])
   })
 
-  it('is a message about a commit, if it may tell later: the next append or heartbeat brings it', () => {
+  it('piggyback the commit index on the next append or heartbeat, with tellsCommitLater', () => {
     for (const tellsCommitLater of [false, true]) {
       const group = new Group(3, { tellsCommitLater })
       group.elect(1)
@@ -193,7 +193,7 @@ describe('what a leader is spared (Raft dissertation, section 10.2)', () => {
     }
   })
 
-  it('is not a message about a commit that followers wait for', () => {
+  it('still broadcast a commit that followers are waiting for', () => {
     const group = new Group(3, { tellsCommitLater: true })
     group.elect(1)
     const appliedBy2 = () => group.members.get(2)!.applied
@@ -203,11 +203,11 @@ describe('what a leader is spared (Raft dissertation, section 10.2)', () => {
     }
     write('a')
     expect(appliedBy2()).toEqual([])
-    // The entry is committed already, so the followers are told now.
+    // The entry is committed already, so the followers are notified now.
     group.node(1).tellCommitOf(group.node(1).lastIndex)
     group.run()
     expect(appliedBy2()).toEqual(['a'])
-    // The followers are told when the entry is committed.
+    // The followers are notified when the entry is committed.
     group.node(1).propose(text('b'))
     group.node(1).tellCommitOf(group.node(1).lastIndex)
     group.run()
@@ -222,7 +222,7 @@ describe('what a leader is spared (Raft dissertation, section 10.2)', () => {
 })
 
 describe('reads (Raft dissertation, section 6.4)', () => {
-  it('wait for a majority to have heard of the leader after they were asked', () => {
+  it('wait for a majority to acknowledge the leader after the request', () => {
     const group = new Group(3)
     group.elect(1)
     group.away.add(2).add(3)
@@ -244,8 +244,8 @@ describe('reads (Raft dissertation, section 6.4)', () => {
 const contextOf = (messages: readonly { readonly type: string; readonly context: Uint8Array }[]) =>
   messages.find(({ type }) => type === 'heartbeat')!.context
 
-describe('what nobody may ask', () => {
-  it('is refused by name', () => {
+describe('an invalid call', () => {
+  it('is rejected with a specific error', () => {
     const group = new Group(3)
     expect(() => group.node(1).step(newMessage('hup', 1, 2, 0))).toThrow(RaftLocalMessageError)
     expect(() => group.node(1).propose(text('x'))).toThrow(RaftProposalDroppedError)

@@ -2,32 +2,33 @@ import { checkArgument, GiB, is, type Modify } from '@stratakv/core'
 
 export interface DiskSpaceGateOptions {
   /**
-   * `storage.reserve-space`: with fewer free bytes new data is refused, so that the store can still end transactions, delete and compact.
-   * 0 switches the gate off. A function is called for each write, so that the reserve can change.
+   * `storage.reserve-space`: below this much free space new data is rejected, so that the store can still finish
+   * transactions, delete and compact. 0 disables the gate. A function is called for each write, so the reserve can
+   * change at run time.
    */
   readonly reserveBytes: number | (() => number)
   /**
-   * Number of times that written data stands on the disk at first. Default 3: in the Raft log, in the engine's own log and in a table. The first
-   * two are given back later.
+   * How many copies of a write initially occupy the disk. Default: 3, for the Raft log, the engine's WAL and an SST
+   * file. The first two are reclaimed later.
    */
   readonly copyCount?: number
 }
 
-/** A disk that writes 1 GiB/s fills this much between two reports of the free space, which come once a second. */
+/** A disk that writes 1 GiB/s fills this much between two free-space reports, which arrive once a second. */
 const minRoomBytes = GiB(1)
 
 const diskSpaceGateOptionsCheck = is.object<DiskSpaceGateOptions>({
   reserveBytes: is.anyOf(is.nonNegative, is.function),
   copyCount: is.optional(is.nonNegative),
 })
-export const diskSpaceGateCheck = is.implementing('DiskSpaceGate', 'wrote', 'report')
+export const diskSpaceGateCheck = is.implementing('DiskSpaceGate', 'recordWrite', 'report')
 
 /**
- * Decides which writes a nearly full disk still takes. It does no I/O: its owner reports the free space from time to time. The gate counts
- * what is written between two reports, because a fast disk fills the reserve within a second.
+ * Decides which writes a nearly full disk still accepts. It does no I/O: its owner reports the free space periodically.
+ * The gate counts the bytes written between reports, because a fast disk can fill the reserve within a second.
  *
- * Writes that bring new data (a put to CF default or lock: raw values, prewrites) are refused, and so are one-phase commits of values.
- * Writes that end transactions or free space (commit and rollback records, deletes, range deletes) pass.
+ * Writes that add data (puts to CF default or lock: raw values, prewrites) are rejected, and so are one-phase commits
+ * of values. Writes that finish transactions or free space (commit and rollback records, deletes, range deletes) pass.
  */
 export class DiskSpaceGate {
   readonly #reserve: () => number
@@ -60,14 +61,14 @@ export class DiskSpaceGate {
   }
 
   /**
-   * True when there is room for writes that are answered before the engine has them. See `RaftStoreDeps.mayAnswerEarly`. Also true before
-   * the first report.
+   * True if there is enough free space to acknowledge writes before they reach the engine; see
+   * `RaftStoreDeps.canAckEarly`. Also true before the first report.
    */
   get isRoomy(): boolean {
     return this.#availableBytes >= minRoomBytes
   }
 
-  /** Why these changes are refused; `undefined` when they pass. @param addsData see `KvContext.addsData` */
+  /** The reason to reject these changes; `undefined` if they pass. @param addsData see `KvContext.addsData` */
   refusal(changes: readonly Modify[], addsData = false): string | undefined {
     checkArgument('changes', changes, is.array)
     if (!this.isLow) return undefined
@@ -75,6 +76,6 @@ export class DiskSpaceGate {
       (change) => change.type === 'put' && (change.cf === 'default' || change.cf === 'lock'),
     )
     if (!bringsData && !addsData) return undefined
-    return `${this.#availableBytes} bytes are free, fewer than storage.reserve-space (${this.#reserve()}): free space on the disk, or delete data`
+    return `only ${this.#availableBytes} bytes are free, below storage.reserve-space (${this.#reserve()}): free disk space or delete data`
   }
 }

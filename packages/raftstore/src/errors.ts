@@ -8,7 +8,7 @@ import {
   toHex,
 } from '@stratakv/core'
 
-/** The data directory belongs to another cluster than the placement driver speaks for. */
+/** The data directory belongs to a different cluster than PD does. */
 export class ClusterIdMismatchError extends StrataError {
   readonly code = 'RAFTSTORE_CLUSTER_ID_MISMATCH'
   readonly localClusterId: ClusterId
@@ -22,15 +22,15 @@ export class ClusterIdMismatchError extends StrataError {
   }
 }
 
-/** The engine has data but no store ident, so it was not made by a store of StrataKV. */
+/** The engine has data but no store ident, so StrataKV did not create it. */
 export class StoreNotEmptyError extends StrataError {
   readonly code = 'RAFTSTORE_STORE_NOT_EMPTY'
   constructor() {
-    super('kv store is not empty and has already had data: it has no store ident, so it was not made by this program')
+    super('kv store is not empty and has already had data: it has no store ident, so StrataKV did not create it; use an empty data directory')
   }
 }
 
-/** The configuration asks for another API version than that of the store's data. */
+/** The configured API version differs from that of the store's data. */
 export class ApiVersionSwitchError extends StrataError {
   readonly code = 'RAFTSTORE_API_VERSION_SWITCH'
   readonly from: ApiVersionName
@@ -45,7 +45,7 @@ export class ApiVersionSwitchError extends StrataError {
   }
 }
 
-/** TiKV's words, for which its tools look. */
+/** TiKV's error texts, which its tools match on. */
 function switchText(from: ApiVersionName, to: ApiVersionName): string {
   if (from === 'V1' && to === 'V1ttl')
     return "can't enable ttl on a non-ttl instance (storage.enable-ttl): found data key"
@@ -53,7 +53,7 @@ function switchText(from: ApiVersionName, to: ApiVersionName): string {
   return `unable to switch \`storage.api_version\` from ${from} to ${to} because found data key that is not written by TiDB:`
 }
 
-/** A state record on disk cannot be understood. */
+/** A state record on disk cannot be decoded. */
 export class StateRecordError extends StrataError {
   readonly code = 'RAFTSTORE_STATE_RECORD'
   /** The record's physical key. */
@@ -64,21 +64,27 @@ export class StateRecordError extends StrataError {
   }
 }
 
-/** The Raft log lacks an entry that was committed, as the engine shows. A file of the log was lost, or the log is another store's. */
+/**
+ * The Raft log lacks an entry that the engine records as committed. A log file was lost, or the log belongs to another
+ * store.
+ */
 export class RaftLogLostError extends StrataError {
   readonly code = 'RAFTSTORE_LOG_LOST'
   readonly regionId: RegionId
   constructor(regionId: RegionId, committed: LogIndex, lastIndex: LogIndex) {
     super(
-      `region ${regionId}: entry ${committed} was committed, and the Raft log ends at ${lastIndex} or holds another one there. ` +
-        'To start could lose data: restore the directory of the Raft log, or remove this store from the cluster and start it empty. ' +
-        'Where no other store has the region, `stratakv doctor` says how to go on with the data that is here',
+      `region ${regionId}: entry ${committed} was committed, but the Raft log ends at ${lastIndex} or has a different entry at that index. ` +
+        'Starting could lose data: restore the Raft log directory, or remove this store from the cluster and start it empty. ' +
+        'If no other store has the region, `stratakv doctor` explains how to continue with the local data',
     )
     this.regionId = regionId
   }
 }
 
-/** A replica's data differs from what its leader had at the same log entry. The cause is a bug, a broken disk, or a write from outside. */
+/**
+ * A replica's data differs from its leader's at the same log index. The cause is a bug, a faulty disk, or an external
+ * write.
+ */
 export class InconsistentReplicaError extends StrataError {
   readonly code = 'RAFTSTORE_INCONSISTENT_REPLICA'
   readonly regionId: RegionId
@@ -86,20 +92,20 @@ export class InconsistentReplicaError extends StrataError {
   readonly index: LogIndex
   constructor(regionId: RegionId, index: LogIndex, expected: Uint8Array, found: Uint8Array) {
     super(
-      `region ${regionId}: the data of this replica is not that of its leader at entry ${index} (hash ${toHex(found)}, expected ${toHex(expected)}). ` +
-        'The store stops: find out which replica is right before this one is removed and made anew',
+      `region ${regionId}: consistency check failed: this replica differs from its leader at index ${index} (hash ${toHex(found)}, expected ${toHex(expected)}). ` +
+        'The store is stopping: determine which replica is correct before you remove and recreate this one',
     )
     this.regionId = regionId
     this.index = index
   }
 }
 
-/** This store cannot take a Raft snapshot now. The leader tries again later. */
+/** This store cannot accept a Raft snapshot now. The leader retries later. */
 export class SnapshotRefusedError extends StrataError {
   readonly code = 'RAFTSTORE_SNAPSHOT_REFUSED'
   readonly regionId: RegionId
   constructor(regionId: RegionId, why: string) {
-    super(`region ${regionId}: a snapshot is refused: ${why}`)
+    super(`region ${regionId}: snapshot rejected: ${why}`)
     this.regionId = regionId
   }
 }
@@ -110,7 +116,7 @@ export class ForeignSenderError extends StrataError {
   readonly storeId: StoreId
   readonly claimedStoreId: StoreId
   constructor(storeId: StoreId, claimedStoreId: StoreId) {
-    super(`store ${storeId} sent a message that says it is from store ${claimedStoreId}`)
+    super(`store ${storeId} sent a message that claims to be from store ${claimedStoreId}`)
     this.storeId = storeId
     this.claimedStoreId = claimedStoreId
   }
@@ -127,7 +133,7 @@ export class ForeignRaftLogError extends StrataError {
     owner: { readonly clusterId: ClusterId; readonly storeId: StoreId },
   ) {
     super(
-      `the data is that of store ${data.storeId} of cluster ${data.clusterId}, the Raft log that of store ${owner.storeId} of cluster ${owner.clusterId}: put back the folders that belong together`,
+      `the data belongs to store ${data.storeId} of cluster ${data.clusterId}, but the Raft log belongs to store ${owner.storeId} of cluster ${owner.clusterId}: use the data and Raft log directories of the same store`,
     )
     this.storeId = data.storeId
     this.ownerStoreId = owner.storeId

@@ -1,9 +1,9 @@
 /**
  * The regions of one store, replicated by Raft. {@link RaftStore} runs the replicas, {@link RaftKv} reads and writes them, and
- * {@link RegionAgent} reports them to the placement driver and carries out its orders.
+ * {@link PdWorker} reports them to PD and executes its operator steps.
  *
- * The engine, the Raft log and the transport are passed in. A write changes one region and takes one entry of its log; the log is synced
- * once for all writes that come in together.
+ * The engine, the Raft log and the transport are injected. A write changes one region and occupies one entry of its log. The log is
+ * synced once for all writes that arrive together.
  *
  * @packageDocumentation
  * @example

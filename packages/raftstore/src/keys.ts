@@ -1,13 +1,13 @@
 import { assert, checkArgument, checkBytes, is, type RegionId } from '@stratakv/core'
 
 /*
- * The physical key layout of a store, as TiKV 6.1 has it (components/keys/src/lib.rs). Bytes on disk: never renumber.
+ * The physical key layout of a store, as in TiKV 6.1 (components/keys/src/lib.rs). This is an on-disk format: never renumber.
  *
  *   01 01                      store ident                  CF default
  *   01 02                      region prepared for bootstrap CF default
  *   01 02 <region u64be> 03    raft apply state             CF raft
  *   01 03 <region u64be> 01    region local state           CF raft
- *   01 03 <region u64be> 7f    epoch last restored          CF raft, ours alone
+ *   01 03 <region u64be> 7f    epoch last restored          CF raft, StrataKV only
  *   7a ('z') <logical key>     data                         CF default, lock, write
  */
 const localPrefix = 0x01
@@ -18,9 +18,9 @@ const applyStateSuffix = 0x03
 const restoredEpochSuffix = 0x7f
 const dataPrefix = 0x7a
 
-/** Where the store's identity lives, in CF default. */
+/** Key of the store ident, in CF default. */
 export const storeIdentKey: Uint8Array = Uint8Array.of(localPrefix, 0x01)
-/** Present only between preparing the first region and hearing that the placement driver took it. In CF default. */
+/** Exists only from preparing the first region until PD has confirmed the bootstrap. In CF default. */
 export const prepareBootstrapKey: Uint8Array = Uint8Array.of(localPrefix, 0x02)
 /** First key that holds data, in any data column family. */
 export const dataMinKey: Uint8Array = Uint8Array.of(dataPrefix)
@@ -42,21 +42,21 @@ function regionKey(kind: number, regionId: RegionId, suffix: number): Uint8Array
   return key
 }
 
-/** Where a region's range, epoch, peers and peer state live, in CF raft. */
+/** Key of a region's range, epoch, peers and peer state, in CF raft. */
 export const regionStateKey = (regionId: RegionId): Uint8Array => {
   checkArgument('regionId', regionId, is.unsigned)
   return regionKey(regionMetaPrefix, regionId, regionStateSuffix)
 }
-/** Where the epoch of the last snapshot that a region was restored from lives, in CF raft. Our own; TiKV has nothing like it. */
+/** Key of the epoch of the last snapshot applied to a region, in CF raft. TiKV has no equivalent. */
 export const restoredEpochKey = (regionId: RegionId): Uint8Array =>
   regionKey(regionMetaPrefix, regionId, restoredEpochSuffix)
-/** Where a region's applied index and truncated log position live, in CF raft. */
+/** Key of a region's applied index and truncated log position, in CF raft. */
 export const applyStateKey = (regionId: RegionId): Uint8Array => {
   checkArgument('regionId', regionId, is.unsigned)
   return regionKey(regionRaftPrefix, regionId, applyStateSuffix)
 }
 
-/** True for the keys made by {@link regionStateKey}: the range between the bounds also holds other kinds. */
+/** True for keys built by {@link regionStateKey}. The range between the bounds also holds other kinds of key. */
 export function isRegionStateKey(key: Uint8Array): boolean {
   return (
     key.length === regionKeyLength &&
@@ -81,14 +81,14 @@ export function dataEndKey(logicalEnd: Uint8Array): Uint8Array {
   return logicalEnd.length === 0 ? dataMaxKey : dataKey(logicalEnd)
 }
 
-/** The logical key inside a physical one: a view. */
+/** The logical key of a physical one, as a view of the same bytes. */
 export function logicalKey(physical: Uint8Array): Uint8Array {
   checkBytes('physical', physical)
   assert(physical[0] === dataPrefix, 'data keys begin with z')
   return physical.subarray(1)
 }
 
-/** The logical form of an exclusive upper bound: a view, empty where it is unbounded. */
+/** The logical form of an exclusive upper bound, as a view of the same bytes. Empty means unbounded. */
 export function logicalEndKey(physicalEnd: Uint8Array): Uint8Array {
   return physicalEnd[0] === dataPrefix ? logicalKey(physicalEnd) : physicalEnd.subarray(physicalEnd.length)
 }

@@ -29,12 +29,12 @@ export interface ClosedStore {
   readonly logEngine: RaftLogEngine
 }
 
-/** A region whose Raft log lacks entries that its data has. A store with such a region does not start. */
+/** A region whose Raft log lacks entries that have already been applied. A store with such a region does not start. */
 export interface LostLog {
   readonly regionId: RegionId
-  /** The last entry that the data has. */
+  /** Index of the last applied entry. */
   readonly appliedIndex: LogIndex
-  /** True when {@link leaveLostLog} can help: no other store has the region, and the log has no entry that the data lacks. */
+  /** True if {@link resetLostLog} is safe: no other store has the region, and the log has no unapplied entry. */
   readonly canBeLeft: boolean
 }
 
@@ -42,8 +42,9 @@ const closedStoreCheck = is.having<ClosedStore>({ engine: is.kvEngine, logEngine
 const lostLogCheck = is.having<LostLog>({ regionId: is.unsigned, appliedIndex: is.anyNumber, canBeLeft: is.boolean })
 
 /**
- * Finds the regions for which `RaftStore.open` would throw a RaftLogLostError. A log engine without an owner is given the store's identity.
- * @throws ForeignRaftLogError, StateRecordError
+ * Finds the regions for which `RaftStore.open` would throw a RaftLogLostError. Writes the store's identity to a log
+ * engine that has none.
+ * @throws RaftLogMismatchError, StateRecordError
  */
 export async function findLostLogs(store: ClosedStore): Promise<readonly LostLog[]> {
   checkArgument('store', store, closedStoreCheck)
@@ -51,7 +52,7 @@ export async function findLostLogs(store: ClosedStore): Promise<readonly LostLog
   await claimLog(engine, logEngine)
   const found: LostLog[] = []
   for (const record of await loadRegionRecords(engine)) {
-    // `RaftStore.open` finishes a snapshot that is being applied, and begins the log anew behind it.
+    // `RaftStore.open` finishes applying the snapshot, and restarts the log after it.
     if (record.state === 'tombstone' || record.state === 'applying') continue
     try {
       await loadReplica(engine, logEngine, record)
@@ -68,20 +69,20 @@ export async function findLostLogs(store: ClosedStore): Promise<readonly LostLog
 }
 
 /**
- * Lets a region go on without the entries that its log has lost. The log begins anew behind the last entry that the data has, as after a
- * snapshot. Writes that only the lost entries had stay lost, even if they were answered.
+ * Lets a region continue without the entries that its log has lost. The log restarts after the last applied entry, as
+ * after a snapshot. Writes that were only in the lost entries stay lost, even if they were acknowledged.
  *
- * Only for a region whose single replica is here. Other replicas could have other entries at the same indexes, and this replica forgets any
- * vote that it gave.
+ * Only for a region whose single replica is on this store: other replicas could have different entries at the same
+ * indexes, and this replica forgets its vote.
  *
- * After a crash within this function the log still counts as lost, and the function can be called again.
+ * After a crash inside this function the log still counts as lost, and the call can be repeated.
  */
 export async function leaveLostLog(store: ClosedStore, log: LostLog): Promise<void> {
   checkArgument('store', store, closedStoreCheck)
   checkArgument('log', log, lostLogCheck)
   const { engine, logEngine } = store
   const { regionId, canBeLeft } = log
-  assert(canBeLeft, 'a log is left only where nothing is lost by it')
+  assert(canBeLeft, 'a lost log is reset only if that discards no further data')
   const record = (await loadRegionRecords(engine)).find(({ region }) => region.id === regionId)!
   const applied = await appliedPosition(engine, record)
   const { index } = applied
@@ -99,7 +100,7 @@ export async function leaveLostLog(store: ClosedStore, log: LostLog): Promise<vo
   await engine.write([{ type: 'put', cf: 'raft', key: applyStateKey(regionId), value: state }], { sync: true })
 }
 
-/** Position of the last entry that the data has. The term is 0 when only the log had it. */
+/** Position of the last applied entry. The term is 0 if it was recorded only in the log. */
 async function appliedPosition(engine: KvEngine, { region }: RegionRecord): Promise<LogPosition> {
   const key = applyStateKey(region.id)
   const state = await engine.get('raft', key)

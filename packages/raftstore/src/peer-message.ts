@@ -10,27 +10,35 @@ export interface PeerMessage {
   readonly epoch: RegionEpoch
   /** Key range of the region. Sent with the first message of a candidate or leader: the receiver may have to create a replica from it. */
   readonly range: { readonly startKey: Uint8Array; readonly endKey: Uint8Array } | undefined
-  /** Tells the receiver that it is no longer a member of the region and should be removed. `message` has no meaning then. */
+  /**
+   * Notifies the receiver that it is no longer a member of the region and should be destroyed. `message` is then
+   * ignored.
+   */
   readonly isTombstone: boolean
-  /** Set together with `isTombstone` when the whole region was merged: the region that has taken it over. */
+  /** The merge target. Set together with `isTombstone` when the whole region was merged. */
   readonly mergedInto?: Region | undefined
-  /** Set for a message about hibernation. `message` then only carries the sender's term and last index, and is not given to Raft. */
+  /**
+   * Set for an ExtraMessage (hibernation). `message` then carries only the sender's term and last index, and is not
+   * passed to Raft.
+   */
   readonly extra?: PeerExtra | undefined
   readonly message: Message
 }
 
 /**
- * `hibernate-request`: a leader asks a member to sleep. `hibernate-response`: the member sleeps now. `wake-up`: the receiver must wake.
- * (raft_serverpb.ExtraMessageType.)
+ * `hibernate-request`: the leader asks a peer to hibernate. `hibernate-response`: the peer is now hibernating.
+ * `wake-up`: the receiver must wake up. (raft_serverpb.ExtraMessageType.)
  */
 export type PeerExtra = 'wake-up' | 'hibernate-request' | 'hibernate-response'
 
-/** Sends messages to other stores. Messages may be lost: Raft repeats them. Neither call may throw or wait. */
+/**
+ * Sends messages to other stores. Messages may be lost, because Raft retransmits. Neither method may throw or block.
+ */
 export interface PeerTransport {
   send(message: PeerMessage): void
   /**
-   * Sends a message of type `snapshot` and the region's data. Each chunk is read from the engine when it is asked for. Calls `done` once:
-   * with `true` when the other store has the whole snapshot on disk, else with `false`, and Raft tries again.
+   * Sends a message of type `snapshot` and the region's data. Chunks are read from the engine on demand. Calls `done`
+   * once: with `true` when the receiver has persisted the whole snapshot, otherwise with `false`, and Raft retries.
    */
   sendSnapshot(message: PeerMessage, chunks: AsyncIterable<Uint8Array>, done: (isTaken: boolean) => void): void
 }

@@ -38,26 +38,26 @@ import { writeRefusal } from './write-refusal.ts'
 
 export interface RaftKvDeps {
   readonly store: RaftStore
-  /** Pessimistic locks that are only in memory. Its observer has to be registered with the store. Default: there are none. */
+  /** In-memory pessimistic locks. The table's observer must be registered with the store. Default: none. */
   readonly locks?: MemoryLockTable
   readonly diskSpace: DiskSpaceGate
   /**
-   * For stale reads: a replica that has applied its log up to `appliedIndex` has every commit at or below the returned timestamp. Default: 0,
-   * which refuses all stale reads.
+   * For stale reads: a replica that has applied its log up to `appliedIndex` has every commit at or below the returned
+   * timestamp. Default: 0, which rejects all stale reads.
    */
   readonly safeTs?: (regionId: RegionId, appliedIndex: LogIndex) => Timestamp
 }
 
 export interface RaftKvOptions {
-  /** `raftstore.raft-entry-max-size`: limit of one write, in bytes of keys and values and 16 more for each change. */
+  /** `raftstore.raft-entry-max-size`: size limit of one write, counting keys, values and 16 bytes per change. */
   readonly raftEntryMaxBytes: number
 }
 
-/** What was written and read through this `RaftKv` since it was made. Written bytes are counted as for `raftEntryMaxBytes`. */
+/** Cumulative read and write flow of a `RaftKv`. Written bytes are counted as for `raftEntryMaxBytes`. */
 export interface KvFlow {
   readonly bytesWritten: number
   readonly keysWritten: number
-  /** Keys that were found, and their values. A read counts when its snapshot is released. */
+  /** Size of the keys found and their values. A read is counted when its snapshot is released. */
   readonly bytesRead: number
   readonly keysRead: number
 }
@@ -75,8 +75,9 @@ const raftKvOptionsCheck = is.object<RaftKvOptions>({ raftEntryMaxBytes: is.nonN
 const changesCheck = is.arrayOf(modifyCheck)
 
 /**
- * {@link Kv} on Raft. It serves the regions that are led on this store, and reads with `replicaRead` of all regions that have a replica here.
- * Each request is checked in TiKV's order (TiKV components/raftstore/src/store/fsm/peer.rs, pre-propose checks).
+ * Implements {@link Kv} on Raft. It serves the regions that this store leads, and `replicaRead` reads of every region
+ * with a local replica. Each request is checked in TiKV's order (TiKV components/raftstore/src/store/fsm/peer.rs,
+ * pre-propose checks).
  */
 export class RaftKv implements Kv {
   readonly #store: RaftStore
@@ -115,8 +116,8 @@ export class RaftKv implements Kv {
     if (read !== undefined) checkArgument('read', read, replicaReadCheck)
     if (context.staleReadTs !== undefined) return this.#staleSnapshot(context, context.staleReadTs)
     const replica = this.#admitRead(context)
-    // After a failure, a region whose only voter is here can still be read: no other store can have taken it over. It is not read when its
-    // engine lacks writes that were answered. A restart brings them back from the log.
+    // After a store failure, a region whose only voter is local can still be read, because no other store can become
+    // its leader. The exception is an engine that lacks acknowledged writes; a restart replays those from the log.
     const leadsAlone = () => replica.isLeader && isSoleVoter(replica.region, replica.meta)
     if (this.#store.failure !== undefined && leadsAlone() && !replica.reads.isBehind) return this.#snapshotOf(replica)
     const readable = context.replicaRead ? replica.reads.readableAnywhere(read) : replica.reads.readable()
@@ -125,14 +126,17 @@ export class RaftKv implements Kv {
     return readable.then(() => this.#snapshotOf(this.#admitRead(context)))
   }
 
-  /** The region's data as the engine has it now, on any replica. Asks nobody. `undefined`: there is no data of the region here. */
+  /**
+   * A snapshot of the local replica, in any role and without a consistency guarantee. `undefined` if this store has no
+   * data of the region.
+   */
   localSnapshot(regionId: RegionId): KvSnapshot | undefined {
     checkArgument('regionId', regionId, is.unsigned)
     const replica = this.#store.replicas.get(regionId)
     return replica?.hasData ? this.#snapshotOf(replica) : undefined
   }
 
-  /** Same as `snapshot`, with the index in the region's log up to which the snapshot has the writes. */
+  /** Like `snapshot`, but also returns the applied index that the snapshot reflects. */
   async indexedSnapshot(context: KvContext): Promise<{ readonly snapshot: KvSnapshot; readonly index: LogIndex }> {
     checkArgument('context', context, kvContextCheck)
     const snapshot = (await this.snapshot(context)) as RegionSnapshot
@@ -151,8 +155,8 @@ export class RaftKv implements Kv {
   }
 
   /**
-   * Resolves to an index in the region's log. A replica that has applied the log up to there can serve `read`: it has every write that was
-   * answered before this call. Rejects with a RegionError, and with an error of the store's `ReplicaReadGuard`.
+   * Resolves to the read index. A replica that has applied its log up to it can serve `read`: it has every write
+   * acknowledged before this call. Rejects with a RegionError, or with an error from the store's `ReplicaReadGuard`.
    */
   async readIndex(context: KvContext, read: ReplicaRead): Promise<LogIndex> {
     checkArgument('context', context, kvContextCheck)
@@ -160,7 +164,7 @@ export class RaftKv implements Kv {
     const anywhere = { ...context, replicaRead: true }
     const replica = this.#admitRead(anywhere)
     const guard = this.#store.readGuard
-    // The store of the leader checks what a follower asks.
+    // A follower's read is checked on the leader's store instead.
     const refusal = replica.isLeader ? guard?.check(read) : undefined
     if (refusal !== undefined) throw guard!.errorOf(refusal)
     await replica.reads.readableAnywhere(read)
@@ -182,7 +186,7 @@ export class RaftKv implements Kv {
     const refusal = this.#diskSpace.refusal(changes, context.addsData)
     if (refusal !== undefined) throw new StoreDiskFullError([this.#store.storeId], refusal)
     this.#diskSpace.wrote(writeBytes)
-    // A request without an epoch is for the region as it is now.
+    // A request without an epoch targets the current one.
     const epoch = context.epoch ?? region.epoch
     await replica.propose({ epoch, body: { type: 'write', changes } }, onStage)
     this.#bytesWritten += writeBytes
@@ -224,7 +228,7 @@ export class RaftKv implements Kv {
   #admitRead(context: KvContext): Replica {
     if (!context.replicaRead) return this.#admit(context)
     const replica = this.#find(context)
-    if (!replica.hasData) throw new ReadIndexNotReadyError(context.regionId, 'the data has not arrived yet')
+    if (!replica.hasData) throw new ReadIndexNotReadyError(context.regionId, 'the replica is waiting for a snapshot')
     return this.#checked(replica, context)
   }
 
@@ -236,12 +240,13 @@ export class RaftKv implements Kv {
     return replica
   }
 
-  /** The checks after the one for leadership. Returns the replica. */
+  /** Runs the checks that follow the leader check. Returns the replica. */
   #checked(replica: Replica, { regionId, epoch, peer: asked, term }: KvContext): Replica {
     if (asked !== undefined && asked.id !== replica.meta.id) throw new PeerMismatchError(asked.id, replica.meta.id)
     // One term behind is accepted: see KvContext.
     if (term !== undefined && term !== 0 && replica.term > term + 1) throw new StaleCommandError()
-    // Reads are refused too: on another store the target may have taken over the region already, and its keys may have newer values there.
+    // Reads are rejected too: another store may already have committed the merge, and have newer values for these keys
+    // in the target.
     if (replica.merging !== undefined) throw new MergingModeError(regionId)
     const { region } = replica
     if (epoch !== undefined && epoch.version !== region.epoch.version) {

@@ -3,8 +3,8 @@ import { isRegionStateKey, regionStatesEnd, regionStatesStart } from './keys.ts'
 import { decodeRegionRecord, type RegionRecord } from './state-records.ts'
 
 /**
- * The regions with a replica on this store, by ascending id. Left out are those that a Raft snapshot was being applied to: the next start
- * finishes that. @throws StateRecordError
+ * The regions with a replica on this store, by ascending id. Omits regions with a partly applied Raft snapshot, which
+ * the next start finishes. @throws StateRecordError
  */
 export async function loadRegions(engine: KvEngine): Promise<Region[]> {
   checkArgument('engine', engine, is.kvEngine)
@@ -12,7 +12,7 @@ export async function loadRegions(engine: KvEngine): Promise<Region[]> {
   return records.filter(({ state }) => state === 'normal' || state === 'merging').map(({ region }) => region)
 }
 
-/** The records of all regions, also of those that left a tombstone, by ascending id. @throws StateRecordError */
+/** The records of all regions, including tombstones, by ascending id. @throws StateRecordError */
 export async function loadRegionRecords(engine: KvEngine): Promise<RegionRecord[]> {
   const records: RegionRecord[] = []
   const cursor = engine.iterate('raft', { lowerBound: regionStatesStart, upperBound: regionStatesEnd })

@@ -20,13 +20,13 @@ import {
 import { applyStateKey, dataEndKey, dataKey, logicalKey } from './keys.ts'
 import { decodeApplyState } from './state-records.ts'
 
-/** What was read from a snapshot: keys that were found, and the bytes of these keys and their values. */
+/** Read flow of a snapshot: the number of keys found, and the bytes of those keys and their values. */
 interface ReadCount {
   bytes: number
   keys: number
 }
 
-/** A snapshot of the engine that shows one region alone. Its keys are logical, without the prefix of data keys. */
+/** An engine snapshot restricted to one region. Its keys are logical, without the data prefix. */
 export class RegionSnapshot implements KvSnapshot {
   readonly region: Region
   readonly term: Term
@@ -35,7 +35,7 @@ export class RegionSnapshot implements KvSnapshot {
   readonly #read: ReadCount = { bytes: 0, keys: 0 }
   readonly #onRead: ((bytes: number, keys: number) => void) | undefined
 
-  /** @param onRead called with what was read, when the snapshot is released */
+  /** @param onRead called with the read flow when the snapshot is released */
   constructor(
     engine: EngineSnapshot,
     region: Region,
@@ -81,7 +81,7 @@ export class RegionSnapshot implements KvSnapshot {
     })
   }
 
-  /** Index in the region's log up to which the snapshot has the writes. It has none that come later. */
+  /** The applied index of the snapshot: it contains all writes up to this index, and no later ones. */
   appliedIndex(): MaybePromise<LogIndex> {
     const key = applyStateKey(this.region.id)
     return chain(this.#engine.get('raft', key), (record) => {
@@ -125,7 +125,7 @@ function earlierEnd(left: Uint8Array, right: Uint8Array): Uint8Array {
 class DataIterator implements EngineIterator {
   readonly #inner: EngineIterator
   readonly #read: ReadCount
-  /** Callers may look at a key or value several times. It counts once. */
+  /** A key or value is counted once, however often the caller accesses it. */
   #isKeyCounted = false
   #isValueCounted = false
 

@@ -1,8 +1,8 @@
 import { checkArgument, is, type Peer, type Region } from '@stratakv/core'
 
 /**
- * True when the members that `agrees` names are a majority. While members change, the voters before and after the change each need a majority
- * of their own.
+ * True if the peers for which `agrees` holds form a majority. A joint configuration needs a majority of both the old
+ * and the new voters.
  */
 export function isMajority(region: Region, agrees: (peer: Peer) => boolean): boolean {
   checkArgument('region', region, is.anyObject)

@@ -23,11 +23,13 @@ import type { HardState } from '@stratakv/raft'
 import { StateRecordError } from './errors.ts'
 import type { ApplyProgress, LogPosition, MergeState } from './region-state.ts'
 
-/** The log of a region that bootstrap or a split has made begins behind this position (TiKV RAFT_INIT_LOG_TERM and _INDEX). */
+/**
+ * The log of a region created by bootstrap or a split starts after this position (TiKV RAFT_INIT_LOG_TERM and _INDEX).
+ */
 export const initialTerm: Term = 5
 export const initialLogIndex: LogIndex = 5
 
-/** Identity of a store. Written once, and durable before anybody else learns the store's id. */
+/** Identity of a store. Written once, and durable before the store's id is published. */
 export interface StoreIdentity {
   readonly clusterId: ClusterId
   readonly storeId: StoreId
@@ -39,7 +41,7 @@ const apiVersions: Readonly<Record<ApiVersionName, APIVersion>> = {
   V2: APIVersion.V2,
 }
 
-/** `apiVersion`: the form of the store's data. (TiKV writes V1 also for a store with a time to live.) */
+/** `apiVersion` is the encoding of the store's data. (TiKV writes V1 even when TTL is enabled.) */
 export function encodeStoreIdent(identity: StoreIdentity, apiVersion: ApiVersionName = 'V1'): Uint8Array {
   const { clusterId, storeId } = identity
   return StoreIdent.encode(StoreIdent.create({ clusterId, storeId, apiVersion: apiVersions[apiVersion] }))
@@ -75,11 +77,11 @@ export function decodePreparedRegion(key: Uint8Array, record: Uint8Array): Regio
 }
 
 /**
- * What a store has of a region:
+ * The peer state of a region on this store:
  * - `normal`: a replica
- * - `applying`: a replica whose data a Raft snapshot is replacing, and which is not whole
- * - `merging`: a replica whose region is waiting to be taken over by another
- * - `tombstone`: nothing but this record, which says which peer was here
+ * - `applying`: a replica whose data is incomplete, because a Raft snapshot is replacing it
+ * - `merging`: a replica whose region is waiting to be merged into another
+ * - `tombstone`: only this record, which identifies the destroyed peer
  */
 export type RegionRecordState = 'normal' | 'applying' | 'tombstone' | 'merging'
 
@@ -117,7 +119,7 @@ export function decodeRegionRecord(key: Uint8Array, record: Uint8Array): RegionR
   if (state === undefined) throw new StateRecordError(key, `peer state ${number} is not known to this build`)
   if (region === undefined) throw new StateRecordError(key, 'region state without a region')
   if (mergeState?.target === undefined) {
-    if (state === 'merging') throw new StateRecordError(key, 'a merge without a target')
+    if (state === 'merge state without a target') throw new StateRecordError(key, 'a merge without a target')
     return { state, region: checkRegion(key, region) }
   }
   const { minIndex, commit, target } = mergeState
@@ -144,7 +146,7 @@ export function decodeEpoch(key: Uint8Array, record: Uint8Array): RegionEpoch {
   return { confVer, version }
 }
 
-/** Log position of a region that bootstrap or a split has just made. */
+/** Log position of a region just created by bootstrap or a split. */
 export const initialPosition: LogPosition = { index: initialLogIndex, term: initialTerm }
 
 const initialProgress: ApplyProgress = { applied: initialPosition, truncated: initialPosition }
@@ -180,7 +182,8 @@ export function decodeApplyState(
       `applied ${appliedIndex} is outside of the log from ${truncated.index} to ${commitIndex}`,
     )
   }
-  // The record has the term of the commit position only. When the applied position is another one, its term has to be read from the log.
+  // The record has only the term of the commit position. If the applied position differs, its term must be read from
+  // the log.
   const applied = { index: appliedIndex, term: commitIndex === appliedIndex ? commitTerm : 0 }
   return { applied, truncated, commit: { index: commitIndex, term: commitTerm } }
 }

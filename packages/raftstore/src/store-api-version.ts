@@ -14,7 +14,7 @@ import { decodeCommand } from './wire/command-record.ts'
 
 const dataFamilies: readonly ColumnFamily[] = ['default', 'lock', 'write']
 
-/** All keys but those that begin with `m` or `t`, which are of TiDB and the same in V1 and V2. An empty end is unbounded. */
+/** All keys except TiDB's, which begin with `m` or `t` and are the same in V1 and V2. An empty end is unbounded. */
 const keysOfOthers: readonly (readonly [Uint8Array, Uint8Array])[] = [
   [emptyBytes, Uint8Array.of(0x6d)],
   [Uint8Array.of(0x6e), Uint8Array.of(0x74)],
@@ -23,12 +23,13 @@ const keysOfOthers: readonly (readonly [Uint8Array, Uint8Array])[] = [
 const allKeys: typeof keysOfOthers = [[emptyBytes, emptyBytes]]
 
 /**
- * Checks that a store may go over to another API version: that none of its data would be misread. TiKV's rule (`src/server/node.rs`) is that
- * V1 and V2 store only the data of TiDB alike. V1 with a time to live shares no data with the others.
+ * Checks that a store can switch to another API version without misreading any data. By TiKV's rule
+ * (`src/server/node.rs`), only TiDB data is encoded identically in V1 and V2. V1 with TTL shares no encoding with the
+ * others.
  *
- * `logEngine`: has writes that the engine may lack after a crash. They are checked, too.
+ * `logEngine` holds writes that the engine may lack after a crash. They are checked too.
  *
- * @throws ApiVersionSwitchError with the first key that is in the way
+ * @throws ApiVersionSwitchError with the first incompatible key
  */
 export async function checkApiVersionSwitch(
   engine: KvEngine,
@@ -64,7 +65,7 @@ export async function checkApiVersionSwitch(
 async function loggedKeys(engine: KvEngine, logEngine: RaftLogEngine): Promise<Uint8Array[]> {
   const keys: Uint8Array[] = []
   for (const record of await loadRegionRecords(engine)) {
-    // A snapshot that is being applied replaces the data, and the log begins behind it.
+    // A snapshot that is being applied replaces the data, and the log starts after it.
     if (record.state === 'tombstone' || record.state === 'applying') continue
     const { entries, progress } = await loadReplica(engine, logEngine, record)
     for (const { index, type, data } of entries) {

@@ -28,7 +28,7 @@ import {
 } from './state-records.ts'
 import { checkApiVersionSwitch } from './store-api-version.ts'
 
-/** What the placement driver is told about the store. Only the id is missing: the placement driver gives it out. */
+/** The store metadata registered with PD, without the id, which PD allocates. */
 export type StoreDescription = Omit<StoreMeta, 'id'>
 
 const storeDescriptionCheck = is.having<StoreDescription>({
@@ -45,19 +45,18 @@ const storeDescriptionCheck = is.having<StoreDescription>({
 const regionsCheck = is.arrayOf(regionCheck)
 
 /**
- * Makes the engine's directory a member of the placement driver's cluster, or recognises it as one, and registers the store.
- * The steps are TiKV's (src/server/node.rs), each durable before the next, so that a crash between any two is finished by
- * the next start:
+ * Joins the engine's directory to PD's cluster, or verifies that it already belongs to it, and registers the store. The
+ * steps are TiKV's (src/server/node.rs). Each is durable before the next, so the next start can resume after a crash:
  *
- * 1. store ident written (a crash before it wastes one id);
- * 2. first region prepared: its state and the prepare key, in one batch;
- * 3. the placement driver takes store and region, atomically, or says that it has a first region already;
- * 4. prepare key removed. If another store's region is the first one, the prepared region is removed with the key.
+ * 1. Write the store ident (a crash before this wastes one id).
+ * 2. Prepare the first region: write its state and the prepare key in one batch.
+ * 3. PD accepts the store and the region atomically, or reports that it is already bootstrapped.
+ * 4. Remove the prepare key, together with the prepared region if another store bootstrapped the cluster.
  *
- * A store that joins a cluster which another store has made starts without a region. The placement driver moves replicas to it later.
+ * A store that joins an existing cluster starts without a region. PD moves replicas to it later.
  *
- * `apiVersion`: the form in which the store keeps its data from now on. It stands in the store ident. `logEngine`: see
- * `checkApiVersionSwitch`.
+ * `apiVersion` is the encoding of the store's data from now on, and is recorded in the store ident. For `logEngine`,
+ * see `checkApiVersionSwitch`.
  *
  * @throws ClusterIdMismatchError, StoreNotEmptyError, ApiVersionSwitchError, StateRecordError
  */
@@ -104,8 +103,8 @@ async function identify(
 }
 
 /**
- * Says in the store ident that the store has its data in the form of this version. Only for a store whose data was moved while it ran:
- * {@link joinCluster} refuses a store whose data has another form. Does nothing to a store that was never started.
+ * Records this API version in the store ident. Only for a store whose data was migrated online: {@link joinCluster}
+ * rejects a store whose data has a different encoding. Does nothing if the store was never started.
  *
  * @throws StateRecordError
  */
@@ -154,8 +153,8 @@ async function bootstrapCluster(engine: KvEngine, placementDriver: PlacementDriv
   const outcome = await placementDriver.bootstrap(store, region)
   const changes: KeyChange[] = [{ type: 'delete', cf: 'default', key: prepareBootstrapKey }]
   if (outcome === 'already-bootstrapped') {
-    // If the placement driver knows the region, an earlier start of this store made it and did not hear the answer. If not, another store
-    // was faster, and the prepared region must go.
+    // If PD knows the region, an earlier start of this store bootstrapped the cluster but missed the response.
+    // Otherwise another store was faster, and the prepared region must be removed.
     const first = await placementDriver.regionById(region.id)
     if (first === undefined) {
       changes.push({ type: 'delete', cf: 'raft', key: regionStateKey(region.id) })

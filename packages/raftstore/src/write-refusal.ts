@@ -1,10 +1,11 @@
 import { NoSpaceError, type RegionError, StoreDiskFullError, type StoreId, StoreStoppedError } from '@stratakv/core'
 
-const outOfSpaceReason = 'no space left on the disk: this store takes no more writes; restart after freeing space on it'
+const outOfSpaceReason = 'no space left on the disk: this store accepts no more writes; free disk space and restart it'
 
-/** The answer to writes that come after an engine has failed: none of them is written. */
+/** The error for writes that arrive after an engine has failed. None of them is written. */
 export function writeRefusal(storeId: StoreId, failure: Error): RegionError {
-  // An engine that met the full disk once refuses with another error afterwards, and keeps the first one as its cause.
+  // After running out of space once, an engine rejects writes with a different error that has the first one as its
+  // cause.
   const isOutOfSpace = failure instanceof NoSpaceError || failure.cause instanceof NoSpaceError
   if (isOutOfSpace) return new StoreDiskFullError([storeId], outOfSpaceReason, { cause: failure })
   return new StoreStoppedError(storeId, { cause: failure })

@@ -8,7 +8,7 @@ const context = { regionId: 1 }
 const one = (value: number) =>
   ({ type: 'put', cf: 'default', key: Uint8Array.of(1), value: Uint8Array.of(value) }) as const
 
-/** A store whose engine can be told to hold writes back, or to fail. */
+/** A store whose engine can be made to block or fail writes. */
 async function startStore() {
   const [engine, logEngine] = [createMemoryEngine(), createMemoryRaftLog()]
   const held: { isHolding: boolean; waiting: (() => void)[]; failure: Error | undefined } = {
@@ -41,7 +41,7 @@ async function startStore() {
   return { engine, store, kv, read, held, release }
 }
 
-/** A store that has answered a write, which its engine does not get before `release`. */
+/** A store that has acknowledged a write which does not reach the engine until `release`. */
 async function startBehind() {
   const started = await startStore()
   started.held.isHolding = true
@@ -61,12 +61,12 @@ describe('a write', () => {
     release()
     await reading
     expect(answers).toEqual([Uint8Array.of(1)])
-    // Nothing is outstanding: it does not wait any more.
+    // Nothing is outstanding, so the read does not wait.
     expect(kv.snapshot(context)).not.toBeInstanceOf(Promise)
     await store.close()
   })
 
-  it('waits for the engine itself for a while after a reader had to', async () => {
+  it('is not acknowledged early for a while after a read had to wait for the engine', async () => {
     const { store, kv, read, held, release } = await startBehind()
     const reading = read()
     release()
@@ -76,7 +76,7 @@ describe('a write', () => {
     const writing = kv.write(context, [one(2)]).then(() => answers.push('written'))
     await soon()
     expect(answers).toEqual([])
-    // Nothing was acknowledged that the engine lacks.
+    // Every acknowledged write is in the engine.
     expect(kv.snapshot(context)).not.toBeInstanceOf(Promise)
     release()
     await writing
@@ -84,12 +84,12 @@ describe('a write', () => {
     await store.close()
   })
 
-  it('is what a read waits for, not those that come after it', async () => {
+  it('delays a later read, which does not wait for subsequent writes', async () => {
     const { store, kv, read, held, release } = await startBehind()
     const reading = read()
     const writing = kv.write(context, [one(2)])
     await soon()
-    // The first batch: the second one's turn waits again.
+    // Release only the first batch: the second one blocks again.
     held.waiting.shift()!()
     expect(await reading).toEqual(Uint8Array.of(1))
     release()
@@ -98,7 +98,7 @@ describe('a write', () => {
     await store.close()
   })
 
-  it('is in the engine by the time that somebody who goes past the regions was told so', async () => {
+  it('is in the engine when awaitApplied resolves', async () => {
     const { engine, store, release } = await startBehind()
     const applied = store.awaitApplied()
     release()
@@ -109,7 +109,7 @@ describe('a write', () => {
     await store.close()
   })
 
-  it('is not answered for ahead of the engine without bound', async () => {
+  it('is acknowledged early only up to a bounded backlog', async () => {
     const { store, kv, held, release } = await startStore()
     held.isHolding = true
     const size = 1000
@@ -117,7 +117,7 @@ describe('a write', () => {
     let answered = 0
     const writes = Array.from({ length: 300 }, () => kv.write(context, [big]).then(() => answered++))
     await soon()
-    // One batch that the engine has been given, and one behind it, of 64 KiB each.
+    // One batch in flight and one staged, of 64 KiB each.
     expect(answered).toBeGreaterThan(60)
     expect(answered * size).toBeLessThan(3 * 64 * 1024)
     release()
@@ -125,7 +125,7 @@ describe('a write', () => {
     await store.close()
   })
 
-  it('that the engine did not take is not read over', async () => {
+  it('that the engine failed to apply makes reads fail instead of returning stale data', async () => {
     const { store, kv, read, held, release } = await startStore()
     await kv.write(context, [one(1)])
     await store.awaitApplied()

@@ -28,8 +28,8 @@ function startPace() {
   return { clock, pace, state, runScheduled }
 }
 
-describe('the pace of the engine', () => {
-  it('lets plain writes gather, from the first of them on', async () => {
+describe('ApplyScheduler', () => {
+  it('batches plain writes for a delay that starts with the first one', async () => {
     const { clock, pace, state, runScheduled } = startPace()
     pace.turned()
     await clock.advance(4)
@@ -41,7 +41,7 @@ describe('the pace of the engine', () => {
     clock.assertIdle()
   })
 
-  it('is that of the turns where something is waited for: behind the next one, if there is one', () => {
+  it('flushes urgent entries after the next poll round, if one is scheduled', () => {
     const { pace, state, runScheduled } = startPace()
     state.isUrgent = true
     state.isTurnScheduled = true
@@ -58,7 +58,7 @@ describe('the pace of the engine', () => {
     expect(state.startCount).toBe(2)
   })
 
-  it('is at once for a reader who waits, and that of the turns for a second after', async () => {
+  it('flushes immediately for a waiting read, and after every poll round for the next second', async () => {
     const { clock, pace, state, runScheduled } = startPace()
     pace.readerWaits()
     expect(state.startCount).toBe(1)

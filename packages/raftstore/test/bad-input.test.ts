@@ -19,19 +19,19 @@ async function newEngine(storeId = 1): Promise<KvEngine> {
   return engine
 }
 
-describe('a store is refused', () => {
-  it('whose log was exchanged with that of another', async () => {
+describe('a store does not open', () => {
+  it('if its log was swapped with that of another store', async () => {
     const [engine, log] = [await newEngine(1), createMemoryRaftLog()]
     await (await openLoneStore(engine, log)).close()
     const other = createMemoryRaftLog()
     const owner = encodeStoreIdent({ clusterId: 7n, storeId: 2 })
     await other.write([{ type: 'put', regionId: 0, key: Uint8Array.of(1), value: owner }], { sync: true })
     await expect(openLoneStore(engine, other)).rejects.toMatchObject({ code: 'RAFTSTORE_FOREIGN_LOG', ownerStoreId: 2 })
-    // With its own it opens as before.
+    // With its own log it opens as before.
     await (await openLoneStore(engine, log)).close()
   })
 
-  it('whose log has lost what was committed', async () => {
+  it('if its log has lost committed entries', async () => {
     const engine = await newEngine()
     const store = await openLoneStore(engine, createMemoryRaftLog())
     await store.awaitSoleLeaders()
@@ -39,7 +39,7 @@ describe('a store is refused', () => {
     await expect(openLoneStore(engine, createMemoryRaftLog())).rejects.toMatchObject({ code: 'RAFTSTORE_LOG_LOST' })
   })
 
-  it('whose log has a hole: what is behind it is not there', async () => {
+  it('if its log has a gap that hides later entries', async () => {
     const [engine, log] = [await newEngine(), createMemoryRaftLog()]
     const store = await openLoneStore(engine, log)
     await store.awaitSoleLeaders()
@@ -53,7 +53,7 @@ describe('a message is dropped', () => {
   const vote = newMessage('vote', 3, 9, 40, { index: 90, logTerm: 39 })
   const stranger = { id: 9, storeId: 5, role: 'voter' } as const
 
-  it('that is for another store, for an older peer, or of a region that is not here', async () => {
+  it('if it is for another store, an older peer, or an unknown region', async () => {
     const store = await openLoneStore(await newEngine(), createMemoryRaftLog())
     await store.awaitSoleLeaders()
     const replica = store.replicas.get(1)!
@@ -72,7 +72,7 @@ describe('a message is dropped', () => {
     await store.close()
   })
 
-  it('that is the answer of a peer whose addition has not been applied here', async () => {
+  it('if it is a response from a peer whose addition has not been applied locally', async () => {
     const store = await openLoneStore(await newEngine(), createMemoryRaftLog())
     await store.awaitSoleLeaders()
     let failure: Error | undefined
@@ -91,7 +91,7 @@ describe('a message is dropped', () => {
     await store.close()
   })
 
-  it('of a peer that was removed, which is told that it is a tombstone', async () => {
+  it('if it is from a removed peer, which receives a tombstone message', async () => {
     const sent: PeerMessage[] = []
     const engine = createMemoryEngine()
     const region = { ...wholeRegion([voter]), epoch: { confVer: 5, version: 1 } }

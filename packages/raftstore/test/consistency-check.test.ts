@@ -29,8 +29,8 @@ function startCheck(engine: KvEngine = createMemoryEngine()) {
   return { check, clock, failures }
 }
 
-describe('a hash that the leader tells', () => {
-  it('is compared when the replica here has computed its own, whichever is first', async () => {
+describe("the leader's hash", () => {
+  it('is compared with the local hash, whichever arrives first', async () => {
     for (const isLate of [false, true]) {
       const { check, clock, failures } = startCheck()
       check.compute(region, 7, raw)
@@ -43,7 +43,7 @@ describe('a hash that the leader tells', () => {
     }
   })
 
-  it('stops the store where it is another, whichever is first', async () => {
+  it('stops the store on a mismatch, whichever arrives first', async () => {
     for (const isLate of [false, true]) {
       const { check, clock, failures } = startCheck()
       check.compute(region, 7, raw)
@@ -57,7 +57,7 @@ describe('a hash that the leader tells', () => {
     }
   })
 
-  it('says nothing where it is of another place, of another way to compute, or of a replica that has gone', async () => {
+  it('is ignored if it is for another index, another method, or a removed replica', async () => {
     const { check, clock, failures } = startCheck()
     check.compute(region, 7, raw)
     check.verify(region.id, 6, Uint8Array.of(1, 2, 3, 4))
@@ -74,8 +74,8 @@ describe('a hash that the leader tells', () => {
   })
 })
 
-describe('a check that is closed', () => {
-  it('leaves what it was computing, and gives its snapshot back', async () => {
+describe('closing the consistency check', () => {
+  it('aborts the computation and releases its snapshot', async () => {
     const engine = createMemoryEngine()
     const keys = Array.from({ length: 10_000 }, (_, at) => Uint8Array.of(0x7a, at >> 8, at & 0xff))
     await engine.write(

@@ -15,7 +15,7 @@ const others: readonly Modify[][] = [
   [{ type: 'delete-range', cf: 'default', start: key, end: value }],
 ]
 
-it('below the reserve new data is refused, and not what ends transactions or frees space', () => {
+it('below the reserve, new data is rejected but writes that finish transactions or free space pass', () => {
   const gate = new DiskSpaceGate({ reserveBytes: 1000 })
   gate.report(999)
   for (const changes of newData) expect(gate.refusal(changes)).toMatch(/storage.reserve-space/)
@@ -24,7 +24,7 @@ it('below the reserve new data is refused, and not what ends transactions or fre
   for (const changes of newData) expect(gate.refusal(changes)).toBeUndefined()
 })
 
-it('what is written between two looks at the disk counts, each copy of it', () => {
+it('every copy of the bytes written between two reports is counted', () => {
   const gate = new DiskSpaceGate({ reserveBytes: 1000 })
   gate.report(2000)
   gate.wrote(333)
@@ -35,7 +35,7 @@ it('what is written between two looks at the disk counts, each copy of it', () =
   expect(gate.isLow).toBe(false)
 })
 
-it('a reserve of 0 refuses nothing, also when more was written than was free', () => {
+it('a reserve of 0 rejects nothing, even if more was written than was free', () => {
   const gate = new DiskSpaceGate({ reserveBytes: 0 })
   gate.report(1000)
   gate.wrote(1000)

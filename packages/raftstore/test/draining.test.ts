@@ -7,7 +7,7 @@ import { ApplyLoop } from '../src/store/apply-loop.ts'
 import { LogWriter } from '../src/store/log-writer.ts'
 import { encodeCommand } from '../src/wire/command-record.ts'
 
-/** Answers nothing by itself: each call is done when the test says so. */
+/** Holds calls until the test completes them. */
 class HeldCalls {
   readonly #held: (() => void)[] = []
 
@@ -21,7 +21,7 @@ class HeldCalls {
   }
 }
 
-/** Whatever can run without a new event has run. */
+/** Resolves when everything that can run without a new event has run. */
 const settled = () => new Promise<void>((resolve) => setImmediate(resolve))
 
 function watched(promise: Promise<void>): { isDone: boolean } {
@@ -69,7 +69,7 @@ function heldLoop() {
   return { calls, loop, add }
 }
 
-it('applied() resolves although starting a full batch decides further entries', async () => {
+it('applied() resolves although starting a full batch stages further entries', async () => {
   const { calls, loop, add } = heldLoop()
   const target = targetOf(1)
   add(target)
@@ -80,7 +80,7 @@ it('applied() resolves although starting a full batch decides further entries', 
   expect(loop.isWaiting).toBe(true)
 })
 
-it('applying one region is over while another is written to without a pause', async () => {
+it('draining the apply loop for one region finishes while another is written continuously', async () => {
   const { calls, loop, add } = heldLoop()
   const [leaving, busy, idle] = [targetOf(1), targetOf(2), targetOf(3)]
   const write = (target: ApplyTarget) => {
@@ -102,7 +102,7 @@ it('applying one region is over while another is written to without a pause', as
   expect(all.isDone).toBe(true)
 })
 
-it('the log of one region is written while another is written to without a pause', async () => {
+it('draining the log writer for one region finishes while another is written continuously', async () => {
   const calls = new HeldCalls()
   const engine = { write: () => calls.hold().then(() => 0) } as Partial<RaftLogEngine> as RaftLogEngine
   const writer = new LogWriter(engine, { poolSize: 1 }, { onWritten: () => {}, onFailed: () => {} })

@@ -26,7 +26,7 @@ const entry: fc.Arbitrary<Entry> = fc.record({
 })
 const plain = (one: Entry) => eraftpb.Entry.encode(entryToMessage(one))
 
-it('an entry has the same bytes wherever it comes from', () => {
+it('an entry has the same encoding wherever it comes from', () => {
   fc.assert(
     fc.property(entry, (one) => {
       expect(encodeEntry(one)).toEqual(plain(one))
@@ -37,7 +37,7 @@ it('an entry has the same bytes wherever it comes from', () => {
   )
 })
 
-it('the data of a write is not copied again for the log, neither by its leader nor by a follower', () => {
+it('the data of a write is not copied again for the log, by the leader or by a follower', () => {
   const [key, value] = [new Uint8Array(20).fill(1), new Uint8Array(1000).fill(2)]
   const { data } = encodeWrite({ confVer: 1, version: 1 }, [{ type: 'put', cf: 'default', key, value }])!
   const [term, index] = [7, Number.MAX_SAFE_INTEGER]

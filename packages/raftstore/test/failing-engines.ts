@@ -2,9 +2,9 @@ import { FileIoError, type KvEngine, NoSpaceError, type RaftLogEngine } from '@s
 
 /** Steps of a write that {@link failAt} can make fail, by the name that test titles show. */
 const steps = {
-  'the log refuses the entries': { at: 'log', isDone: false },
+  'the log rejects the entries': { at: 'log', isDone: false },
   'the log has the entries, and its sync fails': { at: 'log', isDone: true },
-  'the engine refuses the changes': { at: 'engine', isDone: false },
+  'the engine rejects the changes': { at: 'engine', isDone: false },
   'the engine has the changes, and its sync fails': { at: 'engine', isDone: true },
 } as const
 
@@ -13,7 +13,7 @@ export type FailingStep = keyof typeof steps
 export const failingSteps = Object.keys(steps) as readonly FailingStep[]
 export const failingEngineSteps = failingSteps.filter((step) => steps[step].at === 'engine')
 
-/** Makes every later write to one of the two engines fail. Returns a function that ends this. */
+/** Makes every later write to one of the two engines fail. Returns a function that undoes this. */
 export function failAt(step: string, engines: { readonly engine: KvEngine; readonly logEngine?: RaftLogEngine }) {
   const { at, isDone } = steps[step as FailingStep]
   const failing = (at === 'log' ? engines.logEngine! : engines.engine) as {

@@ -4,13 +4,13 @@ import { Hibernation, mayFollowerSleep, mayLeaderSleep } from '../src/replica/re
 const leader = { lastIndex: 7, committed: 7, applied: 7, matches: [7, 7], hasWork: false }
 const follower = { isLeadersOfTerm: true, leaderLastIndex: 7, lastIndex: 7, committed: 7, hasWork: false }
 
-describe('a leader may sleep', () => {
-  it('when all have all', () => {
+describe('a leader may hibernate', () => {
+  it('when all peers have the whole log', () => {
     expect(mayLeaderSleep(leader)).toBe(true)
     expect(mayLeaderSleep({ ...leader, matches: [] })).toBe(true)
   })
 
-  it('not with something that is not committed, not applied, or lacking to a member, nor with work', () => {
+  it('unless an entry is uncommitted, unapplied or unreplicated, or it has work', () => {
     expect(mayLeaderSleep({ ...leader, committed: 6 })).toBe(false)
     expect(mayLeaderSleep({ ...leader, applied: 6 })).toBe(false)
     expect(mayLeaderSleep({ ...leader, matches: [7, 6] })).toBe(false)
@@ -18,12 +18,12 @@ describe('a leader may sleep', () => {
   })
 })
 
-describe('a follower may sleep', () => {
-  it('when it has what its leader has', () => {
+describe('a follower may hibernate', () => {
+  it("when it has the leader's whole log", () => {
     expect(mayFollowerSleep(follower)).toBe(true)
   })
 
-  it('not for another leader, nor where its log is not the same, not committed, or it has work', () => {
+  it('unless the request is from another leader, its log differs or is uncommitted, or it has work', () => {
     expect(mayFollowerSleep({ ...follower, isLeadersOfTerm: false })).toBe(false)
     expect(mayFollowerSleep({ ...follower, leaderLastIndex: 8 })).toBe(false)
     expect(mayFollowerSleep({ ...follower, committed: 6 })).toBe(false)
@@ -35,7 +35,7 @@ describe('hibernation', () => {
   const quiet = (hibernation: Hibernation, count: number) =>
     Array.from({ length: count }, () => hibernation.beQuiet(false, () => true))
 
-  it('is asked for after an election timeout in which nothing happened', () => {
+  it('is requested after an idle election timeout', () => {
     const hibernation = new Hibernation({ isOn: true, staleCheckTicks: 5 }, 3)
     expect(quiet(hibernation, 2)).toEqual([false, false])
     hibernation.stir()
@@ -44,7 +44,7 @@ describe('hibernation', () => {
     expect(quiet(new Hibernation({ isOn: false, staleCheckTicks: 5 }, 3), 9)).not.toContain(true)
   })
 
-  it('begins when all members agree to the same question', () => {
+  it('begins when all peers agree to the same request', () => {
     const hibernation = new Hibernation({ isOn: true, staleCheckTicks: 5 }, 1)
     quiet(hibernation, 1)
     expect(hibernation.agree(2, [2, 3])).toBe(false)
@@ -56,7 +56,7 @@ describe('hibernation', () => {
   it.each([
     ['a request', (hibernation: Hibernation) => hibernation.stir()],
     ['a heartbeat', (hibernation: Hibernation) => hibernation.spoke()],
-  ])('does not begin when %s comes between the question and the last answer', (_, disturb) => {
+  ])('does not begin when %s occurs between the request and the last response', (_, disturb) => {
     const hibernation = new Hibernation({ isOn: true, staleCheckTicks: 5 }, 1)
     quiet(hibernation, 1)
     expect(hibernation.agree(2, [2, 3])).toBe(false)
@@ -64,7 +64,7 @@ describe('hibernation', () => {
     expect(hibernation.agree(3, [2, 3])).toBe(false)
   })
 
-  it('ends by itself, for a leader after one interval, for a follower after two', () => {
+  it('ends after one stale check interval for a leader, and after two for a follower', () => {
     for (const [isLeader, ticks] of [
       [true, 5],
       [false, 10],

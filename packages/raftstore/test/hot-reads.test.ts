@@ -3,7 +3,7 @@ import { HotReads } from '../src/store/hot-reads.ts'
 
 const replica = (regionId: number, bytesRead: number, keysRead: number) => ({ regionId, bytesRead, keysRead })
 
-it('names the regions that were read much since the last time, the most first', () => {
+it('returns the regions above the read thresholds since the last call, hottest first', () => {
   const hotReads = new HotReads()
   const [cold, large, many] = [replica(1, 1000, 10), replica(2, 100_000, 10), replica(3, 200_000, 2000)]
   const all = [cold, large, many]
@@ -13,7 +13,7 @@ it('names the regions that were read much since the last time, the most first', 
   expect(hotReads.take(all)).toEqual([replica(2, 90_000, 2)])
 })
 
-it('names at most a thousand', () => {
+it('returns at most 1000 regions', () => {
   const all = Array.from({ length: 1500 }, (_, at) => replica(at + 1, 1_000_000 + at, 1))
   const found = new HotReads().take(all)
   expect(found).toHaveLength(1000)

@@ -20,8 +20,8 @@ function startPurger(purge: () => Promise<RegionId[]>) {
   return { clock, heard, purger }
 }
 
-describe('giving back space of the log', () => {
-  it('is done every interval, and names the regions that hold it up', async () => {
+describe('purging the log', () => {
+  it('runs every interval, and reports the regions that block it', async () => {
     let rounds = 0
     const { clock, heard, purger } = startPurger(async () => (rounds++ === 0 ? [7] : []))
     await clock.advance(350)
@@ -33,7 +33,7 @@ describe('giving back space of the log', () => {
     clock.assertIdle()
   })
 
-  it("is tried again on a full disk, and any other failure is the store's", async () => {
+  it('is retried on a full disk, while any other error stops the store', async () => {
     const broken = new FileIoError('sync', '/raft', 'EIO')
     let rounds = 0
     const { clock, heard, purger } = startPurger(async () => {

@@ -31,9 +31,9 @@ const messages: readonly Message[] = [
   newMessage('propose', 4, 3, 0, { entries: [entry] }),
 ]
 
-describe('a message of a peer on the wire', () => {
+describe('the wire format of a peer message', () => {
   for (const message of messages) {
-    it(`comes back as it was: ${message.type}`, () => {
+    it(`round-trips: ${message.type}`, () => {
       const all = [
         anyPeerMessage(message),
         anyPeerMessage(message, { isTombstone: true }),
@@ -52,14 +52,14 @@ describe('a message of a peer on the wire', () => {
     )
   })
 
-  it('is refused with what is wrong with it', () => {
+  it('is rejected with the reason if it is malformed', () => {
     const whole = encodePeerMessage(anyPeerMessage(messages[0]!))
     expect(() => decodePeerMessage(whole.subarray(0, whole.length - 1))).toThrow(PeerMessageError)
-    expect(() => decodePeerMessage(new Uint8Array(0))).toThrow(/names no region/)
-    expect(() => decodePeerMessage(Uint8Array.of(0x08, 5))).toThrow(/names no peers/)
+    expect(() => decodePeerMessage(new Uint8Array(0))).toThrow(/region id is missing/)
+    expect(() => decodePeerMessage(Uint8Array.of(0x08, 5))).toThrow(/sender or the receiver is missing/)
     expect(() => decodePeerMessage(encodePeerMessage(anyPeerMessage(messages[0]!, { regionId: 0 })))).toThrow(
       /no region/,
     )
-    expect(() => encodePeerMessage(anyPeerMessage(newMessage('hup', 3, 3, 0)))).toThrow(/stay on their node/)
+    expect(() => encodePeerMessage(anyPeerMessage(newMessage('hup', 3, 3, 0)))).toThrow(/is local to a node/)
   })
 })

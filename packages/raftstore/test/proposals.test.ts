@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, it } from 'vitest'
 import { Proposals } from '../src/replica/proposals.ts'
 
 let proposals: Proposals
-/** What the callers were told, by `index@term` of their entries. */
+/** The outcome of each proposal, by the `index@term` of its entry. */
 let told: Record<string, string>
 
 beforeEach(() => {
@@ -33,14 +33,14 @@ describe('proposals of a leader that was deposed', () => {
     expect(proposals.count).toBe(0)
   })
 
-  it('are written as far as the next leader has them', () => {
+  it('succeed as far as the next leader has them', () => {
     for (const index of [7, 8, 9]) propose(index, 5)
     apply(7, 5)
     apply(8, 6)
     expect(told).toEqual({ '7@5': 'written', '8@5': lost, '9@5': lost })
   })
 
-  it('stay open when it leads again with a shorter log: a third peer may still have them and win', () => {
+  it('stay pending when it leads again with a shorter log, because a third peer may still have them and win', () => {
     for (const index of [7, 8]) propose(index, 5)
     propose(7, 7)
     expect([told, proposals.count]).toEqual([{}, 3])
@@ -58,7 +58,7 @@ describe('proposals of a leader that was deposed', () => {
   })
 })
 
-it('a snapshot leaves open what stands before its end, and proves what cannot stand behind it', () => {
+it('are unknown if a snapshot covers them, and lost if they cannot follow it', () => {
   for (const index of [7, 8, 9]) propose(index, 5)
   proposals.restored({ index: 8, term: 6 }, new WriteOutcomeUnknownError(1, 'replica-gone'))
   expect(told).toEqual({ '7@5': unknown, '8@5': lost, '9@5': lost })

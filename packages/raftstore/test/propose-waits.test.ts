@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { ProposeWaits } from '../src/replica/propose-waits.ts'
 
-it('99 of 100 writes waited no longer than the answer, which is at most a fifth too high', () => {
+it('returns an upper bound of the 99th percentile that is at most 20% too high', () => {
   const waits = new ProposeWaits()
   expect(waits.take()).toBeUndefined()
   for (let waitMs = 1; waitMs <= 1000; waitMs++) waits.add(waitMs)
@@ -11,7 +11,7 @@ it('99 of 100 writes waited no longer than the answer, which is at most a fifth 
   expect(waits.take()).toBeUndefined()
 })
 
-it('the shortest and the longest waits have a place', () => {
+it('has buckets for very short and very long waits', () => {
   const waits = new ProposeWaits()
   waits.add(0)
   expect(waits.take()).toBe(0.1)

@@ -16,18 +16,18 @@ const question = {
 }
 const answer = { id: 1, refused: [{ position: 1, refusal: Uint8Array.of(7, 8) }] }
 
-describe('the record of a question for an index', () => {
-  it('holds what it was made of', () => {
+describe('the encoding of a ReadIndex context', () => {
+  it('round-trips', () => {
     expect(decodeReadQuestion(encodeReadQuestion(question))).toEqual(question)
     expect(decodeReadAnswer(encodeReadAnswer(answer))).toEqual(answer)
     expect(toHex(encodeReadAnswer(answer))).toBe('3FF00000000000006C00000001000000020708')
   })
 
-  it('counts as an answer without refusals when it comes back as it was', () => {
+  it('decodes as a result without rejections when it is echoed unchanged', () => {
     expect(decodeReadAnswer(encodeReadQuestion(question))).toEqual({ id: question.id, refused: [] })
   })
 
-  it('is not read when it is cut, or damaged', () => {
+  it('is not decoded if it is truncated or corrupt', () => {
     const whole = encodeReadQuestion({ id: 1, reads: question.reads.slice(0, 1) })
     for (let length = 0; length < whole.length; length++) {
       const decoded = decodeReadQuestion(whole.subarray(0, length))

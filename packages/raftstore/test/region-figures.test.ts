@@ -12,7 +12,7 @@ const replica = (version = 1): Replica => ({
   restoredEpoch: undefined,
 })
 
-it('tells what was read in each interval', () => {
+it('reports the read flow of each interval', () => {
   const figures = new RegionFigures()
   const peer = replica()
   figures.take(peer, 100)
@@ -21,7 +21,7 @@ it('tells what was read in each interval', () => {
   expect(figures.take(peer, 220)).toMatchObject({ bytesRead: 0, keysRead: 0 })
 })
 
-it('tells what was written in each interval, not in all', () => {
+it('reports the write flow of each interval, not the total', () => {
   const figures = new RegionFigures()
   const peer = replica()
   Object.assign(peer, { bytesWritten: 500, keysWritten: 5 })
@@ -35,7 +35,7 @@ it('tells what was written in each interval, not in all', () => {
   expect(figures.take(peer, 280)).toMatchObject({ bytesWritten: 0, intervalStart: 280 })
 })
 
-it('measures a replica anew that came back, was split, merged or restored from a snapshot', () => {
+it('measures a replica again after it was re-added, split, merged or restored from a snapshot', () => {
   const figures = new RegionFigures()
   const peer = replica()
   peer.bytesWritten = 400

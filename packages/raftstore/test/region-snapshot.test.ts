@@ -21,14 +21,14 @@ beforeEach(async () => {
   }
 })
 
-it('takes logical keys, which stand in the engine behind a z', async () => {
+it('accepts logical keys, which the engine stores with the z prefix', async () => {
   expect(await engine.get('default', Uint8Array.of(0x7a, 0x62))).toEqual(text('b'))
   const snapshot = new RegionSnapshot(engine.snapshot(), region, 6)
   expect(await snapshot.get('default', text('b'))).toEqual(text('b'))
   snapshot.release()
 })
 
-it('shows nothing outside its range, neither by key nor by cursor', async () => {
+it('exposes nothing outside its range to gets or iterators', async () => {
   const snapshot = new RegionSnapshot(engine.snapshot(), region, 6)
   expect(await snapshot.get('default', text('a'))).toBeUndefined()
   expect(await snapshot.get('default', text('y'))).toBeUndefined()
@@ -50,7 +50,7 @@ it('shows nothing outside its range, neither by key nor by cursor', async () => 
   snapshot.release()
 })
 
-it('counts what was read, once, when it is released', async () => {
+it('reports the read flow once, when it is released', async () => {
   const counts: (readonly number[])[] = []
   const snapshot = new RegionSnapshot(engine.snapshot(), region, 6, undefined, (...count) => counts.push(count))
   await snapshot.get('default', text('b'))

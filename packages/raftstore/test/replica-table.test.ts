@@ -10,7 +10,7 @@ function anyKey(random: SeededRandom): Uint8Array {
   return Uint8Array.from({ length: below(random, 4) }, () => 0x61 + below(random, 3))
 }
 
-/** Up to nine regions side by side, of which some are not here. */
+/** Up to nine adjacent regions, some of which have no local replica. */
 function anyRegions(random: SeededRandom): Region[] {
   const keys = Array.from({ length: 1 + below(random, 8) }, () => anyKey(random)).sort(compareBytes)
   const bounds = keys.filter((key, at) => key.length > 0 && (at === 0 || compareBytes(keys[at - 1]!, key) !== 0))
@@ -24,7 +24,7 @@ function anyRegions(random: SeededRandom): Region[] {
 }
 
 describe('the regions of a store by key', () => {
-  it('are those that a look at each of them finds', async () => {
+  it('match a linear search', async () => {
     await forSeeds(seedCount, async (_seed, random) => {
       const regions = anyRegions(random)
       const table = new ReplicaTable()
@@ -42,7 +42,7 @@ describe('the regions of a store by key', () => {
       }
     })
   })
-  it('are not handed out while their replica is being removed, which still fills its range', async () => {
+  it('exclude a replica that is being removed, although it still occupies its range', async () => {
     const [region] = anyRegions(seededRandom(1))
     const table = new ReplicaTable()
     const replica = { regionId: region!.id, region } as Replica

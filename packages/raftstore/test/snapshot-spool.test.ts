@@ -25,8 +25,8 @@ async function spooled(fileSystem: FileSystem): Promise<SnapshotSpool> {
   return spool
 }
 
-describe('a snapshot that came in whole', () => {
-  it('is there after a power cut, with the folder that holds it', async () => {
+describe('a completely received snapshot', () => {
+  it('survives a power failure, together with its directory', async () => {
     for (let seed = 1; seed <= 50; seed++) {
       const disk = createMemoryDisk({ random: seededRandom(seed) })
       await spooled(disk)
@@ -35,7 +35,7 @@ describe('a snapshot that came in whole', () => {
     }
   })
 
-  it('stays while it is being applied, when it comes a second time and Raft has no use for that one', async () => {
+  it('keeps its file while it is being applied, even if Raft ignores a duplicate', async () => {
     const fileSystem = createMemoryDisk({ random: seededRandom(1) })
     const spool = await spooled(fileSystem)
     const failures: Error[] = []
@@ -60,7 +60,7 @@ describe('a snapshot that came in whole', () => {
     await settled()
     expect(await spool.has(name)).toBe(true)
     exchange.forget(region.id)
-    // Twice at a time: one of them comes late, and says nothing.
+    // Two concurrent removals: the later one finds no file and does not fail.
     exchange.discard(message)
     exchange.discard(message)
     await settled()

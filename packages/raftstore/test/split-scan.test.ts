@@ -9,14 +9,14 @@ const text = (word: string) => new TextEncoder().encode(word)
 const versionOf = (key: string, newness: number) =>
   Uint8Array.from([...encodeBytes(text(key)), newness, 0, 0, 0, 0, 0, 0, 0])
 
-it('never cuts a region at or before its own start', async () => {
+it('never splits a region at or before its start key', async () => {
   const engine = createMemoryEngine()
   const keys = [versionOf('a', 1), versionOf('a', 2), versionOf('a', 3), versionOf('b', 1)]
   await engine.write(
     keys.map((key) => ({ type: 'put', cf: 'default', key: dataKey(key), value: text('value') })),
     { sync: false },
   )
-  // A boundary of raw bytes, which happens to lie among the versions of `a`.
+  // A boundary of raw bytes, which happens to fall between the versions of `a`.
   const startKey = versionOf('a', 1)
   const region: Region = { id: 1, startKey, endKey: text('z'), epoch: { confVer: 1, version: 1 }, peers: [] }
   const options = { splitBytes: 1, maxBytes: 1, splitKeys: 1, maxKeys: 1, maxSplitKeyCount: 10 }

@@ -58,5 +58,5 @@ export const storeIdentTarget: FuzzTarget<StoreIdentity> = {
 
 function checkRegion({ id, epoch, peers }: Region): void {
   const ids = [id, epoch.confVer, epoch.version, ...peers.flatMap((peer) => [peer.id, peer.storeId])]
-  assert(ids.every(Number.isSafeInteger), 'an id or epoch of a region is no whole number')
+  assert(ids.every(Number.isSafeInteger), 'a region id or epoch is not a safe integer')
 }

@@ -36,13 +36,13 @@ describe('state records', () => {
     expect(hex(encodeInitialApplyState())).toBe('0805' + '120408051005' + '2005' + '2805')
   })
 
-  it('come back as they were', () => {
+  it('round-trip', () => {
     const identity = { clusterId: 2n ** 63n + 5n, storeId: 17 }
     expect(decodeStoreIdent(emptyBytes, encodeStoreIdent(identity))).toEqual(identity)
     expect(decodeRegionState(emptyBytes, encodeRegionState(region))).toEqual(region)
   })
 
-  it('name the key when they are damaged', () => {
+  it('name the key when they are corrupt', () => {
     const key = regionStateKey(2)
     for (const damaged of [Uint8Array.of(0x12, 0xff), Uint8Array.of(0x08, 0x01), emptyBytes]) {
       expect(() => decodeRegionState(key, damaged)).toThrow(StateRecordError)

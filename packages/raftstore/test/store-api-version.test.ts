@@ -24,7 +24,7 @@ async function engineWith(...keys: readonly string[]): Promise<KvEngine> {
   return engine
 }
 
-/** Whether a store with these keys may be switched, for each two versions. */
+/** Whether a store with these keys may switch, for each pair of versions. */
 async function switches(...keys: readonly string[]): Promise<string[]> {
   const engine = await engineWith(...keys)
   const allowed: string[] = []
@@ -43,16 +43,16 @@ async function switches(...keys: readonly string[]): Promise<string[]> {
   return allowed
 }
 
-describe('another API version', () => {
+describe('switching the API version', () => {
   it('is allowed while there is no data', async () => {
     expect(await switches()).toHaveLength(6)
   })
 
-  it('is allowed between V1 and V2 when all data is of TiDB', async () => {
+  it('is allowed between V1 and V2 when all data belongs to TiDB', async () => {
     expect(await switches('m', 'mDB', 't', 't\xff')).toEqual(['V1 to V2', 'V2 to V1'])
   })
 
-  it('is refused with the first key that is in the way, in the words of TiKV', async () => {
+  it("is rejected with the first incompatible key, using TiKV's error text", async () => {
     for (const key of ['a', 'l\xff', 'n', 'r', 'u', 'x', '\xff']) expect(await switches('mDB', 't1', key)).toEqual([])
     const engine = await engineWith('r\0\0\0k')
     await expect(checkApiVersionSwitch(engine, 'V2', 'V1')).rejects.toThrow(
@@ -62,13 +62,13 @@ describe('another API version', () => {
     await expect(checkApiVersionSwitch(engine, 'V1ttl', 'V1')).rejects.toThrow("can't disable ttl on a ttl instance")
   })
 
-  it('is refused for a write that was answered, and that the engine has lost in a crash', async () => {
+  it('is rejected for an acknowledged write that the engine lost in a crash', async () => {
     const [engine, logEngine] = [createMemoryEngine(), createMemoryRaftLog()]
     await prepareRegions(engine, [wholeRegion([{ id: 3, storeId: 1, role: 'voter' }])])
     const store = await openLoneStore(engine, logEngine)
     await store.awaitSoleLeaders()
     await store.awaitApplied()
-    // From now on the engine gets nothing, as if the machine had crashed before it was synced.
+    // From now on engine writes are dropped, as if the machine had crashed before it was synced.
     engine.write = () => new Promise(() => {})
     const kv = new RaftKv({ store, diskSpace: new DiskSpaceGate({ reserveBytes: 0 }) }, { raftEntryMaxBytes: 1024 })
     await kv.write({ regionId: 1 }, [{ type: 'put', cf: 'default', key: bytes('raw'), value: emptyBytes }])
@@ -76,7 +76,7 @@ describe('another API version', () => {
     await expect(checkApiVersionSwitch(engine, 'V1', 'V2', logEngine)).rejects.toThrow('"726177"')
   })
 
-  it('stands in the store ident', () => {
+  it('is recorded in the store ident', () => {
     const identity = { clusterId: 7n, storeId: 1 }
     for (const version of versions) {
       expect(decodeStoreApiVersion(emptyBytes, encodeStoreIdent(identity, version))).toBe(version)

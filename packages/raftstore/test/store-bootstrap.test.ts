@@ -45,7 +45,7 @@ function openPd(disk: MemoryDisk, seed = 1): Promise<EmbeddedPlacementDriver> {
   )
 }
 
-/** What a start does until the store serves. */
+/** Runs the startup steps up to where the store would serve requests. */
 async function openStore(engine: KvEngine, pd: PlacementDriver, own: StoreDescription = description) {
   const identity = await joinCluster(engine, pd, own)
   return { identity, regions: await loadRegions(engine) }
@@ -56,15 +56,15 @@ const newDisk = () => createMemoryDisk({ random: seededRandom(7) })
 /** The process ends here: nothing after this step happens. */
 class Crash extends Error {}
 
-/** Where a start may be cut off: before or after one of its durable steps. */
+/** Where a start may crash: before or after one of its durable steps. */
 interface CrashPoint {
   /** Counts the durable steps of a start from 1. */
   readonly step: number
-  /** `lost`: the step did not happen. `unheard`: it happened, and nobody got its answer. */
+  /** `lost`: the step did not happen. `unacknowledged`: it happened, but its response was lost. */
   readonly fate: 'lost' | 'unheard'
 }
 
-/** The durable steps that a start takes, in order, told by name; crashes at `at`. */
+/** Records the names of the durable steps of a start, in order, and crashes at `at`. */
 function crashing(engine: KvEngine, pd: PlacementDriver, at: CrashPoint | undefined) {
   const taken: string[] = []
   const take = async <T>(name: string, run: () => Promise<T>): Promise<T> => {
@@ -114,7 +114,7 @@ async function firstStart(at?: CrashPoint) {
 const hex = (key: Uint8Array) => Buffer.from(key).toString('hex')
 
 describe('the first start of a store', () => {
-  it('takes the durable steps of TiKV in their order', async () => {
+  it("performs TiKV's durable steps in order", async () => {
     const { outcome, taken } = await firstStart()
     expect(outcome).toMatchObject({ identity: { storeId: 1 }, regions: [{ id: 2, startKey: emptyBytes }] })
     expect(taken).toEqual([
@@ -130,7 +130,7 @@ describe('the first start of a store', () => {
 
   for (let step = 1; step <= 7; step++) {
     for (const fate of ['lost', 'unheard'] as const) {
-      it(`cut off at step ${step} (${fate}), is finished by the next one`, async () => {
+      it(`is finished by the next start after a crash at step ${step} (${fate})`, async () => {
         const { disk, engine, outcome } = await firstStart({ step, fate })
         expect(outcome).toBeInstanceOf(Crash)
         const pd = await openPd(disk)
@@ -140,7 +140,7 @@ describe('the first start of a store', () => {
         const [region] = regions
         expect(region).toMatchObject({ startKey: emptyBytes, endKey: emptyBytes, epoch: { confVer: 1, version: 1 } })
         expect(region!.peers).toMatchObject([{ storeId: identity.storeId, role: 'voter' }])
-        // Store and placement driver agree, nothing is left of the preparation, and there is one store, not two.
+        // The store and PD agree, the prepare key is gone, and exactly one store is registered.
         expect((await pd.regionByKey(emptyBytes))?.region).toMatchObject({ id: region!.id })
         expect((await pd.stores({ includeTombstones: true })).map(({ id }) => id)).toEqual([identity.storeId])
         expect(await engine.get('default', prepareBootstrapKey)).toBeUndefined()
@@ -152,7 +152,7 @@ describe('the first start of a store', () => {
     }
   }
 
-  it('gives up its region when another store was faster', async () => {
+  it('discards its region when another store bootstraps first', async () => {
     const disk = newDisk()
     const pd = await openPd(disk)
     const [ours, theirs] = [createMemoryEngine(), createMemoryEngine()]
@@ -176,8 +176,8 @@ describe('the first start of a store', () => {
   })
 })
 
-describe('a store that does not belong', () => {
-  it('is refused when its data is of another cluster, with both ids', async () => {
+describe('a store that does not belong to the cluster', () => {
+  it('is rejected with both cluster ids if its data belongs to another cluster', async () => {
     const { engine, outcome } = await firstStart()
     const other = await openPd(newDisk(), 2)
     const refusal = await openStore(engine, other).catch((error: unknown) => error)
@@ -190,7 +190,7 @@ describe('a store that does not belong', () => {
     await other.close()
   })
 
-  it('is refused, with what to do, when its folder was deleted; the cluster does not list it', async () => {
+  it('is rejected with instructions if its directory was deleted, and is not registered', async () => {
     const { disk } = await firstStart()
     const pd = await openPd(disk)
     const refusal = await openStore(createMemoryEngine(), pd).catch((error: unknown) => error)
@@ -200,7 +200,7 @@ describe('a store that does not belong', () => {
     await pd.close()
   })
 
-  it('is refused when it has data and no ident', async () => {
+  it('is rejected if it has data but no ident', async () => {
     for (const cf of ['default', 'lock', 'write', 'raft'] as const) {
       const engine = createMemoryEngine()
       await engine.write([{ type: 'put', cf, key: dataKey(Uint8Array.of(1)), value: emptyBytes }], { sync: true })
@@ -211,7 +211,7 @@ describe('a store that does not belong', () => {
     }
   })
 
-  it('is refused when a record is damaged, with the key of the record', async () => {
+  it("is rejected with the record's key if a record is corrupt", async () => {
     for (const key of [storeIdentKey, regionStateKey(2)]) {
       const { disk, engine } = await firstStart()
       const cf = key === storeIdentKey ? 'default' : 'raft'

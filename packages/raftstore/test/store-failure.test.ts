@@ -23,7 +23,7 @@ async function startStore(fault: () => Error = () => new FileIoError('sync', '/r
 const change = { type: 'put', cf: 'default', key: Uint8Array.of(1), value: Uint8Array.of(2) } as const
 
 describe('a store whose log fails', () => {
-  it('tells what was under way that nobody knows, and takes nothing more', async () => {
+  it('fails in-flight writes with an unknown outcome, and rejects later ones', async () => {
     const { store, kv, state } = await startStore()
     await store.awaitSoleLeaders()
     state.isBroken = true
@@ -33,7 +33,7 @@ describe('a store whose log fails', () => {
     await store.close()
   })
 
-  it('does not keep those waiting who wait for it to lead', async () => {
+  it('rejects callers that are waiting for it to become leader', async () => {
     const { store, state } = await startStore()
     state.isBroken = true
     await expect(store.awaitSoleLeaders()).rejects.toMatchObject({ code: 'REGION_STORE_STOPPED' })
@@ -41,7 +41,7 @@ describe('a store whose log fails', () => {
   })
 })
 
-describe('an exception where nothing should throw', () => {
+describe('an unexpected exception', () => {
   const bug = new Error('a bug')
   const throwing = () => {
     throw bug
@@ -50,7 +50,7 @@ describe('an exception where nothing should throw', () => {
   it('stops the store with its reason', async () => {
     const { store, kv } = await startStore()
     await store.awaitSoleLeaders()
-    // It runs within a turn.
+    // It runs within a poll round.
     await expect(kv.write({ regionId: 1 }, [change], throwing)).rejects.toMatchObject({
       code: 'KV_WRITE_OUTCOME_UNKNOWN',
       cause: bug,
@@ -63,7 +63,7 @@ describe('an exception where nothing should throw', () => {
     await store.close()
   })
 
-  it('of whoever hears that the log is written ends the writer, which says so', async () => {
+  it('in a durability callback stops the log writer, which reports it', async () => {
     const failures: Error[] = []
     const writer = new LogWriter(
       createMemoryRaftLog(),
@@ -78,7 +78,7 @@ describe('an exception where nothing should throw', () => {
 })
 
 describe('a store whose disk is full', () => {
-  it('says so to writers, what to do, and goes on reading what only it has', async () => {
+  it('returns an actionable error to writers, and keeps serving reads of single-replica regions', async () => {
     const { store, kv, state } = await startStore(() => new NoSpaceError('/raft'))
     await store.awaitSoleLeaders()
     await kv.write({ regionId: 1 }, [change])
@@ -89,7 +89,7 @@ describe('a store whose disk is full', () => {
     })
     await expect(kv.write({ regionId: 1 }, [change])).rejects.toMatchObject({
       code: 'REGION_DISK_FULL',
-      reason: expect.stringContaining('restart after freeing space'),
+      reason: expect.stringContaining('free disk space and restart'),
     })
     const snapshot = await kv.snapshot({ regionId: 1 })
     expect(await snapshot.get('default', change.key)).toEqual(change.value)

@@ -11,13 +11,13 @@ const region = (id: number, start = '', end = ''): Region => ({
 })
 const name = (index: number, regionId = 2) => ({ regionId, index, term: 8 })
 
-describe('a snapshot that was taken', () => {
-  it('is needed until it is applied, though a newer one has come and the older one ends', () => {
+describe('an accepted snapshot', () => {
+  it('is kept until it is applied, even if it arrives while an older one is being applied', () => {
     const taken = new TakenSnapshots()
     taken.add(name(2417), region(2))
     taken.begin(name(2417))
     expect(taken.add(name(2535), region(2))).toEqual([])
-    // Either may come again meanwhile, and its file has to stay.
+    // Either may arrive again meanwhile, and its file has to stay.
     expect([taken.has(name(2417)), taken.has(name(2535))]).toEqual([true, true])
     taken.end(name(2417))
     expect([taken.has(name(2417)), taken.has(name(2535))]).toEqual([false, true])
@@ -26,7 +26,7 @@ describe('a snapshot that was taken', () => {
     expect(taken.has(name(2535))).toBe(false)
   })
 
-  it('gives way to a newer one before it is begun', () => {
+  it('is superseded by a newer one while it is waiting', () => {
     const taken = new TakenSnapshots()
     taken.add(name(10), region(2))
     expect(taken.add(name(10), region(2))).toEqual([])
@@ -34,7 +34,7 @@ describe('a snapshot that was taken', () => {
     expect([taken.has(name(10)), taken.has(name(12))]).toEqual([false, true])
   })
 
-  it('has its range for itself, until its peer is gone', () => {
+  it('reserves its range until its peer is removed', () => {
     const taken = new TakenSnapshots()
     taken.add(name(10), region(2, 'b', 'd'))
     expect(taken.meets(region(2, 'a', 'z'))).toBe(false)

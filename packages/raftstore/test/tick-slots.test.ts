@@ -5,7 +5,7 @@ import { TickSlots } from '../src/store/tick-slots.ts'
 const tickMs = 1000
 
 describe('tick slots', () => {
-  it('give all replicas of a small store their ticks together', () => {
+  it('tick all replicas of a small store together', () => {
     const slots = new TickSlots(tickMs, 0)
     slots.spread(199, 0)
     expect(slots.dueAt).toBe(1000)
@@ -27,7 +27,7 @@ describe('tick slots', () => {
     expect(Math.max(...counts)).toBe(188)
   })
 
-  it('never come sooner than after a whole interval, whatever the number of replicas and the delays', () => {
+  it('never fire less than an interval apart, for any replica count and delays', () => {
     const step = fc.record({
       lateMs: fc.integer({ min: 0, max: 3000 }),
       replicaCount: fc.integer({ min: 0, max: 5000 }),

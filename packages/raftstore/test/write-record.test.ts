@@ -7,7 +7,7 @@ import { encodeWrite } from '../src/wire/write-record.ts'
 
 const bytes = fc.oneof(
   fc.uint8Array({ minLength: 1, maxLength: 300 }),
-  // The writer takes another way with long strings.
+  // The writer has a separate code path for long strings.
   fc.integer({ min: 16_000, max: 40_000 }).map((length) => new Uint8Array(length).fill(length)),
 )
 const cf = fc.constantFrom(...columnFamilies)
@@ -25,7 +25,7 @@ function expectSame(actual: unknown, expected: unknown): void {
   if (!isDeepStrictEqual(actual, expected)) expect(actual).toEqual(expected)
 }
 
-it('a write has the same bytes as any other command, and comes back as it was', () => {
+it('a write has the same encoding as from encodeCommand, and round-trips', () => {
   fc.assert(
     fc.property(epoch, fc.array(change, { maxLength: 20 }), (at, changes) => {
       const command = { epoch: at, body: { type: 'write', changes } } as const
@@ -37,7 +37,7 @@ it('a write has the same bytes as any other command, and comes back as it was', 
   )
 })
 
-it('the buffers of the caller are free once a write is encoded', () => {
+it('the caller may reuse its buffers once a write is encoded', () => {
   const key = Uint8Array.of(1, 2)
   const value = Uint8Array.of(3, 4)
   const { command } = encodeWrite({ confVer: 1, version: 1 }, [{ type: 'put', cf: 'default', key, value }])!

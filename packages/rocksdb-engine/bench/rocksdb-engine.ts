@@ -5,7 +5,8 @@ import { parseArgs } from 'node:util'
 import { type EngineReader, emptyBytes, type KeyChange, type KvEngine, sleep, systemClock } from '@stratakv/core'
 import { openRocksdbEngine, type RocksdbEngineOptions } from '@stratakv/rocksdb-engine'
 
-// Measures operations per second: npm run bench -w @stratakv/rocksdb-engine [-- --quick] [-- --dir FOLDER]. Needs no build.
+// Measures operations per second: npm run bench -w @stratakv/rocksdb-engine [-- --quick] [-- --dir DIR]. Needs no
+// build.
 
 const { values: args } = parseArgs({ options: { quick: { type: 'boolean' }, dir: { type: 'string' } } })
 const scale = args.quick === true ? 0.02 : 1
@@ -18,7 +19,7 @@ const valueBytes = 256
 const value = new Uint8Array(valueBytes).fill(7)
 const largeValue = new Uint8Array(1024).fill(7)
 
-/** The key number `index`. Counting up gives every key once, in an order without neighbours, because 7919 is prime. */
+/** Key number `index`. Consecutive indexes visit every key once in a scattered order, because 7919 is prime. */
 function key(index: number): Uint8Array {
   const bytes = new Uint8Array(keyBytes).fill(0x30)
   for (let rest = (index * 7919) % keyCount, at = keyBytes - 1; rest > 0; rest = Math.floor(rest / 10))
@@ -153,7 +154,7 @@ async function polls(engine: KvEngine, what: string): Promise<void> {
   const mean = times.reduce((sum, time) => sum + time, 0) / pollCount
   const [high, most] = [0.99, 1].map((share) => times[Math.floor(share * (pollCount - 1))]!)
   const figures = [mean, high!, most!].map((time) => time.toFixed(0)).join(', ')
-  console.log(`${`poll of the flow signals, ${what}: mean, 99 %, longest`.padEnd(64)}${figures} us`)
+  console.log(`${`poll of the flow signals, ${what}: mean, p99, max`.padEnd(64)}${figures} us`)
 }
 
 async function flowSignals(engine: KvEngine): Promise<void> {

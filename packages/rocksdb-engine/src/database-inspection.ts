@@ -5,20 +5,23 @@ import { checkFormat, checkManifest } from './open-database.ts'
 import { makeDatabase, type RocksdbDatabase, walRecoveryMode } from './rocksdb-binding.ts'
 import { fromRocksdbError } from './rocksdb-errors.ts'
 
-/** Damage that was found in a database. */
+/** A corruption found in a database. */
 export interface RocksdbDamage {
   /**
-   * Where the damage is. `log`: in a write-ahead log; when the database is opened, everything after the damage is dropped. `tables`: in a
-   * table or the manifest. `format`: the directory has no database of this engine.
+   * Where the corruption is. `log`: in a WAL; on open, everything after it is dropped. `tables`: in an SST file or the
+   * MANIFEST. `format`: the directory has no database of this engine.
    */
   readonly in: 'log' | 'tables' | 'format'
   /** The error message of RocksDB. */
   readonly detail: string
-  /** True if the log only ends in the middle of a record. A crash can cause that, and no write with `sync` that was answered is lost. */
+  /**
+   * True if the WAL merely ends in the middle of a record. A crash can cause that, and no acknowledged `sync` write is
+   * lost.
+   */
   readonly isTail: boolean
 }
 
-/** The damage that was found, and how much data was read. */
+/** The corruption that was found, and how much data was read. */
 export interface RocksdbInspection {
   readonly damage: readonly RocksdbDamage[]
   readonly entryCount: number
@@ -29,17 +32,17 @@ export interface RocksdbInspection {
 const readCount = 1000
 
 /**
- * Reads all data of a closed database. That checks the checksums of all blocks and log records. Changes nothing. Stops at the first damage
- * in the tables, because the entries after it cannot be read in order.
+ * Reads all data of a closed database, which verifies the checksums of all blocks and WAL records. Read-only. Stops at
+ * the first corruption in an SST file, because later entries cannot be read in order.
  *
- * @param onProgress called after each 1000 entries, with the number of entries so far
- * @throws RocksdbUnavailableError; FileIoError when the system does not let a file be read
+ * @param onProgress called every 1000 entries, with the number of entries so far
+ * @throws RocksdbUnavailableError; FileIoError if a file cannot be read
  */
 export async function inspectRocksdb(
   directory: string,
   onProgress: (entryCount: number) => void = () => {},
 ): Promise<RocksdbInspection> {
-  checkArgument('folder', directory, is.string)
+  checkArgument('directory', directory, is.string)
   checkArgument('onProgress', onProgress, is.function)
   const path = resolve(directory)
   const damage: RocksdbDamage[] = []
@@ -61,8 +64,8 @@ export async function inspectRocksdb(
 }
 
 /**
- * Tries to open the database in three modes, each of which accepts more damage in a log. The first mode that works tells how bad the damage
- * is.
+ * Tries three WAL recovery modes, from strictest to most tolerant. The first that succeeds indicates how severe the
+ * corruption is.
  */
 async function openAsStrictlyAsItGoes(
   path: string,

@@ -3,8 +3,8 @@ import type { RocksdbRange, RocksdbSession, RocksdbStream } from './rocksdb-bind
 export type Entry = readonly [key: Uint8Array, value: Uint8Array | null]
 
 /**
- * Reads up to `maxCount` entries of `range` with a new RocksDB iterator. It runs on another thread three times: to open, read and close the
- * iterator, but nobody waits for the last. So it is faster to ask for many entries at once.
+ * Reads up to `maxCount` entries of `range` with a new RocksDB iterator. This needs three trips to the thread pool, to
+ * open, read and close (the last is not awaited), so large reads are more efficient.
  */
 export class EntryRead {
   readonly entries: Promise<Entry[]>

@@ -1,6 +1,6 @@
 /**
- * `KvEngine` of `@stratakv/core` with RocksDB, through `rocksdb-native`. It is an alternative to `@stratakv/level-engine`, for comparison
- * and for data that needs RocksDB's compaction.
+ * An implementation of `KvEngine` on RocksDB, through `rocksdb-native`. An alternative to `@stratakv/level-engine`, for
+ * comparison and for data that needs RocksDB's compaction.
  *
  * @packageDocumentation
  */

@@ -21,18 +21,19 @@ export function diskKey(cf: ColumnFamily, key: Uint8Array): Uint8Array {
 }
 
 /**
- * The inverse of {@link diskKey}, as a view. It is a plain `Uint8Array`, because making one is three times as fast as `Buffer.subarray`.
+ * The inverse of {@link diskKey}, as a view. It is a plain `Uint8Array`, because creating one is three times as fast as
+ * `Buffer.subarray`.
  */
 export function keyOfDiskKey(encoded: Uint8Array): Uint8Array {
   return new Uint8Array(encoded.buffer, encoded.byteOffset + 1, encoded.length - 1)
 }
 
-/** The disk key at which a range that begins at `start` begins. An empty or absent `start` means the beginning of `cf`. */
+/** The inclusive start of a range, as a disk key. An empty or omitted `start` means the start of `cf`. */
 export function diskStart(cf: ColumnFamily, start?: Uint8Array): Uint8Array {
   return start === undefined ? Uint8Array.of(columnFamilyBytes[cf]) : diskKey(cf, start)
 }
 
-/** The disk key before which a range that ends at `end` ends. An empty or absent `end` means the end of `cf`. */
+/** The exclusive end of a range, as a disk key. An empty or omitted `end` means the end of `cf`. */
 export function diskEnd(cf: ColumnFamily, end?: Uint8Array): Uint8Array {
   return end === undefined || end.length === 0 ? Uint8Array.of(columnFamilyBytes[cf] + 1) : diskKey(cf, end)
 }

@@ -8,7 +8,7 @@ import { defaultMaxMemtableCount, type RocksdbEngineOptions } from './rocksdb-en
 import { corruption, fromRocksdbError } from './rocksdb-errors.ts'
 import { syncDirectory, WriteAheadLog } from './write-ahead-log.ts'
 
-/** An open database of this engine, and the object that syncs its logs. */
+/** An open database with its WAL syncer. */
 export interface OpenedDatabase {
   readonly db: RocksdbDatabase
   readonly log: WriteAheadLog
@@ -45,8 +45,8 @@ export async function openDatabase(options: RocksdbEngineOptions): Promise<Opene
 }
 
 /**
- * Creates the directory and its missing parents, and makes their names durable, because RocksDB only syncs what is inside the directory. It does
- * not use the option `recursive` of `mkdir`, because Node 20 would then try for ever where the system allows no directories, as in /proc.
+ * Durably creates the directory and its missing parents, because RocksDB syncs only the directory's contents. Avoids
+ * the `recursive` option of `mkdir`, with which Node 20 loops forever where directories cannot be created, as in /proc.
  */
 async function createDirectory(path: string): Promise<void> {
   const parent = dirname(path)
@@ -63,27 +63,27 @@ async function createDirectory(path: string): Promise<void> {
 }
 
 /**
- * Refuses a directory that RocksDB would damage. If the file CURRENT is missing, RocksDB creates a new database and removes all tables of the
- * old one. And RocksDB would convert a database of LevelDB, so that LevelDB could not read it any more.
+ * Rejects a directory that RocksDB would destroy. Without CURRENT, RocksDB creates a new database and deletes all SST
+ * files of the old one. It would also convert a LevelDB database, making it unreadable for LevelDB.
  */
 export async function checkManifest(path: string): Promise<void> {
   const names = await readdir(path)
   if (!names.includes('CURRENT')) {
     const orphan = names.find((name) => /^\d+\.(?:ldb|sst|log)$/.test(name))
     if (orphan === undefined) return
-    throw corruption(join(path, 'CURRENT'), `it is missing, but ${orphan} is there`)
+    throw corruption(join(path, 'CURRENT'), `it is missing, but ${orphan} exists`)
   }
   // RocksDB writes IDENTITY, synced, before CURRENT; LevelDB has no such file.
-  if (!names.includes('IDENTITY')) throw corruption(path, 'it holds a database, but not one of RocksDB')
+  if (!names.includes('IDENTITY')) throw corruption(path, 'it contains a database that was not created by RocksDB')
   const current = await readFile(join(path, 'CURRENT'), 'latin1')
   const name = /^(MANIFEST-\d+)\n$/.exec(current)?.[1]
   if (name === undefined) {
     const found = JSON.stringify(current.slice(0, 40))
-    throw corruption(join(path, 'CURRENT'), `it holds ${found}, not the name of a manifest`)
+    throw corruption(join(path, 'CURRENT'), `it contains ${found} instead of a MANIFEST name`)
   }
   const manifest = join(path, name)
   await access(manifest).catch((cause: unknown) => {
-    throw corruption(manifest, 'CURRENT names it, but it is missing', cause)
+    throw corruption(manifest, 'CURRENT refers to it, but it is missing', cause)
   })
 }
 
@@ -95,11 +95,11 @@ export async function checkFormat(db: RocksdbDatabase, path: string): Promise<bo
   const written = await reading
   if (written === null) {
     const [entry] = await new EntryRead(db, {}, 1).entries
-    if (entry !== undefined) throw corruption(path, 'it is a RocksDB database, but not one of this engine')
+    if (entry !== undefined) throw corruption(path, 'it is a RocksDB database, but was not created by this engine')
     return true
   }
   if (!equalBytes(written, formatValue)) {
-    throw corruption(path, `its format is ${[...written].join(' ')}, and this engine knows ${formatValue.join(' ')}`)
+    throw corruption(path, `its format is ${[...written].join(' ')}, but this engine supports only ${formatValue.join(' ')}`)
   }
   return false
 }

@@ -1,7 +1,10 @@
 import { createRequire } from 'node:module'
 import { RocksdbUnavailableError } from './rocksdb-errors.ts'
 
-/** A database of `rocksdb-native`, or a snapshot of one. The package has no types, so this file has those that are needed. */
+/**
+ * A `rocksdb-native` database or snapshot. The package has no type declarations, so this file declares the ones we
+ * need.
+ */
 export interface RocksdbSession {
   read(options: { readonly capacity: number; readonly autoDestroy: true }): RocksdbReadBatch
   iterator(range: RocksdbRange, options: { readonly capacity: number }): RocksdbStream
@@ -52,13 +55,15 @@ export interface RocksdbStream {
   destroy(): void
 }
 
-/** What RocksDB does when it finds damage in a log while it opens a database. The numbers are RocksDB's. */
+/** RocksDB's `WALRecoveryMode`: how WAL corruption is handled on open. */
 export const walRecoveryMode = {
-  /** The log may end in the middle of a record. The database cannot be opened with any other damage. */
+  /** The WAL may end in the middle of a record. Any other corruption fails the open. */
   tolerateCorruptedTail: 0,
-  /** The database cannot be opened with any damage. */
+  /** Any corruption fails the open. */
   absoluteConsistency: 1,
-  /** Everything after the damage is dropped, so the data is as it was at some earlier moment. TiKV uses this mode too. */
+  /**
+   * Everything after the corruption is dropped, which restores an earlier consistent state. TiKV uses this mode too.
+   */
   pointInTime: 2,
 } as const
 
@@ -77,8 +82,8 @@ export interface RocksdbOpenOptions {
 type RocksdbConstructor = new (path: string, options: RocksdbOpenOptions) => RocksdbDatabase
 
 /**
- * Loads the binding and makes a database with it. The binding is loaded only now, so that programs can import this package where there is
- * no binary.
+ * Loads the binding and creates a database. Loading is lazy, so that this package can be imported on platforms without
+ * a binary.
  *
  * @throws RocksdbUnavailableError if the binding cannot be loaded
  */

@@ -33,9 +33,10 @@ import { WriteQueue } from './write-queue.ts'
 const batchCheck = is.arrayOf(keyChangeCheck)
 
 /**
- * Opens the engine in `options.path`, and creates it if there is none.
+ * Opens the engine in `options.path`, creating the database if it does not exist.
  *
- * @throws RocksdbUnavailableError; FileLockedError when another process has it open; EngineCorruptionError; NoSpaceError; FileIoError
+ * @throws RocksdbUnavailableError; FileLockedError if another process has it open; EngineCorruptionError; NoSpaceError;
+ * FileIoError
  */
 export async function openRocksdbEngine(options: RocksdbEngineOptions): Promise<KvEngine> {
   checkArgument('options', options, rocksdbEngineOptionsCheck)
@@ -44,7 +45,7 @@ export async function openRocksdbEngine(options: RocksdbEngineOptions): Promise<
   return new RocksdbEngine(db, log, options.path, flowSignals)
 }
 
-/** The engine or a snapshot. It closes its iterators when it is closed itself. */
+/** The engine or a snapshot. Closing it closes its iterators. */
 interface IteratorOwner {
   readonly iterators: Set<RocksdbIterator>
 }
@@ -160,7 +161,7 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
     if (this.#closing !== undefined) throw new ClosedError('engine')
   }
 
-  /** Calls `run` unless the engine is closed. Errors that are thrown at once become rejections. */
+  /** Calls `run` unless the engine is closed. Synchronous exceptions become rejections. */
   #whileOpen(run: () => Promise<void>): Promise<void> {
     try {
       this.#checkOpen()

@@ -1,13 +1,13 @@
 import { EngineCorruptionError, FileIoError, FileLockedError, NoSpaceError, StrataError } from '@stratakv/core'
 
-/** There is no binary of RocksDB for this machine, or it cannot be loaded. */
+/** There is no RocksDB binary for this platform, or it failed to load. */
 export class RocksdbUnavailableError extends StrataError {
   readonly code = 'ROCKSDB_UNAVAILABLE'
-  /** The system and the processor, as Node names them, e.g. `linux-x64`. */
+  /** The OS and CPU architecture, as Node names them, e.g. `linux-x64`. */
   readonly platform: string
   constructor(platform: string, options?: ErrorOptions) {
     const advice =
-      'rocksdb-native brings one for glibc Linux, macOS and Windows on x64 and arm64, and on Linux wants libatomic'
+      'rocksdb-native ships binaries for glibc Linux, macOS and Windows on x64 and arm64, and needs libatomic on Linux'
     super(`RocksDB could not be loaded on ${platform}: ${advice}`, options)
     this.platform = platform
   }
@@ -19,12 +19,12 @@ interface NativeError extends Error {
 }
 
 /**
- * Converts an error of RocksDB or `node:fs` to the fitting error class of core. Errors of core are returned as they are. `operation` names
- * what failed, for the message.
+ * Converts a RocksDB or `node:fs` error to the matching `@stratakv/core` error, and passes core errors through.
+ * `operation` names what failed, for the message.
  *
- * The binding converts the status of RocksDB to an errno, and leaves the name of the status out of the text. So corruption, I/O errors and
- * a held lock all have the errno EIO. They can be distinguished by the beginning of the text: for a failed system call, RocksDB's
- * `env/io_posix.cc` and `env/fs_posix.cc` begin it with "While", or with "lock" if the lock is held.
+ * The binding maps RocksDB's status to an errno and omits the status name from the message, so corruption, I/O errors
+ * and a held lock all have errno EIO. The message prefix distinguishes them: for a failed system call, RocksDB's
+ * `env/io_posix.cc` and `env/fs_posix.cc` start it with "While", or with "lock" if the lock is held.
  */
 export function fromRocksdbError(path: string, operation: string, thrown: unknown): StrataError {
   if (thrown instanceof StrataError) return thrown
@@ -45,10 +45,10 @@ export function fromRocksdbError(path: string, operation: string, thrown: unknow
   return corruption(file === undefined ? path : `${path}/${file}`, text, error)
 }
 
-/** Makes an EngineCorruptionError whose message also says what an operator can do. */
+/** Creates an EngineCorruptionError whose message includes recovery steps. */
 export function corruption(path: string, detail: string, cause?: unknown): EngineCorruptionError {
   const advice =
-    'stop the node, keep a copy of the folder, and let the store start empty so that its regions are copied from their ' +
+    'stop the node, back up the directory, and restart the store empty so that its regions are restored from their ' +
     'other replicas; without replicas, restore a backup'
   return new EngineCorruptionError(path, `${detail}; ${advice}`, cause === undefined ? undefined : { cause })
 }
@@ -59,7 +59,10 @@ function innermost(thrown: unknown): NativeError {
   return error
 }
 
-/** The database file that a message of RocksDB names, if any. It is shown to people, and tells a missing file from a missing directory. */
+/**
+ * The database file named in a RocksDB message, if any. Used for display, and to distinguish a missing file from a
+ * missing directory.
+ */
 function fileIn(text: string): string | undefined {
   return /\d+\.(?:sst|log)|MANIFEST-\d+|CURRENT/.exec(text)?.[0]
 }

@@ -2,9 +2,11 @@ import { columnFamilies, type EngineBrakes, type FlowSignals, GiB, type TreeDebt
 import type { RocksdbDatabase } from './rocksdb-binding.ts'
 
 /**
- * What RocksDB says about its debt. All column families are in one tree, because this engine keeps them in one column family of RocksDB.
+ * RocksDB's compaction backlog. All column families share one LSM tree, because this engine stores them in a single
+ * RocksDB column family.
  *
- * The binding returns promises, but `debts` has to answer at once. So each call returns what was read at the call before.
+ * The binding is asynchronous, but the caller needs a synchronous result. So each poll returns the values read by the
+ * previous one.
  */
 export class RocksdbFlowSignals implements FlowSignals {
   readonly brakes: EngineBrakes
@@ -17,12 +19,12 @@ export class RocksdbFlowSignals implements FlowSignals {
     this.#db = db
     this.#debt = debt
     this.brakes = {
-      // RocksDB slows writers down one memtable before it stops them, unless there are only a few.
+      // RocksDB delays writes one memtable before it stops them, unless the limit is 3 or less.
       waitingMemtables: {
         slow: maxMemtableCount > 3 ? maxMemtableCount - 1 : maxMemtableCount,
         stop: maxMemtableCount,
       },
-      // The other lines are RocksDB's defaults. The binding cannot change them.
+      // The other thresholds are RocksDB's defaults. The binding cannot change them.
       level0Files: { slow: 20, stop: 36 },
       pendingCompactionBytes: { slow: GiB(64), stop: GiB(256) },
     }
@@ -43,7 +45,7 @@ export class RocksdbFlowSignals implements FlowSignals {
     return [debt]
   }
 
-  /** Counts `deletion` as a removal of a range until it has ended. */
+  /** Counts `deletion` as an in-flight range deletion until it settles. */
   async countRangeDeletion(deletion: Promise<void>): Promise<void> {
     this.#rangeDeletionCount++
     try {

@@ -18,18 +18,16 @@ import type { RocksdbVersion } from './rocksdb-version.ts'
 
 type Direction = 'forward' | 'backward'
 
-/**
- * Number of entries in the first read after a seek, if there is no `expectedCount`. A read costs about as much as 100 entries in any case.
- */
+/** Size of the first read after a seek, if `expectedCount` is not set. A read has a fixed cost of about 100 entries. */
 const firstReadCount = 64
 
 /** Each further read after the same seek is larger by this factor, so that long scans soon run at full speed. */
 const readGrowth = 4
 
-/** Most entries in one read. To receive so many keeps the event loop busy for about 2 ms. */
+/** Maximum entries per read. Receiving this many blocks the event loop for about 2 ms. */
 const maxReadCount = 1000
 
-/** Size that a further read should have at most. The number of its entries is chosen by the average size of the entries before. */
+/** Target size of subsequent reads. Their entry count is derived from the average size of the previous entries. */
 const readBytesTarget = KiB(256)
 
 export interface RocksdbIteratorDeps {
@@ -40,8 +38,8 @@ export interface RocksdbIteratorDeps {
 }
 
 /**
- * A cursor over the entries of the last read from RocksDB. Steps within these entries are synchronous, in both directions. A step or seek
- * beyond them needs a new read with a new RocksDB iterator, because the iterators of the binding cannot seek or turn round.
+ * A cursor over entries prefetched from RocksDB. Steps within them are synchronous, in both directions. A step or seek
+ * beyond them needs a new RocksDB iterator, because the binding's iterators cannot seek or change direction.
  */
 export class RocksdbIterator implements EngineIterator {
   readonly #deps: RocksdbIteratorDeps
@@ -126,7 +124,7 @@ export class RocksdbIterator implements EngineIterator {
 
   #step(direction: Direction): MaybePromise<boolean> {
     this.#checkOpen()
-    assert(this.#valid, 'the iterator is valid')
+    assert(this.#valid, 'iterator must be valid')
     if (direction !== this.#direction) {
       if (this.#index > 0) {
         this.#index--
@@ -148,8 +146,8 @@ export class RocksdbIterator implements EngineIterator {
   }
 
   /**
-   * Seeks within the entries of the last read, if it went forwards. MVCC readers often seek only a few entries ahead. False if the target
-   * is not there.
+   * Seeks within the entries of the last read, if it went forwards. MVCC readers often seek only a few entries ahead.
+   * Returns false if the target is outside them.
    */
   #seekWithin(target: Uint8Array): boolean {
     const entries = this.#entries
@@ -174,7 +172,7 @@ export class RocksdbIterator implements EngineIterator {
     this.#entries = []
     const start = range.gte ?? range.gt!
     const end = range.lt ?? range.lte!
-    // An empty range needs no read. And RocksDB refuses a range that ends before it begins.
+    // An empty range needs no read, and RocksDB rejects a range that ends before it starts.
     if (compareBytes(start, end) > 0) return false
     return this.#read(range)
   }
@@ -215,7 +213,7 @@ export class RocksdbIterator implements EngineIterator {
 
   #current(): Entry {
     this.#checkOpen()
-    assert(this.#valid, 'the iterator is valid')
+    assert(this.#valid, 'iterator must be valid')
     return this.#entries[this.#index]!
   }
 

@@ -1,13 +1,13 @@
 import type { RocksdbDatabase, RocksdbSession } from './rocksdb-binding.ts'
 
 /**
- * The state of the database between two writes. All readers in this time share one version. It needs a RocksDB snapshot from the beginning,
- * because reads begin on another thread some time after their call, and by then there may be new writes that they must not see.
+ * The state of the database between two writes, shared by all readers in that interval. It takes a RocksDB snapshot up
+ * front, because reads start on another thread some time after the call, and must not see writes made since.
  */
 export class RocksdbVersion {
   readonly session: RocksdbSession
   #userCount = 0
-  /** True when the database has changed, so that no new users can come. */
+  /** True once the database has changed. A retired version gets no new users. */
   #retired = false
 
   constructor(db: RocksdbDatabase) {

@@ -3,19 +3,18 @@ import { type FileHandle, open, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 
 /**
- * Syncs RocksDB's write-ahead logs. RocksDB does not sync them itself, because the binding cannot pass it the option.
+ * Syncs RocksDB's WAL files, because the binding cannot pass the `sync` write option.
  *
- * Syncing them from outside works for three reasons, which the trace in `test/durability.test.ts` shows:
+ * Syncing externally works for three reasons, which the trace in `test/durability.test.ts` verifies:
  *
- * - When a write returns, its whole record has been given to the operating system (`manual_wal_flush` is off).
- * - A log is a file that only grows. Space that is reserved after its end does not count for its size.
- * - When a memtable is full, RocksDB begins a new log and never returns to the old one.
+ * - When a write returns, its whole record has been passed to the OS (`manual_wal_flush` is off).
+ * - A WAL file only grows. Preallocated space past its end does not count toward its size.
+ * - When a memtable is full, RocksDB starts a new WAL and never returns to the old one.
  *
- * So this class keeps the newest log open, and checks its size after each write. If the log grew, the write went there. If not, there is a
- * new log, and the next sync includes all logs and the directory. This costs one fstat for each write.
+ * So this class keeps the newest WAL open and checks its size after each write. If the file did not grow, there is a
+ * new WAL, and the next sync covers all WAL files and the directory. This costs one fstat per write.
  *
- * Logs that RocksDB has removed need no sync. Before RocksDB removes a log, it syncs the table with the same data and the manifest that
- * lists the table.
+ * A WAL that RocksDB has deleted needs no sync: RocksDB first syncs the SST file with the same data, and the MANIFEST.
  */
 export class WriteAheadLog {
   readonly #directory: string
@@ -27,14 +26,14 @@ export class WriteAheadLog {
     this.#directory = directory
   }
 
-  /** Begins to watch the logs in `folder`. The database must be open, and no write may run. */
+  /** Starts watching the WAL files in `directory`. The database must be open, with no write in flight. */
   static async watch(directory: string): Promise<WriteAheadLog> {
     const log = new WriteAheadLog(directory)
     await log.#syncAll()
     return log
   }
 
-  /** Must be called after each write to RocksDB, while no other write runs. */
+  /** Must be called after each write to RocksDB, with no other write in flight. */
   noteWrite(): void {
     if (this.#newest === undefined) return
     const { size } = fstatSync(this.#newest.fd)
@@ -42,7 +41,7 @@ export class WriteAheadLog {
     this.#sizeBytes = size
   }
 
-  /** Makes all writes so far durable. No write may run. */
+  /** Makes all previous writes durable. No write may be in flight. */
   async makeDurable(): Promise<void> {
     if (this.#switched) await this.#syncAll()
     else await this.#newest?.datasync()
@@ -53,13 +52,13 @@ export class WriteAheadLog {
     this.#newest = undefined
   }
 
-  /** Syncs all logs, and also the directory, because the names of new logs may not be durable yet. */
+  /** Syncs all WAL files, and the directory, because the entries of new files may not be durable yet. */
   async #syncAll(): Promise<void> {
     const numbers = (await readdir(this.#directory))
       .map((name) => /^(\d+)\.log$/.exec(name)?.[1])
       .filter((digits) => digits !== undefined)
       .toSorted((left, right) => Number(left) - Number(right))
-    // First the log that has been open here. It may have been removed from the directory, but it can have unsynced writes.
+    // Sync the WAL that is already open first. It may have been unlinked, but it can have unsynced writes.
     await this.#newest?.datasync()
     for (const digits of numbers) {
       // Opened for writing, because Windows cannot sync a file that was opened for reading.
@@ -75,7 +74,7 @@ export class WriteAheadLog {
   }
 }
 
-/** Makes the names in `folder` durable. Does nothing on Windows, which has no such call and stores changes of names in a journal. */
+/** Fsyncs a directory. Does nothing on Windows, which has no such call and journals directory changes. */
 export async function syncDirectory(directory: string): Promise<void> {
   if (process.platform === 'win32') return
   const handle = await open(directory, 'r')

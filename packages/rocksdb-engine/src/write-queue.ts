@@ -13,12 +13,12 @@ import type { RocksdbDatabase, RocksdbWriteBatch } from './rocksdb-binding.ts'
 import { fromRocksdbError } from './rocksdb-errors.ts'
 import type { WriteAheadLog } from './write-ahead-log.ts'
 
-/** A group with this many changes takes no more batches. To give a change to the binding takes about 2 us on the event loop. */
+/** Maximum changes per group. Passing a change to the binding costs about 2 us on the event loop. */
 const maxGroupChangeCount = 4096
 
 /**
- * A group with this many bytes takes no more batches. RocksDB has the same limit for joining batches. Larger writes would only delay the
- * sync.
+ * A group accepts no more batches once it reaches this size, like RocksDB's own write groups. Larger writes would only
+ * delay the sync.
  */
 const maxGroupBytes = MiB(1)
 
@@ -26,7 +26,7 @@ export interface WriteQueueDeps {
   readonly db: RocksdbDatabase
   readonly log: WriteAheadLog
   readonly path: string
-  /** Called when RocksDB has the change, before the promises of its writes settle. */
+  /** Called after RocksDB has applied a change, before the promises of its writes settle. */
   afterChange(): void
 }
 
@@ -46,7 +46,7 @@ interface Group {
 }
 
 interface RangeRemoval {
-  readonly kind: 'range removal'
+  readonly kind: 'range deletion'
   readonly cf: ColumnFamily
   readonly start: Uint8Array
   readonly end: Uint8Array
@@ -60,16 +60,16 @@ interface Waiter {
 }
 
 /**
- * Writes batches to RocksDB, several together (group commit). One write runs at a time. Batches that arrive meanwhile form the next group.
- * Their keys are encoded when they arrive, so that the disk need not wait for that. A group is synced if one of its batches asks for it.
- * Promises settle in the order of the calls.
+ * Group commit for RocksDB. One write is in flight at a time, and batches that arrive meanwhile form the next group.
+ * Their keys are encoded on arrival, so that the disk does not wait for encoding. A group is synced if any of its
+ * batches requests it. Promises settle in call order.
  *
- * The queue has no limit of its own. Each caller waits for its promise, and `WriteAdmission` limits the number of writes.
+ * The queue itself is unbounded: each caller awaits its promise, and `WriteAdmission` limits the number of writes.
  */
 export class WriteQueue {
   readonly #deps: WriteQueueDeps
   readonly #waiting: (Group | RangeRemoval)[] = []
-  /** The last group in `#waiting`, if it can take more batches. */
+  /** The last group in `#waiting`, if it can accept more batches. */
   #open: Group | undefined
   #running: Promise<void> | undefined
   /** True if there were writes since all of them were last made durable. */
@@ -82,7 +82,7 @@ export class WriteQueue {
 
   write(batch: readonly KeyChange[], options: EngineWriteOptions): Promise<void> {
     // All keys are checked first, so that a bad key does not leave half of the batch in the group.
-    for (const change of batch) assert(change.key.length > 0, 'a key is not empty')
+    for (const change of batch) assert(change.key.length > 0, 'key must not be empty')
     const group = this.#openGroup()
     for (const change of batch) {
       const key = diskKey(change.cf, change.key)
@@ -97,7 +97,7 @@ export class WriteQueue {
   removeRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array, options: EngineWriteOptions): Promise<void> {
     this.#open = undefined
     const removal: RangeRemoval = {
-      kind: 'range removal',
+      kind: 'range deletion',
       cf,
       start: diskStart(cf, start),
       end: diskEnd(cf, end),
@@ -108,7 +108,7 @@ export class WriteQueue {
     return this.#await(removal)
   }
 
-  /** Resolves when no write is running or waiting. */
+  /** Resolves when no write is queued or in flight. */
   async drain(): Promise<void> {
     while (this.#running !== undefined) await this.#running
   }
@@ -158,7 +158,7 @@ export class WriteQueue {
   }
 
   async #runRemoval({ start, end, sync }: RangeRemoval): Promise<void> {
-    // The removal is a single record for the whole range, however many keys it has. RocksDB refuses a range that ends before it begins.
+    // This writes a single range tombstone. RocksDB rejects a range that ends before it starts.
     if (compareBytes(start, end) < 0) await this.#change('delete range', 1, (batch) => batch.tryDeleteRange(start, end))
     if (sync) await this.#makeDurable()
   }
@@ -189,8 +189,8 @@ export class WriteQueue {
   }
 
   /**
-   * Makes the queue refuse all later writes. This happens after every failure. RocksDB itself would go on after some of them. But after a
-   * failed sync it is not known what the log has on disk, and RocksDB does not even know that the sync has failed.
+   * Makes the queue reject all later writes, after any failure. RocksDB would continue after some failures. But after a
+   * failed sync the WAL's state on disk is unknown, and RocksDB is not even aware of the failure.
    */
   #poisonBy(operation: string, thrown: unknown): StrataError {
     const error = fromRocksdbError(this.#deps.path, operation, thrown)
@@ -199,9 +199,9 @@ export class WriteQueue {
   }
 
   #refusal(cause: StrataError): EnginePoisonedError {
-    const advice = cause.code === 'FS_NO_SPACE' ? 'restart after freeing space' : 'restart once its cause is removed'
+    const advice = cause.code === 'FS_NO_SPACE' ? 'restart after freeing space' : 'restart after fixing the cause'
     return new EnginePoisonedError(
-      `${this.#deps.path} takes no more writes since one failed (${cause.message}): ${advice}`,
+      `${this.#deps.path} is read-only after a failed write (${cause.message}): ${advice}`,
       { cause },
     )
   }

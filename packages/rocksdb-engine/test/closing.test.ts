@@ -6,7 +6,7 @@ import { ClosedError, type KeyChange } from '@stratakv/core'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import { expect, it } from 'vitest'
 
-it('closes under reads in flight: each is answered, or told that it is closed', async () => {
+it('closes with reads in flight: each resolves or rejects with ClosedError', async () => {
   const path = await mkdtemp(join(tmpdir(), 'rocksdb-closing-'))
   try {
     const engine = await openRocksdbEngine({ path })

@@ -11,12 +11,12 @@ import { describe, expect, it } from 'vitest'
 // Works for the logs of both engines, because they have the same names.
 import { readSyncTrace, type SyncTrace } from '../../level-engine/test/process/sync-trace.ts'
 
-// Killing a process does not test syncs, because the system keeps everything that was written. So these tests look at the order of the
-// system calls: when the process prints that a write is durable, no log may have unsynced bytes.
+// Killing a process does not test syncs, because the page cache survives. So these tests check the order of system
+// calls: when the process prints that a write is durable, no WAL may have unsynced bytes.
 
 const strace = spawnSync('strace', ['-f', '-o', '/dev/null', 'true'])
 const whyNot =
-  strace.error !== undefined ? 'strace is not installed' : strace.status !== 0 ? 'strace may not trace here' : undefined
+  strace.error !== undefined ? 'strace is not installed' : strace.status !== 0 ? 'strace is not permitted here' : undefined
 
 const inProcess = (name: string): string => fileURLToPath(new URL(`./process/${name}`, import.meta.url))
 const writerArguments = (scenario: string, path: string): string[] => [
@@ -49,7 +49,7 @@ async function trace(scenario: string): Promise<SyncTrace> {
   return read!
 }
 
-it('keeps a batch entirely or not at all when the log ends in the middle of it', () =>
+it('recovers a batch atomically if the WAL ends in the middle of it', () =>
   withDirectory(async (directory) => {
     const path = join(directory, 'db')
     const cell = (index: number): Uint8Array => new TextEncoder().encode(`cell ${index}`)
@@ -66,8 +66,8 @@ it('keeps a batch entirely or not at all when the log ends in the middle of it',
     const firstEnd = (await stat(join(path, log))).size
     await engine.write(batch(2), { sync: true })
     const secondEnd = (await stat(join(path, log))).size
-    // The second batch is larger than a block of the log (32 KiB), so RocksDB splits it. Some cuts are where one part ends and the next
-    // begins.
+    // The second batch is larger than a WAL block (32 KiB), so RocksDB fragments it. Some truncation points are at
+    // fragment boundaries.
     const cuts = [firstEnd, firstEnd + 1, firstEnd + 8, 65_536, 65_537, 98_304, secondEnd - 1, secondEnd]
     for (const [turn, cut] of cuts.entries()) {
       const copy = join(directory, `copy ${turn}`)
@@ -85,10 +85,11 @@ it('keeps a batch entirely or not at all when the log ends in the middle of it',
     await engine.close()
   }))
 
-it('has, after SIGKILL, everything that was acknowledged, in order and without a hole', () =>
+it('recovers all acknowledged writes after SIGKILL, in order and without gaps', () =>
   withDirectory(async (directory) => {
     const path = join(directory, 'db')
-    // The process writes to several logs and tables. It is killed soon after it has printed this many lines, at an arbitrary moment.
+    // The process writes to several logs and tables. It is killed soon after it has printed this many lines, at an
+    // arbitrary point.
     for (const minAcknowledged of [1, 300, 3000]) {
       const writer = spawn(process.execPath, writerArguments('until killed', path), {
         stdio: ['ignore', 'pipe', 'inherit'],
@@ -114,7 +115,7 @@ it('has, after SIGKILL, everything that was acknowledged, in order and without a
     }
   }))
 
-describe('durability, by the system calls', () => {
+describe('durability, checked with strace', () => {
   it.skipIf(whyNot)(`syncs every log before it acknowledges${whyNot ? ` (skipped: ${whyNot})` : ''}`, async () => {
     const { moments, logs } = await trace('engine')
     const acknowledged = moments.filter(({ text }) => text.startsWith('ACK'))
@@ -140,7 +141,7 @@ describe('durability, by the system calls', () => {
     async () => {
       const { moments, logs, neverCovered } = await trace('rocksdb alone')
       expect(logs.length).toBe(1)
-      // But the system had the bytes, so a sync from outside RocksDB works.
+      // But the bytes reached the OS, so an external sync works.
       expect(moments.map(({ unsyncedLogs }) => unsyncedLogs)).toEqual([logs])
       expect(neverCovered).toEqual(logs)
     },

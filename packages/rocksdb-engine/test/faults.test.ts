@@ -49,7 +49,7 @@ async function caught(call: () => unknown): Promise<unknown> {
   throw new Error('nothing was thrown')
 }
 
-/** Makes a database whose data is in tables, and closes it. Returns the names of the tables. */
+/** Creates a database whose data is in SST files, and closes it. Returns the file names. */
 async function writeTables(): Promise<string[]> {
   const engine = await openRocksdbEngine({ path })
   await engine.write(
@@ -57,12 +57,12 @@ async function writeTables(): Promise<string[]> {
     { sync: true },
   )
   await engine.close()
-  // When RocksDB opens a database, it writes the data of the log to a table.
+  // On open, RocksDB flushes the WAL to an SST file.
   await (await openRocksdbEngine({ path })).close()
   return (await readdir(path)).filter((name) => name.endsWith('.sst'))
 }
 
-/** Makes a database whose data is in a log, and closes it. Returns the path of the log. */
+/** Creates a database whose data is in a WAL, and closes it. Returns the path of the WAL. */
 async function writeLog(count: number): Promise<string> {
   const engine = await openRocksdbEngine({ path })
   for (let index = 0; index < count; index++) await engine.write([put(index, noise(index, 100))], { sync: true })
@@ -70,11 +70,11 @@ async function writeLog(count: number): Promise<string> {
   for (const name of (await readdir(path)).filter((file) => file.endsWith('.log'))) {
     if ((await readFile(join(path, name))).length > 0) return join(path, name)
   }
-  throw new Error('no log holds anything')
+  throw new Error('all WAL files are empty')
 }
 
-describe('a damaged database', () => {
-  it('is refused when CURRENT holds nonsense', async () => {
+describe('a corrupt database', () => {
+  it('is rejected if CURRENT is invalid', async () => {
     await writeTables()
     await writeFile(join(path, 'CURRENT'), 'nonsense')
     const error = await caught(() => openRocksdbEngine({ path }))
@@ -85,13 +85,13 @@ describe('a damaged database', () => {
     expect((await inspectRocksdb(path)).damage).toMatchObject([{ in: 'tables' }])
   })
 
-  it('is refused when CURRENT is gone, and not begun anew over its own tables', async () => {
+  it('is rejected if CURRENT is missing, instead of being recreated over its SST files', async () => {
     const tables = await writeTables()
     const current = await readFile(join(path, 'CURRENT'))
     await rm(join(path, 'CURRENT'))
     const error = await caught(() => openRocksdbEngine({ path }))
     expect(error).toBeInstanceOf(EngineCorruptionError)
-    expect(String(error)).toMatch(/CURRENT is corrupted: it is missing, but \d+\.(sst|log) is there/)
+    expect(String(error)).toMatch(/CURRENT is corrupted: it is missing, but \d+\.(sst|log) exists/)
     expect(await readdir(path)).toEqual(expect.arrayContaining(tables))
     await writeFile(join(path, 'CURRENT'), current)
     const engine = await openRocksdbEngine({ path })
@@ -103,7 +103,7 @@ describe('a damaged database', () => {
     ['missing', (manifest: string) => rm(manifest)],
     ['cut short', (manifest: string) => truncate(manifest, 10)],
   ] as const) {
-    it(`is refused when the manifest is ${what}`, async () => {
+    it(`is rejected if the MANIFEST is ${what}`, async () => {
       await writeTables()
       const manifest = join(path, (await readFile(join(path, 'CURRENT'), 'latin1')).trim())
       await damage(manifest)
@@ -117,7 +117,7 @@ describe('a damaged database', () => {
     ['missing', (table: string) => rm(table)],
     ['cut short', (table: string) => truncate(table, 5000)],
   ] as const) {
-    it(`is refused when a table is ${what}`, async () => {
+    it(`is rejected if an SST file is ${what}`, async () => {
       const [table] = await writeTables()
       await damage(join(path, table!))
       const error = await caught(() => openRocksdbEngine({ path }))
@@ -127,7 +127,7 @@ describe('a damaged database', () => {
     })
   }
 
-  it('fails each kind of read of a block with one flipped bit, and an inspection names the table', async () => {
+  it('fails every kind of read of a block with a flipped bit; inspection names the SST file', async () => {
     const [table] = await writeTables()
     const bytes = await readFile(join(path, table!))
     const at = bytes.indexOf(noise(1500, 100).subarray(20, 60))
@@ -159,7 +159,7 @@ describe('a damaged database', () => {
     expect(entryCount).toBeGreaterThan(100)
   })
 
-  it('loses what lies behind damage in a log without a word, as RocksDB has it; an inspection tells', async () => {
+  it('silently loses the WAL records after a corruption, as RocksDB does; inspection reports it', async () => {
     const log = await writeLog(10)
     const bytes = await readFile(log)
     const at = bytes.indexOf(noise(5, 100).subarray(20, 60))
@@ -176,7 +176,7 @@ describe('a damaged database', () => {
     expect((await inspectRocksdb(path)).damage).toEqual([])
   })
 
-  it('opens without a torn last record, and an inspection says that it is only the tail', async () => {
+  it('drops a torn last record on open; inspection reports it as tail corruption', async () => {
     const log = await writeLog(10)
     await truncate(log, (await readFile(log)).length - 20)
     const inspection = await inspectRocksdb(path)
@@ -185,35 +185,35 @@ describe('a damaged database', () => {
     expect(inspection.entryCount).toBe(10)
   })
 
-  it('is refused when it is a RocksDB database of somebody else', async () => {
+  it('is rejected if it was created by another RocksDB application', async () => {
     await writeRaw(Uint8Array.of(0x61))
     const error = await caught(() => openRocksdbEngine({ path }))
     expect(error).toBeInstanceOf(EngineCorruptionError)
-    expect(String(error)).toContain('not one of this engine')
+    expect(String(error)).toContain('not created by this engine')
     expect((await inspectRocksdb(path)).damage).toMatchObject([{ in: 'format' }])
   })
 
-  it('is refused when its format is newer', async () => {
+  it('is rejected if its format is newer', async () => {
     await writeTables()
     await writeRaw(Uint8Array.of(0, 1), Uint8Array.of(0x52, 2))
     expect(String(await caught(() => openRocksdbEngine({ path })))).toContain('its format is 82 2')
   })
 
-  it('is refused when it is of LevelDB, which RocksDB would take over, and stays readable there', async () => {
+  it('is rejected if it is a LevelDB database, which stays readable by LevelDB', async () => {
     const level = new ClassicLevel(path)
     await level.put('a', 'b', { sync: true })
     await level.close()
     const before = await readdir(path)
     const error = await caught(() => openRocksdbEngine({ path }))
     expect(error).toBeInstanceOf(EngineCorruptionError)
-    expect(String(error)).toContain('not one of RocksDB')
+    expect(String(error)).toContain('not created by RocksDB')
     expect(await readdir(path)).toEqual(before)
     await level.open()
     expect(await level.get('a')).toBe('b')
     await level.close()
   })
 
-  it('is not changed by an inspection, which reads all of a sound one', async () => {
+  it('is not modified by inspection, which reads all of an intact database', async () => {
     await writeTables()
     const before = await contents()
     const progress: number[] = []
@@ -241,7 +241,7 @@ describe('a damaged database', () => {
   }
 })
 
-it('refuses a database that is open already, and leaves it usable', async () => {
+it('rejects a database that is already open, and leaves it usable', async () => {
   const engine = await openRocksdbEngine({ path })
   expect(await caught(() => openRocksdbEngine({ path }))).toBeInstanceOf(FileLockedError)
   await engine.write([put(1, noise(1, 10))], { sync: true })
@@ -251,7 +251,7 @@ it('refuses a database that is open already, and leaves it usable', async () => 
   await again.close()
 })
 
-it('tells the errors that RocksDB folds into one errno apart', () => {
+it('distinguishes the errors that the binding maps to one errno', () => {
   const native = (code: string, text: string) =>
     fromRocksdbError(
       '/db',
@@ -280,7 +280,7 @@ describe('a full disk', () => {
   const mounted = spawnSync('mount', ['--version']).status === 0 && process.getuid?.() === 0 && mayMount()
   const whyNot = mounted ? '' : ' (skipped: mounting a small disk needs Linux and root)'
 
-  it.skipIf(!mounted)(`fails the write, poisons the engine and goes on reading${whyNot}`, async () => {
+  it.skipIf(!mounted)(`fails the write, poisons the engine and keeps serving reads${whyNot}`, async () => {
     mount(path, ['-t', 'tmpfs', '-o', 'size=4m', 'none'])
     let engine: KvEngine | undefined
     try {
@@ -305,7 +305,7 @@ describe('a full disk', () => {
 
       mount(path, ['-o', `remount,size=${MiB(64)}`])
       engine = await openRocksdbEngine({ path, memtableBytes: KiB(256) })
-      // The machine did not stop, so even writes without a sync are there.
+      // The machine did not crash, so even unsynced writes are present.
       expect(await countIntact(engine, acknowledged)).toBe(acknowledged)
       await engine.write([put(acknowledged, noise(acknowledged, KiB(4)))], { sync: true })
       expect(await countIntact(engine, acknowledged + 1)).toBe(acknowledged + 1)

@@ -23,7 +23,8 @@ describe('rocksdb engine', () => {
           signals: engine.flowSignals!,
           deleteRange,
           async failToDeleteRange() {
-            // Without its directory RocksDB cannot begin a new log. After the first write that fails, the engine refuses all others.
+            // Without its directory RocksDB cannot start a new WAL. After the first failed write, the engine rejects
+            // all others.
             await rm(path, { recursive: true })
             while (
               await write().then(

@@ -50,7 +50,7 @@ it('bounds a column family by its byte and the next', () => {
   expect(toHex(diskEnd('raft', Uint8Array.of(0xff)))).toBe('72FF')
 })
 
-it('takes the user key back out, wherever the disk key lies in its buffer', () => {
+it('extracts the user key at any buffer offset', () => {
   const page = new Uint8Array(10)
   page.set(diskKey('write', Uint8Array.of(1, 2, 3)), 5)
   expect(toHex(keyOfDiskKey(page.subarray(5, 9)))).toBe('010203')

@@ -31,7 +31,7 @@ describe('rocksdb engine', () => {
   kvEngineCompliance({ describe, it, expect }, on({}))
 })
 
-// With the smallest memtable that RocksDB allows, new logs and tables are made during most tests.
+// With RocksDB's smallest memtable, most tests cause WAL switches and flushes.
 describe('rocksdb engine, small memtables, no block cache', () => {
   kvEngineCompliance({ describe, it, expect }, on({ memtableBytes: KiB(64), maxMemtableCount: 2, blockCache: false }))
 })

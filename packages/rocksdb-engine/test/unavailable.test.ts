@@ -10,7 +10,7 @@ interface Loader {
   _load(request: string, ...rest: unknown[]): unknown
 }
 
-it('says so, with the platform, where RocksDB has no binary', async () => {
+it('reports the platform if RocksDB has no binary for it', async () => {
   const path = await mkdtemp(join(tmpdir(), 'rocksdb-unavailable-'))
   const loader = Module as unknown as Loader
   const load = loader._load

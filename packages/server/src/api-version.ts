@@ -5,7 +5,7 @@ import { dataEndKey, dataKey } from '@stratakv/raftstore'
 import type { StorageOptions } from '@stratakv/storage'
 import type { Config } from './config/keys.ts'
 
-/** The API version that `storage.api-version` and `storage.enable-ttl` stand for. */
+/** The API version that `storage.api-version` and `storage.enable-ttl` select. */
 export function apiVersionOf(config: Config): ApiVersion {
   if (config['storage.api-version'] === 2) return v2()
   return config['storage.enable-ttl'] ? v1Ttl() : v1()
@@ -21,12 +21,12 @@ export function rawTimestampOptions(config: Config): StorageOptions['rawTimestam
   }
 }
 
-/** The keys in the engine that are versions of raw keys; `undefined` when there are none. */
+/** The engine key range that holds raw key versions; `undefined` if raw keys are not versioned. */
 export function rawVersionKeys({ rawVersions }: ApiVersion): RecordCacheOptions['rawVersions'] {
   return rawVersions && { start: dataKey(rawVersions.range.start), end: dataEndKey(rawVersions.range.end) }
 }
 
-/** Lets the cache know raw versions as soon as they are written. Without an answer of the placement driver it learns them when they are read. */
+/** Enables caching of raw versions on write. If PD is unreachable, they are cached on read only. */
 export function learnRawWrites(cache: RecordCache, placementDriver: Pick<PlacementDriver, 'timestamps'>): void {
   placementDriver.timestamps(1).then(
     (timestamp) => cache.learnRawWritesAbove(timestamp),

@@ -2,11 +2,11 @@ import { readFile } from 'node:fs/promises'
 import type { LocateFrame } from '@stratakv/profiler/stacks'
 
 /**
- * Names the sources of functions when this package was bundled into one file, as the command `stratakv` is. Its build writes a table beside the
- * bundle (packages/stratakv/line-table.mjs).
+ * Maps stack frames to source files when this package is bundled into one file, as in the `stratakv` CLI. The build
+ * writes a line table next to the bundle (packages/stratakv/line-table.mjs).
  *
  * @param file path of the running module
- * @returns undefined when there is no table, because nothing was bundled
+ * @returns `undefined` if there is no table, meaning that the code is not bundled
  */
 export async function findBundledSources(file: string): Promise<LocateFrame | undefined> {
   const bytes = await readFile(`${file}.lines`).catch((error: NodeJS.ErrnoException) => {

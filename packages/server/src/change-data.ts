@@ -26,25 +26,25 @@ export interface ChangeDataDeps {
   readonly telemetry: Telemetry
   readonly logger: Logger
   readonly clusterId: ClusterId
-  /** The API version of the store, which may move to V2 while it runs. */
+  /** The store's API version, which can change to V2 at runtime. */
   apiVersion(): ApiVersion
   readonly placementDriver: Pick<PlacementDriver, 'gcSafePoint'>
   readonly store: Pick<RaftStore, 'observe'>
   readonly kv: Pick<RaftKv, 'indexedSnapshot' | 'leaderOf'>
   readonly resolved: Pick<ResolvedTimestamps, 'advance' | 'onAdvance' | 'of'>
-  /** Makes `resolved` track the regions of the store, if it does not yet. */
+  /** Starts resolved-ts tracking for the store's regions. Idempotent. */
   trackRegions(): void
   readonly news: Pick<PlacementDriverNews, 'failed'>
 }
 
-/** Changes for subscribers, as `cdcpb.ChangeData` serves them. */
+/** The change data capture (CDC) service, `cdcpb.ChangeData`. */
 export interface ChangeData {
   readonly methods: readonly MethodBinding[]
-  /** Moves no resolved timestamps any more. Idempotent. */
+  /** Stops advancing resolved timestamps. Idempotent. */
   close(): void
 }
 
-/** Puts change capture on top of the regions of a store. Without subscribers it does nothing. */
+/** Sets up CDC for a store's regions. It is idle while there are no subscribers. */
 export function openChangeData(deps: ChangeDataDeps, config: Config): ChangeData {
   const { clock, telemetry, logger, clusterId, apiVersion, placementDriver, store, kv, resolved, news } = deps
   const memory = new ByteQuota(config['cdc.sink-memory-quota'])
@@ -52,7 +52,7 @@ export function openChangeData(deps: ChangeDataDeps, config: Config): ChangeData
     idleMs: config['cdc.min-ts-interval'],
     regionCount: () => capture.regionCount,
     step: () => resolved.advance(capture.regionIds),
-    onError: (error) => news.failed('no resolved timestamps for subscribers to changes', error),
+    onError: (error) => news.failed('failed to advance the resolved timestamp for CDC', error),
   })
   const capture = new ChangeCapture(
     {
@@ -86,9 +86,9 @@ export function openChangeData(deps: ChangeDataDeps, config: Config): ChangeData
     metrics.show(capture.regionIds, (regionId) => resolved.of(regionId))
   })
   const onEnded = (regionId: RegionId, error: StrataError, peer: string) => {
-    // These belong to the life of a region, and their clients know what to do.
+    // Region errors are routine, and clients retry them.
     if (error instanceof RegionError) return
-    logger.warn('a subscription to changes has ended', { regionId, peer, error: String(error) })
+    logger.warn('CDC subscription terminated', { regionId, peer, error: String(error) })
   }
   return {
     methods: changeDataService({
@@ -107,7 +107,7 @@ export function openChangeData(deps: ChangeDataDeps, config: Config): ChangeData
   }
 }
 
-/** TiKV's metrics of what subscribers wait for. */
+/** TiKV's CDC sink and resolved-ts metrics. */
 class SinkMetrics {
   readonly #memory: ByteQuota
   readonly #bytes: Gauge
@@ -116,13 +116,13 @@ class SinkMetrics {
 
   constructor(telemetry: Telemetry, memory: ByteQuota) {
     this.#memory = memory
-    this.#bytes = telemetry.gauge({ name: 'tikv_cdc_sink_memory_bytes', help: 'Size of changes that are not sent yet' })
+    this.#bytes = telemetry.gauge({ name: 'tikv_cdc_sink_memory_bytes', help: 'Bytes of unsent CDC events' })
     telemetry
-      .gauge({ name: 'tikv_cdc_sink_memory_capacity', help: 'Limit for the size of changes that are not sent yet' })
+      .gauge({ name: 'tikv_cdc_sink_memory_capacity', help: 'Memory quota for unsent CDC events, in bytes' })
       .set(memory.limitBytes)
     this.#lowest = telemetry.gauge({
       name: 'tikv_cdc_min_resolved_ts',
-      help: 'Lowest resolved timestamp of a region with a subscriber, its physical part in ms',
+      help: 'Minimum resolved timestamp of the subscribed regions (physical part, in ms)',
     })
     this.#lowestRegion = telemetry.gauge({
       name: 'tikv_cdc_min_resolved_ts_region',

@@ -5,46 +5,46 @@ import type { ClusterToken } from './access/cluster-token.ts'
 import { callHttp, type HttpCall } from './pd-http/http-call.ts'
 import type { PdHttp } from './pd-http/pd-http.ts'
 
-/** A store has no status port, so nobody can ask it over HTTP. */
+/** A store has no status port, so it cannot be queried over HTTP. */
 export class NoStatusPortError extends StrataError {
   readonly code = 'SERVER_NO_STATUS_PORT'
   readonly storeId: number
   constructor(storeId: number) {
-    super(`store ${storeId} has no status port: set server.status-addr there`)
+    super(`store ${storeId} has no status port: set server.status-addr in its config`)
     this.storeId = storeId
   }
 }
 
-/** The placement driver does not say where a store is. */
+/** PD did not return the store's address. */
 export class StoreNotFoundError extends StrataError {
   readonly code = 'SERVER_STORE_NOT_FOUND'
   readonly storeId: number
   constructor(storeId: number, answer: string) {
-    super(`the placement driver does not know where store ${storeId} is: ${answer.trim()}`)
+    super(`failed to get the address of store ${storeId} from PD: ${answer.trim()}`)
     this.storeId = storeId
   }
 }
 
-/** How a node reaches the others. */
+/** HTTP access from one node to the others. */
 export interface NodeClusterAccess extends ClusterAccess {
-  /** Sends `body` as JSON to the status port of a store, with the rights of an operator. */
+  /** POSTs `body` as JSON to a store's status port, with operator privileges. */
   changeStore(storeId: number, path: string, body: unknown, signal?: AbortSignal): Promise<HttpAnswer>
 }
 
 export interface ClusterAccessDeps {
   readonly askPlacementDriver: ClusterAccess['askPlacementDriver']
-  /** Opens the status ports of stores that other machines can reach. */
+  /** Authenticates requests to status ports that require a token. */
   readonly token: ClusterToken
-  /** Absent: without TLS. */
+  /** If omitted, TLS is not used. */
   readonly security?: ChannelSecurityOptions
 }
 
-/** A store that does not answer within this time counts as away. */
+/** A store that does not respond within this time is considered unreachable. */
 const maxAnswerMs = 5000
-/** A busy store needs some seconds to read the profiles of hours, or to add them up. */
+/** A busy store needs several seconds to read or merge hours of profiles. */
 const maxProfilesMs = 60_000
 
-/** Reaches the placement driver and the status ports of all stores over HTTP, with the certificate of this node and the cluster's token. */
+/** Creates HTTP access to PD and to all stores' status ports, using this node's certificate and the cluster token. */
 export function clusterAccess({ askPlacementDriver, token, security }: ClusterAccessDeps): NodeClusterAccess {
   const callStore = async (
     storeId: number,
@@ -67,12 +67,12 @@ export function clusterAccess({ askPlacementDriver, token, security }: ClusterAc
   }
 }
 
-/** The body of an answer as text. */
+/** Returns a response body as a string. */
 export function textOf({ body }: Pick<HttpAnswer, 'body'>): string {
   return typeof body === 'string' ? body : new TextDecoder().decode(body)
 }
 
-/** Asks the placement driver over the network. */
+/** Queries PD over the network. */
 export function askingOver(pd: PdHttp): ClusterAccess['askPlacementDriver'] {
   return async (path, signal) => {
     const { status, text } = await pd.ask(path, signal)

@@ -1,17 +1,17 @@
 import { type ApiVersionName, type ClusterRecords, type KvEngine, StrataError } from '@stratakv/core'
 import { storeIdentKey } from '@stratakv/raftstore'
 
-/** The API version that the stores of the cluster have. The last store that was changed wrote it. */
+/** PD record that holds the cluster's API version, written by the most recently reconfigured store. */
 const recordName = 'stratakv/api-version'
 
-/** A new store is set to another API version than the stores of the cluster that it wants to join. */
+/** A new store's API version differs from that of the cluster it is joining. */
 export class ClusterApiVersionError extends StrataError {
   readonly code = 'SERVER_CLUSTER_API_VERSION'
   readonly ownVersion: ApiVersionName
   readonly clusterVersion: string
   constructor(ownVersion: ApiVersionName, clusterVersion: string) {
     super(
-      `the stores of this cluster have API version ${clusterVersion}, and this store is set to ${ownVersion}: change storage.api-version and storage.enable-ttl`,
+      `the cluster uses API version ${clusterVersion}, but this store is configured for ${ownVersion}: change storage.api-version and storage.enable-ttl`,
     )
     this.ownVersion = ownVersion
     this.clusterVersion = clusterVersion
@@ -19,8 +19,8 @@ export class ClusterApiVersionError extends StrataError {
 }
 
 /**
- * Keeps a new store from joining a cluster that stores its data in another form: it would misread what the others send. To be called before
- * the store joins. Does nothing to a store that has joined before: its own data says which versions it can have.
+ * Prevents a new store from joining a cluster with a different API version, whose data it would misread. Call it before
+ * joining. It does nothing for a store that has already joined, whose own data determines the allowed versions.
  *
  * @throws ClusterApiVersionError
  */
@@ -34,14 +34,17 @@ export async function claimClusterApiVersion(
     const [record] = await records.read(recordName)
     if (record?.text === ownVersion) return
     if (record !== undefined) throw new ClusterApiVersionError(ownVersion, record.text)
-    // If another new store was faster, look at what it has written.
+    // If another new store wins the race, the next iteration checks its version.
     if (await records.replace(recordName, 0, ownVersion)) return
   }
 }
 
-/** Tells new stores which version they must have. To be called by each store that has joined. The stores may be changed one after another. */
+/**
+ * Publishes the API version that new stores must use. Every store calls it after joining, so stores can be reconfigured
+ * one at a time.
+ */
 export async function tellClusterApiVersion(records: ClusterRecords, ownVersion: ApiVersionName): Promise<void> {
   const [record] = await records.read(recordName)
-  // If another store writes at the same time, either of the two is right.
+  // If two stores write concurrently, either value is acceptable.
   if (record?.text !== ownVersion) await records.replace(recordName, record?.revision ?? 0, ownVersion)
 }

@@ -12,7 +12,7 @@ export function clusterHttp(clock: Clock, askPlacementDriver: ClusterAccess['ask
   })
   return ({ method, path }) => {
     if (path !== '/dashboard/api/cluster') return undefined
-    if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'only GET is served here\n')
+    if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'method not allowed: use GET\n')
     return clusterStatus(pd, Math.floor(clock.unixMs() / 1000)).then(
       (status) => jsonAnswer(200, status),
       (error) => textAnswer(502, `${error instanceof Error ? error.message : String(error)}\n`),

@@ -64,15 +64,15 @@ import { type ShutdownStep, shutDown } from './shutdown.ts'
 import { SlowCommands } from './slow/slow-commands.ts'
 import { StoredLocks } from './stored-locks.ts'
 
-/** The TiKV version that clients are told. They choose features by it. */
+/** The TiKV version reported to clients, which use it for feature detection. */
 export const tikvVersion = '6.1.0'
 
-/** A durable engine was given without a durable Raft log. After a restart the data would be there and the log would not. */
+/** A durable KV engine was provided without a durable Raft log, so a restart would keep the data but lose the log. */
 export class LogEngineMissingError extends StrataError {
   readonly code = 'SERVER_LOG_ENGINE_MISSING'
   constructor() {
     super(
-      'the engine is durable, so NodeParts.logEngine must be given, and be durable: openRaftEngine of @stratakv/raft-engine makes one',
+      'a durable engine requires a durable NodeParts.logEngine: create one with openRaftEngine from @stratakv/raft-engine',
     )
   }
 }
@@ -96,7 +96,7 @@ export async function composeNode(parts: NodeParts, config: Config, ...surplus: 
     undo.push(() => logEngine.close())
     return await compose({ ...parts, logEngine }, config, undo)
   } catch (error) {
-    // The caller needs the first error. An error while closing would only hide it.
+    // Cleanup errors are ignored so that they do not mask the original error.
     await shutDown(undo.reverse()).catch(() => {})
     throw error
   }
@@ -151,12 +151,12 @@ async function compose(
   const messages =
     transport &&
     new StoreMessages(transport, {
-      onRefused: (from, error) => logger.warn('a message of another store is refused', { from, error: String(error) }),
+      onRefused: (from, error) => logger.warn('rejected a message from another store', { from, error: String(error) }),
     })
   const isMemoryEngine = config['storage.engine'] === 'memory'
   const diskSpaceGate = new DiskSpaceGate({
     reserveBytes: () => live.current['storage.reserve-space'],
-    // The space of a memory engine is what its keys and values take, once.
+    // A memory engine stores each key and value once.
     ...(isMemoryEngine ? { copyCount: 1 } : {}),
   })
   const raftStore = await RaftStore.open(
@@ -168,10 +168,11 @@ async function compose(
       random,
       checksum,
       fileSystem: snapshots.fileSystem,
-      // On a nearly full disk a write is answered only once the engine has it: the engine might find no room for it later.
+      // On a nearly full disk, a write is acknowledged only once the engine has it, because the engine might run out
+      // of space later.
       mayAnswerEarly: () => diskSpaceGate.isRoomy,
       onSnapshotDamaged: (regionId, error) =>
-        logger.warn('a snapshot file is damaged and is requested again; check the disk', {
+        logger.warn('snapshot file is corrupted; requesting it again (check the disk)', {
           regionId,
           error: String(error),
         }),
@@ -220,7 +221,8 @@ async function compose(
       destroyRange: async (cf, start, end) => {
         if (apiMove?.isMigrating) checkRangeDeletion({ start, end })
         await raftStore.awaitApplied()
-        // One region's keys at a time: an engine may take no other writes during the call, and the range can be of any size.
+        // Delete one region at a time: the range can be arbitrarily large, and the engine may block other writes
+        // during each call.
         const boundaries = raftStore
           .views()
           .map(({ region }) => region.startKey)
@@ -371,7 +373,7 @@ async function compose(
       logger,
       telemetry,
       records,
-      // Every cluster has a first region, and it has one leader.
+      // Exactly one store leads the first region, so that store coordinates GC.
       isInCharge: () => raftStore.views().some(({ isLeader, region }) => isLeader && region.startKey.length === 0),
       resolveLocksBefore: (...args) => client.resolveLocksBefore(...args),
     },
@@ -379,13 +381,13 @@ async function compose(
   )
   undo.push(() => storage.close())
   const failed = raftStore.failed.then((error) => {
-    logger.error('the store has stopped: remove the cause, mostly a failed or full disk, and start it again', {
+    logger.error('the store has stopped: fix the cause, usually a failed or full disk, and restart it', {
       error: String(error),
     })
     return error
   })
   await raftStore.awaitSoleLeaders()
-  // All regions that are led by now take one request to the placement driver.
+  // Registering here lets all regions led so far share one PD request.
   raftStore.observe(storage.observer)
   await Promise.all([storage.awaitMaxTs(), safePointGuard.start()])
   if (recordCache !== undefined && apiVersion.rawVersions !== undefined) learnRawWrites(recordCache, placementDriver)
@@ -395,13 +397,13 @@ async function compose(
       store: raftStore,
       placementDriver,
       clock,
-      onError: (error, regionId) => news.failed('a report to the placement driver failed', error, { regionId }),
+      onError: (error, regionId) => news.failed('failed to report to PD', error, { regionId }),
     },
     agentOptions,
   )
   undo.push(() => agent.close())
   if (apiMove !== undefined) await apiMove.start()
-  // From here on the placement driver can tell clients where the regions are.
+  // After this, PD can route clients to the regions.
   await agent.reportAll()
   undo.push(() => heartbeats.close())
   await heartbeats.start()
@@ -411,9 +413,10 @@ async function compose(
   let draining: Promise<void> | undefined
   const drain = async () => {
     const timeoutMs = live.current['server.graceful-shutdown-timeout']
-    // Without a majority a write would wait for ever, and so would the steps below. Closing the store ends such writes.
+    // Without a quorum, a write would block forever, and so would the shutdown steps. Closing the store fails such
+    // writes.
     const late = clock.after(timeoutMs, () => {
-      logger.warn('closing without the answers of other stores', { afterMs: timeoutMs })
+      logger.warn('graceful shutdown timed out', { afterMs: timeoutMs })
       void raftStore.close().catch(() => {})
     })
     try {
@@ -424,13 +427,13 @@ async function compose(
   }
   const endCommands = (timeoutMs: number) =>
     shutDown([
-      // Faults come first: calls that they freeze or delay would hold up the other steps.
+      // Clear faults first, because frozen or delayed calls would block the other steps.
       async () => {
         faults?.close()
         faultyCalls?.close()
       },
       async () => heartbeats.announceEnd(),
-      // Half of the time, so that the commands have the other half.
+      // Leader transfer gets half of the timeout, and in-flight commands get the rest.
       () => raftStore.handOverLeaders(timeoutMs / 2),
       async () => gcCoordinator.close(),
       async () => changeData.close(),
@@ -440,7 +443,7 @@ async function compose(
       () => gcWorker.close(),
       async () => safePointGuard.close(),
       async () => ttlSweeper?.close(),
-      // Storage waits for nobody who waits for a lock, so their waits end first.
+      // Storage does not wait for lock waiters, so they are canceled first.
       async () => lockManager.close(),
       async () => flowControl?.close(),
       () => storage.close(),
@@ -516,7 +519,7 @@ async function compose(
   return node
 }
 
-/** Transport of a node that knows no other stores: it drops messages and reports every snapshot as not sent. */
+/** Transport for a single-store node: it drops messages and reports every snapshot as failed. */
 const noTransport: PeerTransport = {
   send() {},
   sendSnapshot(_message, _chunks, done) {

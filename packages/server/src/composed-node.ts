@@ -28,7 +28,7 @@ import type { StoredLocks } from './stored-locks.ts'
 /** Raw calls and transactions in this process, without a socket. After `close` they fail with ClosedError. */
 export type EmbeddedCalls = Pick<TikvClient, 'raw' | 'txn' | 'begin' | 'snapshot' | 'changes' | 'versions'>
 
-/** A running store without sockets. It has joined its cluster and sends heartbeats to the placement driver. */
+/** A running store without sockets. It has joined its cluster and sends heartbeats to PD. */
 export interface ComposedNode {
   readonly raw: EmbeddedCalls['raw']
   readonly txn: EmbeddedCalls['txn']
@@ -36,27 +36,29 @@ export interface ComposedNode {
   readonly snapshot: EmbeddedCalls['snapshot']
   readonly changes: EmbeddedCalls['changes']
   readonly versions: EmbeddedCalls['versions']
-  /** The same calls for the keys of another keyspace than `DEFAULT`. @throws as `StorageNode.keyspace` does */
+  /** Returns the same API for a keyspace other than `DEFAULT`. @throws as `StorageNode.keyspace` does */
   readonly keyspace: (name: string) => Promise<EmbeddedCalls>
   readonly clusterId: ClusterId
   readonly storeId: StoreId
-  /** When this store was started, Unix seconds, as the placement driver is told. */
+  /** The store's start time in Unix seconds, as reported to PD. */
   readonly startTimestamp: number
   readonly storage: Storage
   /** Regions with a replica on this store. A new replica counts as soon as it has received its first snapshot. */
   readonly regions: readonly Region[]
-  /** What the replica of a region on this store is doing. `undefined`: there is none, or it has no data yet. */
+  /** Returns the status of this store's replica of a region; `undefined` if there is none or it is uninitialized. */
   readonly replicaStatus: (regionId: RegionId) => ReplicaStatus | undefined
   /** Number of regions that the store leads. */
   readonly leaderCount: number
-  /** Space on the disk, at most a second old. Of 0 bytes when it is not known. */
+  /** Disk space, at most one second old. Zero if unknown. */
   readonly diskSpace: DiskSpace
-  /** Resolves with the cause when the store has stopped working, mostly because its disk failed. Close the node then. */
+  /**
+   * Resolves with the cause if the store fails, usually because of a disk error. The caller should then close the node.
+   */
   readonly failed: Promise<Error>
   readonly clock: Clock
   readonly telemetry: Telemetry
   readonly logger: Logger
-  /** The present configuration. */
+  /** The current configuration. */
   readonly config: Config
   /** Changes the configuration while the node runs. */
   readonly liveConfig: LiveConfig
@@ -66,39 +68,43 @@ export interface ComposedNode {
   readonly storedLocks: StoredLocks
   /** @internal The resolved timestamps of the regions that the store leads. */
   readonly resolvedTs: ResolvedTsManager
-  /** Tells subscribers what is written to the store. */
+  /** The change data capture (CDC) service. */
   readonly changeData: ChangeData
-  /** Slows clients down when compaction is behind. Absent: the engine says nothing about its debt, or NodeParts.admission was given. */
+  /**
+   * Throttles writes when compaction falls behind. `undefined` if the engine reports no compaction backlog or
+   * NodeParts.admission was provided.
+   */
   readonly flowControl: FlowManager | undefined
-  /** The last commands that took long. */
+  /** The slow log: the most recent slow commands. */
   readonly slowCommands: SlowCommands
   /**
-   * Moves the cluster to API V2 and back. Absent: the store has API V2 by its configuration, or NodeParts.records was not given.
+   * Runs the API V2 migration and its rollback. `undefined` if the store is configured for API V2 or NodeParts.records
+   * was not provided.
    * @internal
    */
   readonly apiMove: OpenApiMove | undefined
-  /** Memory budget for answers, from building them until their clients have read them. Code that sends answers takes from this quota. */
+  /** Memory quota for responses, held from when they are built until the client has read them. */
   readonly answers: ByteQuota
   /** Splits a region that this store leads. */
   readonly splitRegion: SplitRegion
   /** For reads from a replica on this store, whether it leads the region or not. */
   readonly readIndex: ReadIndex
   /**
-   * Tells the placement driver the addresses at which clients reach this store, and then the other stores that this one is back. Call it once
-   * the sockets are open.
+   * Registers the store's addresses with PD, then notifies the other stores that it is back. Call it once the ports are
+   * listening.
    */
   announce(addresses: StoreAddresses): Promise<void>
   /**
-   * Hands leaders over to other stores and lets running commands finish, for at most `server.graceful-shutdown-timeout`. Writes that still
-   * wait for other stores after that time fail, and their outcome is unknown. Close the ports only after this call: the other stores must
-   * be able to reach this one meanwhile. Idempotent.
+   * Transfers leaders to other stores and lets in-flight commands finish, for at most
+   * `server.graceful-shutdown-timeout`. Writes still waiting for replication after that fail with an undetermined
+   * outcome. Keep the ports open until this resolves, because other stores must be able to reach this one. Idempotent.
    */
   drain(): Promise<void>
   /** Drains, then closes the transport and both engines. Idempotent. */
   close(): Promise<void>
 }
 
-/** Addresses at which others reach a store, each as `host:port`. */
+/** A store's advertised addresses, each as `host:port`. */
 export interface StoreAddresses {
   readonly address: string
   /** Empty when the store has no status server. */

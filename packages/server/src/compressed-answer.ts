@@ -2,16 +2,17 @@ import { promisify } from 'node:util'
 import { constants, gzip } from 'node:zlib'
 import { type HttpAnswer, KiB } from '@stratakv/core'
 
-/** Compressing a smaller answer saves less time than it takes. */
+/** Smaller responses are not worth compressing. */
 const maxPlainBytes = KiB(4)
 
-/** Runs on a thread of libuv, so the event loop goes on meanwhile. */
+/** Runs on the libuv thread pool, so it does not block the event loop. */
 const zip = promisify(gzip)
 
 /**
- * Compresses a long text if the client accepts gzip, as browsers and Prometheus do. The heat map of 5 weeks has 10 MB.
+ * Compresses a large text response if the client accepts gzip, as browsers and Prometheus do. A five-week Key
+ * Visualizer heatmap is 10 MB uncompressed.
  *
- * @param accepted the request's header `accept-encoding`
+ * @param accepted the request's `accept-encoding` header
  */
 export async function compressedAnswer(answer: HttpAnswer, accepted = ''): Promise<HttpAnswer> {
   const { body, contentType, headers } = answer
@@ -19,13 +20,13 @@ export async function compressedAnswer(answer: HttpAnswer, accepted = ''): Promi
   if (!isText || body.length <= maxPlainBytes || headers?.['content-encoding'] || !acceptsGzip(accepted)) return answer
   return {
     ...answer,
-    // The fastest level: the others take several times as long for a text that is a little shorter.
+    // Higher levels take several times as long for little gain.
     body: await zip(body, { level: constants.Z_BEST_SPEED }),
     headers: { ...headers, 'content-encoding': 'gzip', vary: 'accept-encoding' },
   }
 }
 
-/** False also when the client names gzip with the weight 0, which means never. */
+/** A weight of `q=0` means that gzip is not acceptable. */
 function acceptsGzip(accepted: string): boolean {
   return accepted.split(',').some((coding) => /^\s*gzip\s*(;|$)/.test(coding) && !/;\s*q=0(\.0*)?\s*$/.test(coding))
 }

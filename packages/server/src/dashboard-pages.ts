@@ -13,11 +13,11 @@ export interface DashboardPagesDeps {
   readonly askPlacementDriver: ClusterAccess['askPlacementDriver']
   readonly token: ClusterToken
   readonly clock: Clock
-  /** Answers what the page Data asks. Absent: a store is asked. */
+  /** Serves the API of the Data page. If omitted, requests are forwarded to a store. */
   readonly data?: HttpHandler
 }
 
-/** The pages below `/dashboard/` and what they ask, with the form at which people sign in, and the profiles of the whole cluster. */
+/** Serves the dashboard under `/dashboard/` with its API and sign-in form, and the cluster-wide profiling API. */
 export function dashboardPages(
   { askPlacementDriver, token, clock, data }: DashboardPagesDeps,
   config: Config,
@@ -29,7 +29,7 @@ export function dashboardPages(
   const profiles = clusterProfilesHttp(access, clock)
   const areOff = pagesSwitch({ clock, askPlacementDriver })
   const answer = async (request: HttpRequest) => {
-    if (await areOff()) return textAnswer(404, 'the pages are switched off: pd-server.dashboard-address is "none"\n')
+    if (await areOff()) return textAnswer(404, 'the dashboard is disabled: pd-server.dashboard-address is "none"\n')
     return (await signIn(request)) ?? (await data?.(request)) ?? (await cluster(request)) ?? pages(request)
   }
   return (request) => profiles(request) ?? (isBelowDashboard(request) ? answer(request) : undefined)
@@ -40,9 +40,10 @@ function isBelowDashboard({ path }: HttpRequest): boolean {
 }
 
 /**
- * The same for a port that also serves `next`, the API of a placement driver. The pages ask it without a detour over the network.
+ * Adds the dashboard to a port that also serves `next`, PD's HTTP API, which the dashboard then calls in-process.
  *
- * TiDB Dashboard expects NgMonitoring's settings at `/config`. On the status port of a store, TiKV's configuration is there.
+ * On this port, `/config` serves NgMonitoring's settings, as TiDB Dashboard expects. On a store's status port it serves
+ * TiKV's config.
  */
 export function withDashboardPages(
   next: HttpHandler,
@@ -56,7 +57,7 @@ export function withDashboardPages(
   }
 }
 
-/** Asks the placement driver in this process. */
+/** Queries the PD in this process. */
 function askingHere(handle: HttpHandler): ClusterAccess['askPlacementDriver'] {
   return async (target, signal) => {
     const { pathname: path, searchParams: query, search } = new URL(target, 'http://node')

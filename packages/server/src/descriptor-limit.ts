@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 
-/** Taken where the limit cannot be read. Most systems allow at least this many. */
+/** Fallback if the limit cannot be read. Most systems allow at least this many. */
 const usualCount = 1024
 
-/** Number of files and connections that this process may have open (`ulimit -n`). Node raises the soft limit to the hard one itself. */
+/** The process's file descriptor limit (`ulimit -n`). Node.js raises the soft limit to the hard limit at startup. */
 export function maxDescriptorCount(): number {
   try {
     const limit = /^Max open files +(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1]

@@ -12,23 +12,25 @@ export interface DrainWatchDeps {
 
 export interface DrainWatchOptions {
   readonly storeId: StoreId
-  /** When this store was started, Unix seconds, as the placement driver knows it. */
+  /** The store's start time in Unix seconds, as registered in PD. */
   readonly startTimestamp: number
 }
 
 const lookMs = 10_000
-/** After a failure. A store that is back should not wait for its leaders because the placement driver was away for a moment. */
+/** Retries are quick, so that a brief PD outage does not keep leaders away from a restarted store. */
 const retryMs = 1000
 
 /**
- * Ends the drain of this store: when it has been restarted, or when the drain's time is over. The store does this itself, because the command
- * that has asked for the drain may be gone, and PD keeps leaders away until it is told otherwise.
+ * Ends this store's drain once the store has restarted or the drain has timed out. The store does this itself, because
+ * the command that requested the drain may have exited, and PD evicts leaders until the drain is removed.
  */
 export class DrainWatch {
   readonly #deps: DrainWatchDeps
   readonly #options: DrainWatchOptions
   readonly #closing = new AbortController()
-  /** The drain that this store was found under, and when. The clocks of other machines do not matter. */
+  /**
+   * The current drain and when it was first seen. Using local time makes this independent of other machines' clocks.
+   */
   #seen: { readonly text: string; readonly at: Instant } | undefined
   #timer: Timer | undefined
 
@@ -38,7 +40,7 @@ export class DrainWatch {
     void this.#look()
   }
 
-  /** Does not wait for the placement driver. */
+  /** Does not wait for in-flight PD requests. */
   close(): void {
     this.#closing.abort()
     this.#timer?.cancel()
@@ -48,7 +50,7 @@ export class DrainWatch {
     const isDone = await this.#endIfOver().then(
       () => true,
       (error) => {
-        this.#deps.logger.debug('the placement driver does not say whether this store is drained', {
+        this.#deps.logger.debug('failed to read the drain state of this store from PD', {
           error: String(error),
         })
         return false
@@ -69,7 +71,7 @@ export class DrainWatch {
     const isRestarted = drain.startTimestamp !== startTimestamp
     if (!isRestarted && now - this.#seen.at < drain.seconds * 1000) return
     await new StoreDrains(pd).end(storeId, signal)
-    const reason = isRestarted ? 'it has been restarted' : 'it was not restarted in time'
-    logger.info(`this store gets leaders again: ${reason}`)
+    const reason = isRestarted ? 'the store has restarted' : 'the store did not restart in time'
+    logger.info(`drain ended, accepting leaders again: ${reason}`)
   }
 }

@@ -28,31 +28,31 @@ import { type ServedStore, tikvService } from './edge/tikv-service.ts'
 
 export interface EmbeddedClientDeps {
   readonly store: ServedStore
-  /** The API version that the store has now. */
+  /** Returns the store's current API version. */
   readonly apiVersion: () => ApiVersionName
-  /** Serve the changes of this store. */
+  /** The store's CDC methods. */
   readonly changeDataMethods: readonly MethodBinding[]
-  /** Absent: no faults are injected. */
+  /** If `undefined`, no faults are injected. */
   readonly faultyCalls: FaultyCalls | undefined
   readonly placementDriver: PlacementDriver
   readonly random: Random
   /** Default: `requestSource` is `embedded`. */
   readonly options?: Omit<ClientOptions, 'keyspace'>
-  /** Carries calls to other stores. Absent: there are no other stores, and every address means this one. */
+  /** The RPC client for other stores. If `undefined`, every address refers to this store. */
   readonly others: Rpc | undefined
-  /** This store's address as the placement driver tells it to clients. */
+  /** This store's address as registered in PD. */
   readonly ownAddress: () => string
 }
 
 /** The address of this store for the in-process transport. No socket listens there. */
 const inThisProcess = 'in-this-process:0'
 
-/** The keyspace of `raw`, `txn` and `snapshot` where the node stores API V2. Every cluster has it. */
+/** The keyspace of `raw`, `txn` and `snapshot` with API V2. Every cluster has it. */
 const defaultKeyspace: ClientKeyspace = { id: 0, name: 'DEFAULT' }
 
 /**
- * The clients behind `raw`, `txn`, `snapshot`, `changes` and `keyspace` of a node. Their calls to the node's own store are function calls, without a
- * socket. Each is made at its first use, so a node that only serves others pays nothing for them.
+ * The clients behind a node's `raw`, `txn`, `snapshot`, `changes` and `keyspace`. They call the local store in-process,
+ * without a socket. Each is created lazily, so a node that only serves remote clients pays nothing for them.
  */
 export class EmbeddedClient {
   readonly #deps: EmbeddedClientDeps
@@ -70,7 +70,7 @@ export class EmbeddedClient {
     return this.#clientOf(this.#deps.apiVersion() === 'V2' ? defaultKeyspace : undefined)
   }
 
-  /** Removes locks of ended transactions in all keyspaces, for garbage collection. Only the client of API V1 is bound to no keyspace. */
+  /** Resolves locks in all keyspaces for GC. It uses the API V1 client, the only one not bound to a keyspace. */
   resolveLocksBefore(safePoint: Timestamp, options: LockSweepOptions): Promise<LockSweepReport> {
     return this.#clientOf(undefined).resolveLocksBefore(safePoint, {}, options)
   }
@@ -81,7 +81,7 @@ export class EmbeddedClient {
     return this.#clientOf(undefined).resolveLocksBefore(maxTs, range, { signal })
   }
 
-  /** @throws KeyspacesOffError, KeyspaceNotFoundError, KeyspaceNotEnabledError, and the errors of the placement driver */
+  /** @throws KeyspacesOffError, KeyspaceNotFoundError, KeyspaceNotEnabledError, or an error of the PD client */
   async keyspace(name: string, ...surplus: []): Promise<TikvClient> {
     checkArgument('name', name, is.nonEmptyString)
     checkNoSurplus(1, surplus)
@@ -90,7 +90,7 @@ export class EmbeddedClient {
     return this.#clientOf(await findKeyspace(this.#deps.placementDriver, name))
   }
 
-  /** Ends running calls, and waits for commits whose second phase has begun. Idempotent. */
+  /** Aborts in-flight calls, and waits for commits whose second phase has begun. Idempotent. */
   close(): Promise<void> {
     this.#closing ??= this.#close()
     return this.#closing
@@ -107,7 +107,7 @@ export class EmbeddedClient {
       client = this.#make(keyspace)
       this.#clients.set(keyspace?.id, client)
     }
-    // A client that is made after `close` is closed at once, so that its calls fail with ClosedError.
+    // A client created after `close` is closed immediately, so that its calls fail with ClosedError.
     if (this.#closing !== undefined) void client.close()
     return client
   }
@@ -137,13 +137,13 @@ export class EmbeddedClient {
   }
 }
 
-/** `node.keyspace` was called, but the node does not store API V2. */
+/** `node.keyspace` was called, but the node does not use API V2. */
 export class KeyspacesOffError extends StrataError {
   readonly code = 'SERVER_KEYSPACES_OFF'
   readonly apiVersion: ApiVersionName
   constructor(apiVersion: ApiVersionName) {
     super(
-      `API ${apiVersion} has no keyspaces: set storage.api-version to 2 in a new cluster, or move this one with \`stratakv migrate api-v2\``,
+      `API ${apiVersion} has no keyspaces: set storage.api-version to 2 in a new cluster, or migrate this one with \`stratakv migrate api-v2\``,
     )
     this.apiVersion = apiVersion
   }

@@ -1,14 +1,14 @@
 import { type HttpHandler, jsonAnswer, type TreeDebt, textAnswer } from '@stratakv/core'
 import type { FlowController, FlowLimits, RecordedFlowStep } from '@stratakv/flow-control'
 
-/** What clients may write. `null`: no limit. */
+/** The current write limits; `null` means unlimited. */
 export interface FlowLimitsReport {
   readonly bytes_per_second: number | null
-  /** Share of the commands that are refused at random, from 0 to 1. */
+  /** Fraction of commands that are randomly rejected, from 0 to 1. */
   readonly refused_share: number
 }
 
-/** What a tree of the engine owes. */
+/** The compaction backlog of one LSM tree. */
 export interface TreeDebtReport {
   readonly column_families: readonly string[]
   readonly waiting_memtables: number
@@ -26,18 +26,21 @@ export interface FlowStepReport extends FlowLimitsReport {
 
 /** The body of `GET /flow-control`. */
 export interface FlowReport extends FlowLimitsReport {
-  /** `null`: flow control is switched off. */
+  /** `null` if flow control is disabled. */
   readonly policy: string | null
   readonly debts: readonly TreeDebtReport[]
   /** The last 1,000 steps, the newest last. */
   readonly steps: readonly FlowStepReport[]
 }
 
-/** Serves what flow control does, and why, at `GET /flow-control`. `controller` absent: the engine says nothing about its debt. */
+/**
+ * Serves the state and history of flow control at `GET /flow-control`. `controller` is `undefined` if the engine
+ * reports no compaction backlog.
+ */
 export function flowHttp(controller: FlowController | undefined): HttpHandler {
   return ({ method, path }) => {
     if (path !== '/flow-control') return undefined
-    if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'only GET is served here\n')
+    if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'method not allowed: use GET\n')
     return jsonAnswer(200, reportOf(controller))
   }
 }

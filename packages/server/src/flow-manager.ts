@@ -28,7 +28,7 @@ export interface FlowManager {
   close(): void
 }
 
-/** Puts `@stratakv/flow-control` together with the options of `storage.flow-control.*`, and follows their changes. */
+/** Sets up `@stratakv/flow-control` from `storage.flow-control.*` and applies online changes of these keys. */
 export function openFlowControl(deps: FlowManagerDeps): FlowManager {
   const { signals, clock, logger, config } = deps
   const news = new FlowNews(clock, logger)
@@ -54,7 +54,7 @@ export function openFlowControl(deps: FlowManagerDeps): FlowManager {
 interface ChosenPolicy {
   readonly name: string
   readonly policy: FlowPolicy
-  /** Takes over changed thresholds. What the policy has learned stays. */
+  /** Applies changed thresholds, keeping the policy's state. */
   follow(values: Config): void
 }
 

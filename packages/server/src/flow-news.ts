@@ -2,10 +2,12 @@ import type { Clock, Instant, Timer } from '@stratakv/core'
 import type { RecordedFlowStep } from '@stratakv/flow-control'
 import type { Logger } from './log/logger.ts'
 
-/** Clients must have been free for this long before the log says so. A policy may stop and begin again many times in a minute. */
+/**
+ * Throttling must be off for this long before its end is logged, because a policy may toggle it many times a minute.
+ */
 const quietMs = 10_000
 
-/** Logs when clients are slowed down, and when that has ended. */
+/** Logs the start and end of write throttling. */
 export class FlowNews {
   readonly #clock: Clock
   readonly #logger: Logger
@@ -26,7 +28,7 @@ export class FlowNews {
       this.#lowestBytesPerSecond = Math.min(this.#lowestBytesPerSecond, limits.bytesPerSecond)
       if (this.#begunAt !== undefined) return
       this.#begunAt = this.#clock.now()
-      this.#logger.warn('compaction is behind: clients write more slowly until it has caught up', {
+      this.#logger.warn('throttling writes until compaction catches up', {
         cause,
         ...shown(limits.bytesPerSecond),
       })
@@ -41,7 +43,7 @@ export class FlowNews {
   }
 
   #end(endedAt: Instant, cause: string): void {
-    this.#logger.info('clients write at full speed again', {
+    this.#logger.info('write throttling ended', {
       cause,
       afterSeconds: Math.round((endedAt - this.#begunAt!) / 1000),
       ...shown(this.#lowestBytesPerSecond),

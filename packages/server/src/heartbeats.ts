@@ -14,11 +14,11 @@ export interface HeartbeatDeps {
   readonly kv: RaftKv
   readonly engine: KvEngine
   readonly diskSpaceGate: DiskSpaceGate
-  /** Absent: the free space is unknown, and heartbeats report a disk of 0 bytes. */
+  /** If `undefined`, heartbeats report a disk size of 0. */
   readonly diskSpace: (() => Promise<DiskSpace>) | undefined
   /** See `NodeParts.logAvailableBytes`. */
   readonly logAvailableBytes?: (() => Promise<number>) | undefined
-  /** Absent: the event loop is not measured. */
+  /** If `undefined`, event loop delay is not measured. */
   readonly openLoopDelay: (() => LoopDelay) | undefined
   readonly logger: Logger
   readonly news: PlacementDriverNews
@@ -27,16 +27,15 @@ export interface HeartbeatDeps {
 export interface HeartbeatOptions {
   readonly storeIntervalMs: number
   readonly electionTimeoutMs: number
-  /** When the store was started, Unix seconds. */
+  /** The store's start time in Unix seconds. */
   readonly startTimestamp: number
 }
 
-/** Time between two checks of the free disk space. */
+/** Interval between disk space checks. */
 const diskIntervalMs = 1000
 
 /**
- * Sends the store's heartbeats to the placement driver and tells the disk gate how much space is free, for as long as the node runs. A
- * store that has failed sends no more heartbeats.
+ * Sends store heartbeats to PD and reports free space to the disk space gate. A failed store stops sending heartbeats.
  */
 export class Heartbeats {
   readonly #deps: HeartbeatDeps
@@ -44,7 +43,7 @@ export class Heartbeats {
   readonly #figures: StoreFigures
   #health: StoreHealth | undefined
   readonly #timers = new Set<Timer>()
-  /** Work on the disk and in the engine, which `close` waits for. */
+  /** In-flight disk and engine operations, which `close` waits for. */
   readonly #running = new Set<Promise<unknown>>()
   #space: DiskSpace = { capacityBytes: 0, availableBytes: 0 }
   #reportedFlow: KvFlow = { bytesWritten: 0, keysWritten: 0, bytesRead: 0, keysRead: 0 }
@@ -60,7 +59,7 @@ export class Heartbeats {
     this.#intervalStart = this.#unixSeconds()
   }
 
-  /** Space on the disk at the last check. Of 0 bytes when it is not known. */
+  /** Disk space at the last check. Zero if unknown. */
   get diskSpace(): DiskSpace {
     return this.#space
   }
@@ -70,20 +69,20 @@ export class Heartbeats {
     this.#health = new StoreHealth({ ...this.#deps, loopDelay: this.#deps.openLoopDelay?.() }, this.#options)
     await this.#lookAtDisk()
     await this.#reportStore()
-    this.#repeat('disk space', diskIntervalMs, () => this.#lookAtDisk())
+    this.#repeat('disk space check', diskIntervalMs, () => this.#lookAtDisk())
     this.#repeat('store heartbeat', this.#options.storeIntervalMs, () => this.#reportStore())
   }
 
   /**
-   * Tells the placement driver that the store is busy, so that it brings no more leaders here while the store hands over those that it has. To
-   * be called before the store ends. Does not wait for the answer, because the placement driver may be away.
+   * Reports the store as busy, so that PD schedules no leaders to it while it transfers its own at shutdown. Does not
+   * wait for the response, because PD may be unreachable.
    */
   announceEnd(): void {
     this.#isEnding = true
     this.#reportStore().catch(() => {})
   }
 
-  /** Does not wait for the placement driver, which may be away. */
+  /** Does not wait for PD, which may be unreachable. */
   async close(): Promise<void> {
     this.#isClosed = true
     for (const timer of this.#timers) timer.cancel()
@@ -95,7 +94,7 @@ export class Heartbeats {
     if (this.#isClosed) return
     const timer = this.#deps.clock.after(intervalMs, () => {
       this.#timers.delete(timer)
-      // A failed round is only logged: the placement driver does without a heartbeat now and then.
+      // Failures are only logged, because PD tolerates an occasional missed heartbeat.
       void work()
         .catch((error) => this.#isClosed || this.#deps.news.failed(`${what} failed`, error))
         .then(() => this.#repeat(what, intervalMs, work))
@@ -125,17 +124,17 @@ export class Heartbeats {
     if (diskSpaceGate.isLow && store.failure === undefined) this.#relieve()
     if (diskSpaceGate.isLow === wasLow) return
     const fields = { availableBytes }
-    if (wasLow) logger.info('disk space is back above storage.reserve-space: new data is taken again', fields)
-    else logger.warn('disk space is below storage.reserve-space: new data is refused', fields)
+    if (wasLow) logger.info('disk space is back above storage.reserve-space: accepting new data again', fields)
+    else logger.warn('disk space is below storage.reserve-space: rejecting new data', fields)
   }
 
-  /** Frees space in the background. The next check of the disk does not wait for this, and two rounds never overlap. */
+  /** Reclaims space in the background without blocking disk checks. Runs never overlap. */
   #relieve(): void {
     if (this.#isRelieving) return
     this.#isRelieving = true
     this.#run(this.#deps.store.relieveDisk())
       .catch((error) =>
-        this.#deps.logger.warn('old data could not be removed to free disk space', { error: String(error) }),
+        this.#deps.logger.warn('failed to reclaim disk space', { error: String(error) }),
       )
       .then(() => {
         this.#isRelieving = false
@@ -156,7 +155,7 @@ export class Heartbeats {
     const stats: StoreStats = {
       storeId: store.storeId,
       capacityBytes: this.#space.capacityBytes,
-      // A store that refuses new data has no space left, as far as the placement driver is concerned: leaders should go elsewhere.
+      // A store that rejects new data reports no free space, so that PD moves its leaders elsewhere.
       availableBytes: this.#deps.diskSpaceGate.isLow ? 0 : this.#space.availableBytes,
       usedBytes,
       regionCount: views.length,

@@ -4,28 +4,28 @@ import type { HttpGate } from './access/http-gate.ts'
 import { audienceOf } from './access/path-audience.ts'
 import { compressedAnswer } from './compressed-answer.ts'
 
-/** Larger request bodies are refused. No request needs more than a small JSON object. */
+/** Larger request bodies are rejected. No request needs more than a small JSON object. */
 const maxBodyBytes = 1024 * 1024
 
 export interface HttpListenerDeps {
   readonly handle: HttpHandler
-  /** Refuses requests of people and pages that may not make them. */
+  /** Authorizes requests. */
   readonly gate: HttpGate
   readonly report: (path: string, error: unknown) => void
 }
 
-/** Serves `handle` over HTTP, to those whom `gate` lets in. */
+/** Serves `handle` over HTTP to the clients that `gate` authorizes. */
 export function httpListener(deps: HttpListenerDeps): RequestListener {
   return async (request, response) => {
     const answer = await answerTo(request, deps, goneSignal(response))
-    // The unread rest of a body that is too large must not be taken for the next request, so the connection ends.
+    // Close the connection, so that the unread rest of an oversized body is not parsed as the next request.
     const end = request.complete ? {} : { connection: 'close' }
     const type = { 'content-type': answer.contentType, 'x-content-type-options': 'nosniff' }
     response.writeHead(answer.status, { ...type, ...answer.headers, ...end }).end(answer.body)
   }
 }
 
-/** Never rejects. An unhandled rejection in a request listener would end the process. */
+/** Never rejects. An unhandled rejection in a request listener would terminate the process. */
 async function answerTo(
   request: IncomingMessage,
   { handle, gate, report }: HttpListenerDeps,
@@ -39,25 +39,25 @@ async function answerTo(
     const refused = await gate.refuse(request, path)
     if (refused !== undefined) return refused
     const body = await readBody(request)
-    if (body === undefined) return textAnswer(413, `a request body may have ${maxBodyBytes} bytes\n`)
+    if (body === undefined) return textAnswer(413, `the request body exceeds the limit of ${maxBodyBytes} bytes\n`)
     const answer = await handle({ method, path, query, search, headers: joinedHeaders(request), body, signal })
     if (answer === undefined) return textAnswer(404, '404 page not found\n')
     const hasRule = answer.status === 404 || audienceOf(method, path) !== undefined
-    assert(hasRule, `no rule in access/path-audience.ts says who may use ${path}`)
+    assert(hasRule, `no rule in access/path-audience.ts covers ${path}`)
     return method === 'HEAD' ? answer : await compressedAnswer(answer, request.headers['accept-encoding']?.toString())
   } catch (error) {
-    // A client that disconnects in the middle of its request is no error of ours.
+    // A client disconnecting mid-request is not a server error.
     if (!request.socket.destroyed) report(path, error)
     return textAnswer(500, error instanceof Error ? error.message : String(error))
   }
 }
 
-/** Parses the target of a request line, which has a path and perhaps a query. `undefined` when it is not valid, such as `//`. */
+/** Parses a request target: a path with an optional query. Returns `undefined` for an invalid one, such as `//`. */
 export function parseTarget(target = '/'): URL | undefined {
   return URL.canParse(target, 'http://node') ? new URL(target, 'http://node') : undefined
 }
 
-/** Aborted when the client closes its connection before the answer has been sent. */
+/** Aborted when the client closes its connection before the response has been sent. */
 function goneSignal(response: ServerResponse): AbortSignal {
   const gone = new AbortController()
   response.on('close', () => {
@@ -66,16 +66,16 @@ function goneSignal(response: ServerResponse): AbortSignal {
   return gone.signal
 }
 
-/** Node gives some headers as a list of the values that were sent. */
+/** Node.js represents some repeated headers as arrays. */
 function joinedHeaders({ headers }: IncomingMessage): Record<string, string | undefined> {
   return Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, value?.toString()]))
 }
 
-/** The body as text, or `undefined` when it is larger than `maxBodyBytes`. */
+/** The body as a string, or `undefined` when it is larger than `maxBodyBytes`. */
 async function readBody(request: IncomingMessage): Promise<string | undefined> {
   const chunks: Buffer[] = []
   let length = 0
-  // Leaving the loop early must not destroy the connection, because the answer still has to be sent on it.
+  // Leaving the loop early must not destroy the connection, because the response still has to be sent on it.
   for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
     length += chunk.length
     if (length > maxBodyBytes) return undefined

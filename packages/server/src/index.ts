@@ -1,9 +1,9 @@
 /**
- * Runs a StrataKV node inside your program: a store with its engine, Raft log and transactions, and by default the placement driver too.
+ * Runs a StrataKV node inside your application: a store with its engine, Raft log and transactions, and by default PD.
  * Clients reach it through TiKV's and PD's own protocols, or call it in the same process without a socket.
  *
- * This package holds the configuration, connects the other packages, and translates between protobuf messages and their types. Decisions
- * about data are made in those packages. Limits and cost are in the README.
+ * This package holds the configuration, wires the other packages together, and translates between protobuf messages and their types. The storage
+ * logic is in those packages. Limits and cost are in the README.
  *
  * @packageDocumentation
  * @example

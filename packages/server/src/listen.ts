@@ -8,18 +8,19 @@ import type { Logger } from './log/logger.ts'
 /** Limits of each port: connections, streams, and bytes of requests and replies. */
 export type ServingLimits = Omit<RpcServerOptions, 'host' | 'port'>
 
-/** @param answers memory budget for answers, shared by all ports of a node */
+/** @param responseQuota memory quota for responses, shared by all ports of a node */
 export function servingLimits(config: Config, answers: ByteQuota): ServingLimits {
   return {
     unreadReplies: { total: answers, maxConnectionBytes: answers.limitBytes / 4 },
     maxReceiveBytes: config['server.grpc-receive-size-max'],
     maxConcurrentStreams: config['server.grpc-concurrent-stream'],
-    // A quarter for each of up to three ports. The last quarter is for files: a store that cannot open its log has to stop.
+    // Each of up to three ports gets a quarter. The rest is reserved for files, because a store that cannot open its
+    // log must stop.
     maxConnectionCount: Math.floor(maxDescriptorCount() / 4),
   }
 }
 
-/** Logs errors that no handler turned into an answer. Each is a bug, so the stack is logged too. */
+/** Logs errors that no handler mapped to a response. Each is a bug, so the stack is logged too. */
 export function reportingUnexpected(logger: Logger): ReportUnexpected {
   return (path, error) => {
     logger.error(`${path} failed unexpectedly`, {
@@ -28,7 +29,7 @@ export function reportingUnexpected(logger: Logger): ReportUnexpected {
   }
 }
 
-/** Another process listens at an address that the configuration names. */
+/** A configured listen address is already in use. */
 export class AddressTakenError extends StrataError {
   readonly code = 'SERVER_ADDRESS_TAKEN'
   readonly address: string
@@ -41,7 +42,7 @@ export class AddressTakenError extends StrataError {
   }
 }
 
-/** Longest time that requests in flight get when a port closes. Idle connections and streams are closed at once. */
+/** Grace period for in-flight requests when a port closes. Idle connections and streams are closed immediately. */
 export const graceMs = 500
 
 /** Calls `start` with the address that the configuration key `key` holds. @throws AddressTakenError naming the key */
@@ -58,7 +59,10 @@ export async function listen(
   }
 }
 
-/** The configured address with its port replaced by the one that was really bound. They differ when the configured port is 0. */
+/**
+ * The configured address with its port replaced by the one that was actually bound. They differ when the configured
+ * port is 0.
+ */
 export function bound(configured: string, port: number): string {
   return `${configured.slice(0, configured.lastIndexOf(':'))}:${port}`
 }

@@ -16,14 +16,14 @@ export interface LockManagerDeps {
   readonly clock: Clock
   readonly telemetry: Telemetry
   readonly placementDriver: PlacementDriver
-  /** Reaches the store that searches for deadlocks. Absent: this is the only store. */
+  /** Used to reach the deadlock detector leader. If `undefined`, this is the only store. */
   readonly rpc: Rpc | undefined
   readonly config: LiveConfig
 }
 
-/** A deadlock that a transaction of this store was told of. */
+/** A deadlock reported to a transaction on this store. */
 export interface RecentDeadlock {
-  /** Milliseconds since 1970. */
+  /** Unix milliseconds. */
   readonly unixMs: number
   readonly deadlock: Deadlock
 }
@@ -31,20 +31,20 @@ export interface RecentDeadlock {
 /** Number of deadlocks that are kept for reports. */
 const maxRecentCount = 100
 
-/** The pessimistic locks of a store: those in memory, the transactions that wait, and its part in the search for deadlocks. */
+/** A store's pessimistic locking: the in-memory lock table, the lock waiters and the deadlock detector. */
 export interface LockManager {
   readonly table: LockTable
   readonly waits: LockWaitTable
-  /** The last deadlocks, the newest last. */
+  /** The most recent deadlocks, oldest first. */
   readonly recentDeadlocks: readonly RecentDeadlock[]
   /** Methods that other stores and clients call. */
   readonly methods: readonly MethodBinding[]
   readonly observers: readonly LockTable['observer'][]
-  /** Ends all waits. */
+  /** Cancels all lock waits. */
   close(): void
 }
 
-/** Puts the parts of `@stratakv/pessimistic-lock` together, with the options of `pessimistic-txn.*`. */
+/** Sets up `@stratakv/pessimistic-lock` from the `pessimistic-txn.*` keys. */
 export function openLockManager({ clock, telemetry, placementDriver, rpc, config }: LockManagerDeps): LockManager {
   const timeoutOf = (values: Config) => values['pessimistic-txn.wait-for-lock-timeout']
   const waitOptions = (values: Config) => ({

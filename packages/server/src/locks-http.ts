@@ -13,11 +13,11 @@ import type { LockManager } from './lock-manager.ts'
 import { type FoundLock, oldestLocks } from './oldest-locks.ts'
 import type { StoredLockList, StoredLocks } from './stored-locks.ts'
 
-/** Serves the locks of a store, and who waits for them, at `GET /locks`. */
+/** Serves a store's locks and lock waiters at `GET /locks`. */
 export function locksHttp(clock: Clock, manager: LockManager, storedLocks: StoredLocks): HttpHandler {
   return ({ method, path }) => {
     if (path !== '/locks') return undefined
-    if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'only GET is served here\n')
+    if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'method not allowed: use GET\n')
     return storedLocks.list().then((stored) => jsonAnswer(200, reportOf(clock, manager, stored)))
   }
 }

@@ -1,6 +1,6 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 
-/** How late timers run, because the event loop is busy. */
+/** Measures event loop delay. */
 export interface LoopDelay {
   /** The delays since the last call, in ms; `undefined` when nothing was measured. */
   take(): { readonly p99Ms: number; readonly maxMs: number } | undefined
@@ -11,11 +11,13 @@ export interface LoopDelay {
 const sampleMs = 10
 const nsPerMs = 1e6
 
-/** Measures the event loop of this process. Each sample wakes the thread, which is about half a percent of a core. */
+/**
+ * Measures the event loop of this process. Each sample wakes the thread, which costs about half a percent of a core.
+ */
 export function systemLoopDelay(): LoopDelay {
   const histogram = monitorEventLoopDelay({ resolution: sampleMs })
   histogram.enable()
-  // Node counts the time between two samples, so a loop that is never late shows `sampleMs`.
+  // Node.js reports the time between samples, so an idle loop shows `sampleMs`.
   const delayOf = (ns: number) => Math.max(0, ns / nsPerMs - sampleMs)
   return {
     take() {

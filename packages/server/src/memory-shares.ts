@@ -3,36 +3,36 @@ import { ConfigValueError } from './config/errors.ts'
 import type { Config } from './config/keys.ts'
 import { formatSize } from './config/quantities.ts'
 
-/** How `memory-usage-limit` is divided. Requests that would go beyond a share are refused, in a way that depends on the share. */
+/** The split of `memory-usage-limit` into budgets. Requests that would exceed a budget are rejected. */
 export interface MemoryShares {
   readonly limitBytes: number
   /**
-   * For answers: lists that reads are building, and replies until clients have read them. When the share is full, long reads get
-   * ServerIsBusy. New calls of connections that do not read their replies are refused, and such connections are closed in the end.
+   * For responses, from when reads build them until clients have read them. When it is exhausted, large reads fail with
+   * ServerIsBusy, and connections that do not read their responses have new calls rejected and are eventually closed.
    */
   readonly maxAnswersBytes: number
-  /** For keys and values of the memory engine. When the share is nearly full, new data is refused as on a full disk. */
+  /** For the memory engine's keys and values. When it is nearly exhausted, new data is rejected as on a full disk. */
   readonly maxMemoryEngineBytes: number
-  /** For locks and write records that transactions lately read or wrote. 0 with the memory engine, which finds them as fast itself. */
+  /** For caching recently used lock and write records. 0 with the memory engine, which is as fast as the cache. */
   readonly maxRecordCacheBytes: number
 }
 
 /** Memory of a node without data: runtime, code and tables. Measured: 75 MiB; rounded up. */
 const baseBytes = MiB(128)
-/** Room for one list of 64 MiB, the largest answer, while another is being sent. */
+/** Enough to build one 64 MiB response, the largest possible, while another is being sent. */
 const minAnswersBytes = MiB(128)
-/** A larger share would not speed anything up, because a single thread builds all answers. */
+/** A larger budget would not help, because a single thread builds all responses. */
 const answersBytesMost = MiB(256)
-/** Room for about half a million keys. */
+/** Enough for about half a million keys. */
 const recordCacheBytesMost = MiB(64)
 const defaultFraction = 0.75
 
 /**
- * Divides `memory-usage-limit`. Pure. The memory that no share takes is for requests that are being received and for garbage that the
- * runtime has not collected yet.
+ * Splits `memory-usage-limit` into budgets. Pure. The remainder is headroom for incoming requests and uncollected
+ * garbage.
  *
- * @param machineBytes memory of the machine, or of the container
- * @throws ConfigValueError when the configured limit is too small for the fixed parts and the answers
+ * @param machineBytes memory of the machine or container
+ * @throws ConfigValueError if the configured limit is too small for the fixed overhead and the response budget
  */
 export function memoryShares(config: Config, machineBytes: number): MemoryShares {
   const given = config['memory-usage-limit']
@@ -44,10 +44,11 @@ export function memoryShares(config: Config, machineBytes: number): MemoryShares
     throw new ConfigValueError(
       'memory-usage-limit',
       formatSize(given),
-      `at least ${formatSize(limitMinBytes)} with this storage.block-cache.capacity and storage.scheduler-pending-write-threshold (or make those smaller)`,
+      `at least ${formatSize(limitMinBytes)} with this storage.block-cache.capacity and storage.scheduler-pending-write-threshold (or reduce those)`,
     )
   }
-  // On a small machine the default is raised to what a node needs at least: a slow node is better than one that does not start.
+  // On a small machine the default is raised to the minimum, because a slow node is better than one that does not
+  // start.
   const limitBytes = given === 0 ? Math.max(limitMinBytes, Math.floor(machineBytes * defaultFraction)) : given
   const restBytes = limitBytes - fixedBytes
   return {

@@ -3,19 +3,19 @@ import type { EmbeddedPlacementDriver } from '@stratakv/pd-scheduler'
 import { clusterFigures } from '@stratakv/pd-scheduler/edge'
 import { type PrometheusTelemetry, prometheusTelemetry } from './prometheus-telemetry.ts'
 
-/** Prometheus 3 refuses metrics without this content type. TiKV 6.1 does not send it. */
+/** Prometheus 3 rejects metrics without this content type. TiKV 6.1 does not send it. */
 const expositionType = 'text/plain; version=0.0.4; charset=utf-8'
 
 export interface MetricsHttpDeps {
   readonly clock: Clock
   readonly telemetry: PrometheusTelemetry
-  /** The placement driver of this process. `undefined` while another process has it, or another member leads. */
+  /** Returns this process's PD, or `undefined` if PD is external or another member is the leader. */
   readonly placementDriver: () => EmbeddedPlacementDriver | undefined
 }
 
 /**
- * Serves `GET /metrics`: those of this process, and those of the whole cluster if its placement driver is here. The latter are made anew for
- * each answer, so a member that no longer leads does not go on showing old ones.
+ * Serves `GET /metrics`: this process's metrics and, if it is the PD leader, the cluster metrics. The latter are
+ * recomputed for each request, so a former leader does not export stale values.
  */
 export function metricsHttp({ clock, telemetry, placementDriver }: MetricsHttpDeps): HttpHandler {
   const answer = async (): Promise<HttpAnswer> => {
@@ -27,6 +27,6 @@ export function metricsHttp({ clock, telemetry, placementDriver }: MetricsHttpDe
   }
   return ({ method, path }) => {
     if (path !== '/metrics') return undefined
-    return method === 'GET' || method === 'HEAD' ? answer() : textAnswer(405, 'only GET is served here')
+    return method === 'GET' || method === 'HEAD' ? answer() : textAnswer(405, 'method not allowed: use GET')
   }
 }

@@ -3,16 +3,16 @@ import { createNodeFileSystem } from '@stratakv/file-io'
 import type { IoBackend } from './config/keys.ts'
 import type { Logger } from './log/logger.ts'
 
-/** The machine's disk, through the backend that `storage.io-backend` names. */
+/** The local file system, accessed through the backend that `storage.io-backend` selects. */
 export interface NodeDisk {
   readonly fs: FileSystem
-  /** Logs which backend is in use. Call it once the node serves, so that a failed start logs nothing but its reason. */
+  /** Logs the backend in use. Call it once the node is serving, so that a failed start logs only its cause. */
   announce(): void
-  /** Waits for running calls. Later calls fail. */
+  /** Waits for in-flight calls. Later calls fail. */
   close(): Promise<void>
 }
 
-/** `storage.io-backend` names a backend that this installation does not have. The process does not start. */
+/** `storage.io-backend` selects a backend that is not available. The process does not start. */
 export class IoBackendUnavailableError extends StrataError {
   readonly code = 'SERVER_IO_BACKEND_UNAVAILABLE'
   readonly backend: string
@@ -20,7 +20,7 @@ export class IoBackendUnavailableError extends StrataError {
   constructor(backend: string, reason: string, options?: ErrorOptions) {
     super(
       `storage.io-backend is ${JSON.stringify(backend)}, which is not available: ${reason}. ` +
-        'npm run build:native builds it from the repository; "auto" and "node" do without',
+        'Build it from the repository with npm run build:native, or use "auto" or "node"',
       options,
     )
     this.backend = backend
@@ -30,19 +30,22 @@ export class IoBackendUnavailableError extends StrataError {
 
 type NativeBackend = Exclude<IoBackend, 'auto' | 'node'>
 
-/** Looks for the optional package `@stratakv/file-io-native`. Resolves to its disk, or to the reason why there is none. */
+/**
+ * Loads the optional package `@stratakv/file-io-native`. Resolves to its file system, or to the reason that it is
+ * unavailable.
+ */
 export type NativeDiskFinder = (backend: NativeBackend) => Promise<FoundNativeDisk | { readonly absence: string }>
 
 export interface FoundNativeDisk {
   readonly fs: FileSystem & { close(): Promise<void> }
-  /** The backend that is really in use. */
+  /** The backend that is actually in use. */
   readonly backend: string
-  /** Why another backend than the requested one is in use; undefined when the requested one is. */
+  /** Why a different backend than the requested one is in use, if so. */
   readonly fallback: string | undefined
 }
 
 /**
- * Opens the disk. `auto` takes the native backend where it is available, otherwise `node:fs`.
+ * Opens the disk. `auto` uses the native backend where it is available, otherwise `node:fs`.
  *
  * @throws IoBackendUnavailableError when the named backend is not available; never for `auto` and `node`
  */
@@ -51,9 +54,9 @@ export async function openNodeDisk(
   deps: { readonly logger: Logger; readonly findNativeDisk?: NativeDiskFinder },
 ): Promise<NodeDisk> {
   const { logger, findNativeDisk = findInstalled } = deps
-  if (backend === 'node') return nodeDisk(logger, 'it was asked for')
+  if (backend === 'node') return nodeDisk(logger, 'it is configured')
   const found = await findNativeDisk(backend === 'auto' ? 'native' : backend)
-  if ('absence' in found) {
+  if ('unavailableReason' in found) {
     if (backend !== 'auto') throw new IoBackendUnavailableError(backend, found.absence)
     return nodeDisk(logger, found.absence)
   }

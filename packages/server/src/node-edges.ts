@@ -47,16 +47,16 @@ import { sharedProfilesHttp } from './shared-profiles.ts'
 import { openSlowMoments, type ServedSlowMoments } from './slow/slow-http.ts'
 import { statusListener } from './status-server.ts'
 
-/** Addresses at which the node listens, each as `host:port` with the port that was really bound. */
+/** The node's listen addresses, each as `host:port` with the bound port. */
 export interface Endpoints {
   readonly store: string
-  /** With a placement driver in another process: the first of `pd.endpoints`. */
+  /** With an external PD, the first of `pd.endpoints`. */
   readonly pd: string
-  /** Absent when server.status-addr is empty. */
+  /** `undefined` if `server.status-addr` is empty. */
   readonly status: string | undefined
   /**
-   * URL of the pages in a browser. It has the token of the cluster if the pages ask for one, so show it only to operators. Absent without a
-   * status server.
+   * The dashboard URL; `undefined` without a status server. It includes the cluster token if one is required, so show
+   * it only to operators.
    */
   readonly dashboard: string | undefined
 }
@@ -68,22 +68,24 @@ export interface ServedNode {
 
 export interface NodeEdgesDeps {
   readonly node: ComposedNode
-  /** Absent when the placement driver runs in another process, at `pd.endpoints`. */
+  /** Omit it with an external PD (`pd.endpoints`). */
   readonly placementDriver?: EmbeddedPlacementDriver | undefined
-  /** Address of this node's member of a placement driver with several. Its port is open already. */
+  /** Address of this node's member in a multi-member PD. Its port is already open. */
   readonly memberAddress?: string | undefined
-  /** The placement driver, while this node's member leads. Default: `placementDriver`. */
+  /** Returns the PD instance while this node's member is the leader. Default: `placementDriver`. */
   readonly leading?: (() => EmbeddedPlacementDriver | undefined) | undefined
-  /** Where the cluster keeps the token for its pages. Default: with `placementDriver`. Without either, this node has a token of its own. */
+  /**
+   * Stores the cluster token. Default: the records of `placementDriver`. Without either, this node has its own token.
+   */
   readonly records?: ClusterRecords | undefined
   readonly telemetry: PrometheusTelemetry
   /** Methods that other stores call on this one, such as `methods` of a `GrpcTransport`. */
   readonly storeMethods?: readonly MethodBinding[] | undefined
-  /** @internal Made by StorageNode. Absent: no faults are injected. */
+  /** @internal Created by StorageNode. If omitted, no faults are injected. */
   readonly faults?: NodeFaults | undefined
-  /** @internal Where the key figures of the node survive a restart. Absent: nowhere. */
+  /** @internal Where the metric history is saved. If omitted, it is not persisted. */
   readonly historyPlace?: HistoryPlace | undefined
-  /** Absent: the process has no profiles, or another node of it has them. */
+  /** Omit it if the process is not profiled, or is profiled by another node. */
   readonly profiler?: NodeProfiler | undefined
   /** @internal The store that records the profiles of this process, if another one does. */
   readonly recordingStore?: StoreId | undefined
@@ -101,10 +103,11 @@ const validDeps = is.having<Omit<NodeEdgesDeps, 'faults' | 'historyPlace' | 'rec
 })
 
 /**
- * Opens the sockets that the configuration names (store, placement driver, status) and tells the placement driver their addresses.
- * `close` ends calls and closes the sockets. The caller closes the node and the placement driver afterwards.
+ * Opens the configured ports (store, PD, status) and registers their addresses with PD. `close` terminates calls and
+ * closes the ports; the caller then closes the node and PD.
  *
- * @throws AddressTakenError naming the configuration key, ListenError, SecurityFilesError, ConfigValueError. Nothing is left open then.
+ * @throws AddressTakenError with the config key, ListenError, SecurityFilesError, ConfigValueError. Nothing is left
+ * open then.
  */
 export async function serveNode(deps: NodeEdgesDeps, ...surplus: []): Promise<ServedNode> {
   checkArgument('deps', deps, validDeps)
@@ -179,7 +182,7 @@ export async function serveNode(deps: NodeEdgesDeps, ...surplus: []): Promise<Se
 interface NodeServices {
   readonly store: readonly MethodBinding[]
   readonly failing: PdEdgeDeps['failing']
-  /** Ends injected faults, so that closing does not wait for calls that they hold up. */
+  /** Clears injected faults, so that shutdown does not wait for the calls that they block. */
   close(): Promise<void>
 }
 

@@ -30,7 +30,7 @@ export interface NodeIdentity {
   readonly storeId: StoreId
 }
 
-/** The directory for Raft snapshots that other stores send. */
+/** The directory for Raft snapshots received from other stores. */
 export interface SnapshotPlace {
   readonly fileSystem: FileSystem
   /** Used by this node alone. The node creates it; its parent must exist. */
@@ -38,67 +38,77 @@ export interface SnapshotPlace {
 }
 
 /**
- * The parts of a node. Required are `engine`, `placementDriver` and, for a durable engine, `logEngine`. Every other part has a default.
+ * The components of a node. `engine`, `placementDriver` and, for a durable engine, `logEngine` are required. All others
+ * have defaults.
  */
 export interface NodeParts {
   /** Holds the data. The node closes it. */
   readonly engine: KvEngine
   /**
-   * Holds the Raft log, for example `openRaftEngine` of `@stratakv/raft-engine`. It must be durable if the engine is. The node closes it.
-   * Default: a log in memory, which only an engine in memory may have.
+   * Holds the Raft log, for example `openRaftEngine` of `@stratakv/raft-engine`. It must be durable if the engine is.
+   * The node closes it. Default: an in-memory log, which is allowed only with an in-memory engine.
    */
   readonly logEngine?: RaftLogEngine
   /**
-   * Makes the transport to other stores, once the ids of this store are known. The node closes it. Default: none. Regions then have a
-   * single replica, on this store.
+   * Creates the transport to other stores, once the ids of this store are known. The node closes it. Default: none.
+   * Regions then have a single replica, on this store.
    */
   readonly transport?: (self: NodeIdentity) => Transport
-  /** Carries calls of the node's embedded client to other stores. The caller closes it. Default: none; all calls go to this store. */
+  /**
+   * The RPC client that the embedded client uses for other stores. The caller closes it. Default: none; all calls go to
+   * this store.
+   */
   readonly rpc?: Rpc
-  /** Default: a disk in memory. */
+  /** Default: an in-memory file system. */
   readonly snapshots?: SnapshotPlace
   /** The caller closes it. */
   readonly placementDriver: PlacementDriver
-  /** Records of the placement driver. Absent: the cluster cannot move from API V1 to API V2 while it runs. */
+  /** Cluster records in PD. If omitted, online migration from API V1 to API V2 is unavailable. */
   readonly records?: ClusterRecords
   /** Default: the system's clock. */
   readonly clock?: Clock
   /**
-   * Runs the store's next turn soon, but not within the call. Default: in a microtask. A server may wait for the end of the event loop's
-   * round instead: more requests then share a turn.
+   * Schedules the store's next poll round asynchronously. Default: in a microtask. A server can defer it to the end of
+   * the event-loop iteration, so that more requests are batched into one round.
    */
   readonly schedule?: (turn: () => void) => void
-  /** Default: the system's random numbers. */
+  /** Default: the system RNG. */
   readonly random?: Random
-  /** @internal Made by StorageNode. Absent: no faults are injected. */
+  /** @internal Created by StorageNode. If omitted, no faults are injected. */
   readonly faults?: NodeFaults | undefined
   /** Default: none. */
   readonly telemetry?: Telemetry
   /** Default: logs nothing. */
   readonly logger?: Logger
-  /** Default: what `storage.api-version` and `storage.enable-ttl` say. */
+  /** Default: determined by `storage.api-version` and `storage.enable-ttl`. */
   readonly apiVersion?: ApiVersion
-  /** Default: flow control, if the engine says what it owes (`KvEngine.flowSignals`). Otherwise every write is admitted. */
+  /**
+   * Default: flow control, if the engine reports its compaction backlog (`KvEngine.flowSignals`). Otherwise every write
+   * is admitted.
+   */
   readonly admission?: WriteAdmission
   /** Default: the lock table of `@stratakv/pessimistic-lock`. */
   readonly memoryLocks?: MemoryLockTable
-  /** Default: transactions wait for each other's locks as in TiKV. `noLockWaits()`: clients learn at once that a key is locked. */
+  /**
+   * Default: transactions wait for each other's locks as in TiKV. With `noLockWaits()`, a request for a locked key
+   * fails immediately.
+   */
   readonly lockWaits?: LockWaits
   /** Default: WebAssembly, and the native library `@node-rs/crc32` where it is installed and faster. */
   readonly checksum?: Checksum
   /**
-   * Asks for the free space of the disk that holds the engine. Default with `storage.engine = "memory"`: what is left of the engine's
-   * share of `memory-usage-limit`. Default otherwise: none; the store then reports no disk space, and `storage.reserve-space` is without
-   * effect.
+   * Returns the space on the engine's disk. With `storage.engine = "memory"`, it defaults to the engine's budget within
+   * `memory-usage-limit`. Otherwise there is no default: the store reports no disk space, and `storage.reserve-space`
+   * has no effect.
    */
   readonly diskSpace?: () => Promise<DiskSpace>
   /** Free bytes for the Raft log, if it may be on another disk. `storage.reserve-space` applies to it too. Needs `diskSpace`. */
   readonly logAvailableBytes?: (() => Promise<number>) | undefined
   /** Measures the event loop, for the store's heartbeats. The node closes it. Default: the event loop is not measured. */
   readonly openLoopDelay?: () => LoopDelay
-  /** Keeps changes that are made while the node runs. Default: they are lost at a restart. */
+  /** Persists online config changes. Default: they are lost at restart. */
   readonly saveConfig?: SaveConfig
-  /** Reads the configuration anew when an operator asks for it. Default: it cannot be read again. */
+  /** Reloads the config on an operator's request. Default: reloading is not supported. */
   readonly loadConfig?: LoadConfig
 }
 

@@ -18,13 +18,13 @@ import type { PrometheusTelemetry } from './prometheus-telemetry.ts'
 import { placementConfigOf } from './raft-options.ts'
 import { ReplicationReporter } from './replication-news.ts'
 
-/** The placement driver that a node uses: its own, or one in another process. */
+/** The PD that a node uses, embedded or external. */
 export interface NodePlacementDriver {
   readonly face: PlacementDriver
   readonly records: ClusterRecords
-  /** Absent when the placement driver runs in another process, or in several. */
+  /** `undefined` if PD is external or has several members. */
   readonly embedded: EmbeddedPlacementDriver | undefined
-  /** This node's member of a placement driver that several nodes form. */
+  /** This node's member, in a multi-member embedded PD. */
   readonly member?: OpenPdMember
   /** See {@link PdConnection.duringStartup}. The signal of `openNodePd` cancels it too. */
   duringStartup<T>(phase: () => Promise<T>, isCancelled?: () => boolean): Promise<T>
@@ -32,29 +32,29 @@ export interface NodePlacementDriver {
 }
 
 export interface EmbeddedPdDeps extends PlacementDriverDeps {
-  /** Logs the progress of new replicas and of stores that are leaving. */
+  /** Logs the progress of replication and store removal. */
   readonly logger: Logger
 }
 
 export interface NodePdDeps extends EmbeddedPdDeps {
   readonly telemetry: PrometheusTelemetry
-  /** Reaches a placement driver in another process. */
+  /** Used to reach an external PD. */
   readonly rpc: Rpc
   /** As in {@link PprofHttpDeps}. */
   readonly profiler: PprofHttpDeps['profiler']
 }
 
-/** A placement driver in this process. */
+/** A PD running in this process. */
 export interface OpenEmbeddedPd {
   readonly placementDriver: EmbeddedPlacementDriver
   close(): Promise<void>
 }
 
 /**
- * Opens the embedded placement driver. If `pd.endpoints` is set, connects to those instead, and waits until one of them answers. If
- * `embedded-pd.join` is set, opens this node's member, and waits until one of the members leads.
+ * Opens the embedded PD. If `pd.endpoints` is set, connects to that PD instead and waits until it responds. If
+ * `embedded-pd.join` is set, opens this node's member and waits for a leader.
  *
- * @param signal ends the wait for an answer, which then rejects with RpcStatusError CANCELLED
+ * @param signal aborts the wait, which then rejects with RpcStatusError CANCELLED
  */
 export async function openNodePd(
   { rpc, profiler, ...deps }: NodePdDeps,
@@ -84,7 +84,7 @@ export async function openNodePd(
   if (join.length > 0) {
     const member = await openPdMember({ rpc, profiler, ...deps }, place, config)
     try {
-      // The store talks to whichever member leads, in the same way wherever that is.
+      // The store always reaches the PD leader through the PD client, even if the leader is in this process.
       const remote = await connect(join, await member.joined(signal))
       return { ...remote, member, close: () => remote.close().then(member.close) }
     } catch (error) {
@@ -102,20 +102,20 @@ export async function openNodePd(
   }
 }
 
-/** The directory belongs to one of several placement drivers, and the configuration names no others. */
+/** The directory belongs to a multi-member PD, but `embedded-pd.join` is not set. */
 export class JoinMissingError extends StrataError {
   readonly code = 'SERVER_JOIN_MISSING'
   readonly directory: string
   constructor(directory: string, options?: ErrorOptions) {
     super(
-      `${directory} belongs to one of several placement drivers: start this node with the same --join (embedded-pd.join) as before`,
+      `${directory} belongs to a member of a multi-member PD: start this node with the same --join (embedded-pd.join) as before`,
       options,
     )
     this.directory = directory
   }
 }
 
-/** Opens a placement driver in this process, with its metadata in `directory`. */
+/** Opens a PD in this process, with its metadata in `directory`. */
 export async function openEmbeddedPd(
   { logger, ...deps }: EmbeddedPdDeps,
   directory: string,

@@ -7,9 +7,11 @@ import type { Config } from './config/keys.ts'
 import { LiveConfig } from './config/live-config.ts'
 import type { Logger } from './log/logger.ts'
 
-/** The profiler of the process that a node runs in. It starts by itself a little after the node. */
+/** The profiler of a node's process. It starts automatically shortly after the node. */
 export interface NodeProfiler {
-  /** The running profiler, which is started now if it was not before. @throws FileIoError when its directory cannot be read, ClosedError */
+  /**
+   * Returns the profiler, starting it if necessary. @throws FileIoError if its directory cannot be read, ClosedError
+   */
   get(): Promise<ContinuousProfiler>
   close(): Promise<void>
 }
@@ -21,30 +23,32 @@ export interface NodeProfilerDeps {
   readonly telemetry: Telemetry
   readonly logger: Logger
   readonly config: LiveConfig
-  /** What the node tells in profiles of kind `activity`. */
+  /** Returns the node's section of an `activity` profile. */
   readonly describe: () => string | undefined
 }
 
 /**
- * Starting the profiler stops the process for about 100 ms, once. So long after the node's start nobody waits for its first answer any more,
- * and other stores have not handed leaders over yet.
+ * Starting the profiler blocks the process once for about 100 ms. After this delay the first requests have been served,
+ * and other stores have not yet transferred leaders to this one.
  */
 const startDelayMs = 3000
 
-/** Profiles of a node in memory take the memory of its data. */
+/** Limit for in-memory profiles, which compete with the memory engine's data. */
 const maxMemoryBytes = MiB(16)
 
-/** The disk space that profiles leave free, as a multiple of what data leave free. So profiles are gone long before data are refused. */
+/**
+ * Profiles leave this multiple of `storage.reserve-space` free, so they are deleted long before writes are rejected.
+ */
 const reserveFactor = 4
 const minFreeBytes = MiB(256)
 
-/** @param directory absent: profiles are kept in memory */
+/** @param directory if `undefined`, profiles are kept in memory */
 export function openNodeProfiler(deps: NodeProfilerDeps, directory: string | undefined): NodeProfiler {
   const { clock, logger, config } = deps
   const options = () => optionsOf(config.current, directory === undefined)
   let starting: Promise<AdjustableProfiler> | undefined
   let isClosed = false
-  /** The options that the profiler has, as text. */
+  /** The profiler's current options, as JSON. */
   let known = ''
   const get = async () => {
     if (isClosed) throw new ClosedError('profiler')
@@ -54,11 +58,11 @@ export function openNodeProfiler(deps: NodeProfilerDeps, directory: string | und
   }
   const begin = () => {
     if (!config.current['continuous-profiling.enable']) return
-    get().catch((error) => logger.warn('the profiler does not start', { error: String(error) }))
+    get().catch((error) => logger.warn('failed to start the profiler', { error: String(error) }))
   }
   const timer = clock.after(startDelayMs, begin)
   config.follow(() => {
-    // Most changes are of other keys, and an adjustment ends the present profile.
+    // Skip changes of unrelated keys, because reconfiguring ends the current profile.
     if (isClosed || JSON.stringify(options()) === known) return
     if (starting === undefined) return begin()
     known = JSON.stringify(options())
@@ -69,7 +73,7 @@ export function openNodeProfiler(deps: NodeProfilerDeps, directory: string | und
     async close() {
       isClosed = true
       timer.cancel()
-      // A failed start was logged, or its caller was told.
+      // A failed start was already logged or thrown to its caller.
       const profiler = await starting?.catch(() => undefined)
       await profiler?.close()
     },
@@ -77,9 +81,9 @@ export function openNodeProfiler(deps: NodeProfilerDeps, directory: string | und
 }
 
 /**
- * The same for a process that has a placement driver and no store.
+ * Like {@link openNodeProfiler}, for a standalone PD process.
  *
- * @param directory that of the placement driver. Absent: profiles are kept in memory
+ * @param directory PD's directory; if `undefined`, profiles are kept in memory
  */
 export function openPdProfiler(
   deps: Omit<NodeProfilerDeps, 'config' | 'describe'>,
@@ -95,12 +99,12 @@ async function start(
   options: AdjustableOptions,
   directory: string | undefined,
 ): Promise<AdjustableProfiler> {
-  // Imported only here, because a node starts faster without it.
+  // Imported lazily to speed up startup.
   const { startProfiler } = await import('@stratakv/profiler')
   const locate = await findBundledSources(import.meta.filename)
   const onTrouble = (reason: string | undefined) => {
-    if (reason === undefined) logger.info('profiles are stored again')
-    else logger.warn('profiles are not stored', { reason })
+    if (reason === undefined) logger.info('resumed storing profiles')
+    else logger.warn('cannot store profiles', { reason })
   }
   return startProfiler(
     {
@@ -133,7 +137,7 @@ function optionsOf(config: Config, isInMemory: boolean): AdjustableOptions {
   }
 }
 
-/** What the node is busy with, in the form of the other lines of an `activity` profile. */
+/** Formats the node's section of an `activity` profile. */
 export function activityOf({ regions, lockManager }: ComposedNode): string {
-  return `store\n  regions ${regions.length}\n  transactions that wait for a lock ${lockManager.waits.running.length}\n`
+  return `store\n  regions ${regions.length}\n  transactions waiting for a lock ${lockManager.waits.running.length}\n`
 }

@@ -5,7 +5,7 @@ import { ConfigValueError } from './config/errors.ts'
 import type { Config } from './config/keys.ts'
 import type { Logger } from './log/logger.ts'
 
-/** True when `security.*` switches TLS on. It is then on for every port. */
+/** True if `security.*` enables TLS, which then applies to every port. */
 export function isSecured(config: Config): boolean {
   return config['security.cert-path'] !== '' || config['security.key-path'] !== '' || config['security.ca-path'] !== ''
 }
@@ -20,7 +20,10 @@ export async function openNodeSecurity(config: Config, logger: Logger): Promise<
   return openServerSecurity(config, logger)
 }
 
-/** The same for one port that opens before the others. Open ports are not warned about: `openNodeSecurity` does that for all. */
+/**
+ * Like {@link openNodeSecurity}, for a port that opens before the others. It omits the warnings about unprotected
+ * ports.
+ */
 export async function openServerSecurity(config: Config, logger: Logger): Promise<ServerSecurity | undefined> {
   checkSecurityKeys(config)
   if (!isSecured(config)) return undefined
@@ -28,8 +31,8 @@ export async function openServerSecurity(config: Config, logger: Logger): Promis
   return ServerSecurity.open(
     {
       onUnusableFiles: (error) =>
-        logger.error('the new TLS files cannot be used: the old ones stay in use', { error: error.message }),
-      onRefused: (peer, reason) => logger.warn('a TLS connection was refused', { peer, reason }),
+        logger.error('failed to reload the TLS files; keeping the old ones', { error: error.message }),
+      onRefused: (peer, reason) => logger.warn('rejected a TLS connection', { peer, reason }),
     },
     {
       certPath: config['security.cert-path'],
@@ -44,16 +47,16 @@ function warnOfOpenPorts(config: Config, logger: Logger): void {
   for (const key of ['server.addr', 'embedded-pd.addr', 'server.status-addr'] as const) {
     const address = config[key]
     if (address === '' || isLoopback(address)) continue
-    // This port asks for a token instead.
+    // This port requires a token instead.
     if (key === 'server.status-addr' && config['dashboard.access'] !== 'open') continue
-    logger.warn('whoever reaches this address can read and change everything: set security.* to ask for certificates', {
+    logger.warn('this address allows unauthenticated read and write access: set security.* to require client certificates', {
       key,
       address,
     })
   }
 }
 
-/** TLS options for calls that this node makes to other stores and to the placement driver. @throws ConfigValueError */
+/** TLS options for calls that this node makes to other stores and to PD. @throws ConfigValueError */
 export function channelSecurityOf(config: Config): { readonly security?: ChannelSecurityOptions } {
   checkSecurityKeys(config)
   if (!isSecured(config)) return {}

@@ -1,7 +1,7 @@
 import { KiB, type RegionId } from '@stratakv/core'
 import type { Lock } from '@stratakv/mvcc'
 
-/** A lock that a store has found in a region which it leads. */
+/** A lock in a region that this store leads. */
 export interface FoundLock {
   readonly regionId: RegionId
   /** Encoded. */
@@ -11,12 +11,12 @@ export interface FoundLock {
   readonly place: 'disk' | 'memory'
 }
 
-/** More locks are of no use to a person. */
+/** Maximum number of locks listed. */
 const maxCount = 1000
 /** Keys can be long, so the size of the list is limited too. */
 const maxKeyBytes = KiB(512)
 
-/** The locks of the oldest transactions, the oldest first, as many as one answer may have. */
+/** Returns the locks of the oldest transactions, oldest first, up to the limits of one response. */
 export function oldestLocks(locks: readonly FoundLock[]): readonly FoundLock[] {
   const sorted = locks.toSorted(({ lock: one }, { lock: other }) => Number(one.startTs - other.startTs))
   let keyBytes = 0

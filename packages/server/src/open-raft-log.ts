@@ -24,10 +24,11 @@ export interface RaftLogDeps {
 const levelCacheBytes = 8 * 1024 * 1024
 
 /**
- * Opens the Raft log of the kind that `raft-engine.enable` asks for. If the directory holds the other kind, its entries are copied first.
- * The old log is removed only after the copy is durable and named in the marker, so a crash always leaves one complete log.
+ * Opens the Raft log selected by `raft-engine.enable`, first migrating the entries if the directory holds the other
+ * kind. The old log is removed only after the copy is durable and recorded in the marker, so a crash always leaves one
+ * complete log.
  *
- * @throws what opening and copying the logs throws
+ * @throws errors from opening or copying the logs
  */
 export async function openRaftLog(deps: RaftLogDeps, directory: DataDirectory, config: Config): Promise<RaftLogEngine> {
   const wanted = raftLogDirectory(config)
@@ -44,7 +45,7 @@ async function exchange(
   from: RaftLogDirectory,
   to: RaftLogDirectory,
 ): Promise<void> {
-  deps.logger.info('copying the Raft log, as raft-engine.enable has changed', { from, to })
+  deps.logger.info('raft-engine.enable has changed; migrating the Raft log', { from, to })
   const source = await openDirectory(deps, directory, config, from)
   try {
     const target = await openDirectory(deps, directory, config, to)
@@ -73,7 +74,7 @@ function openDirectory(
   return openRaftLogAt(deps, pathOf(directory, folder), config, folder)
 }
 
-/** @param directory says which kind of log is at `path` */
+/** @param directory identifies the kind of log at `path` */
 export async function openRaftLogAt(
   { fs, clock, telemetry }: Omit<RaftLogDeps, 'logger'>,
   path: string,
@@ -106,7 +107,7 @@ async function removeOwnDirectory(
   const path = pathOf(directory, folder)
   if ((await fs.stat(path)) === undefined) return
   if (path !== `${directory.path}/${folder}`) {
-    logger.warn('a Raft log that is not used any more can be removed', { path })
+    logger.warn('found an unused Raft log directory, which can be deleted', { path })
     return
   }
   for (const { name } of await fs.list(path)) await fs.remove(`${path}/${name}`)

@@ -7,12 +7,12 @@ export interface PagesSwitchDeps {
   readonly askPlacementDriver: ClusterAccess['askPlacementDriver']
 }
 
-/** A change has taken effect after this time, as in PD. */
+/** A change takes effect within this time, as in PD. */
 const askEveryMs = 1000
 
 /**
- * Tells whether the cluster has switched off its pages, with `pd-server.dashboard-address = "none"`. While the placement driver does not answer,
- * its last answer holds: the pages are needed most when something is wrong.
+ * Returns a function that checks whether the dashboard is disabled with `pd-server.dashboard-address = "none"`. While
+ * PD is unreachable the last known value is used, because the dashboard is most needed during an outage.
  */
 export function pagesSwitch({ clock, askPlacementDriver }: PagesSwitchDeps): () => Promise<boolean> {
   let areOff: boolean | undefined
@@ -23,7 +23,7 @@ export function pagesSwitch({ clock, askPlacementDriver }: PagesSwitchDeps): () 
       const answer = await askPlacementDriver('/pd/api/v1/config/pd-server')
       if (answer.status === 200) areOff = JSON.parse(textOf(answer))['dashboard-address'] === 'none'
     } catch {
-      // Nobody is there, and the pages say so themselves.
+      // PD is unreachable, which the dashboard reports itself.
     }
     areOff ??= false
   }
@@ -32,7 +32,7 @@ export function pagesSwitch({ clock, askPlacementDriver }: PagesSwitchDeps): () 
       nextAskAt = clock.now() + askEveryMs
       asking = ask()
     }
-    // Pages that are on do not wait for the placement driver. Pages that are off do, or the first visit after a change would be refused.
+    // Wait for PD only while disabled or unknown. Otherwise the first request after re-enabling would be rejected.
     if (areOff !== false) await asking
     return areOff ?? false
   }

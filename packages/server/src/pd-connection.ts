@@ -2,7 +2,7 @@ import { type Clock, type ClusterId, checkArgument, is, type Random, type Rpc } 
 import { PdClient, type PdClientOptions, PdUnavailableError, validEndpoints } from '@stratakv/grpc/pd-client'
 import { type Logger, validLogger } from './log/logger.ts'
 
-/** After this time without an answer the log says that the store is waiting. */
+/** If PD has not responded after this time, a warning is logged. */
 const maxSilenceMs = 2000
 
 export interface AwaitPlacementDriverDeps {
@@ -13,11 +13,11 @@ export interface AwaitPlacementDriverDeps {
 }
 
 /**
- * Waits until a placement driver answers, however long that takes. After a power cut at a whole site all machines start together: a store
- * that gave up early would stay down. Resolves to the id of the cluster.
+ * Waits indefinitely until PD responds, and resolves to the cluster id. After a site-wide power failure all machines
+ * start together, and a store that timed out would stay down.
  *
  * @param endpoints `host:port` each
- * @param signal ends the wait, which then rejects with RpcStatusError CANCELLED
+ * @param signal aborts the wait, which then rejects with RpcStatusError CANCELLED
  * @param expectedId the cluster that the node's data belongs to, if known. Endpoints of other clusters are skipped.
  * @throws PdClusterMismatchError when all endpoints belong to other clusters
  */
@@ -37,12 +37,12 @@ export async function awaitPlacementDriver(
     for (;;) {
       try {
         const clusterId = await client.clusterId(signal === undefined ? {} : { signal })
-        if (isWaiting) logger.info('the placement driver answers')
+        if (isWaiting) logger.info('connected to PD')
         return clusterId
       } catch (error) {
         if (!(error instanceof PdUnavailableError)) throw error
         if (!isWaiting)
-          logger.warn('no placement driver answers: the store waits for one', { endpoints, error: error.message })
+          logger.warn('cannot connect to PD; retrying until it responds', { endpoints, error: error.message })
         isWaiting = true
       }
     }
@@ -51,7 +51,7 @@ export async function awaitPlacementDriver(
   }
 }
 
-/** A node's connection to a placement driver that it reaches over the network. */
+/** A node's network connection to PD. */
 export class PdConnection {
   /** The caller closes it. */
   readonly client: PdClient

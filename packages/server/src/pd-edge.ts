@@ -31,22 +31,22 @@ export interface PdEdgeDeps {
   /** As in {@link PprofHttpDeps}. */
   readonly profiler: PprofHttpDeps['profiler']
   readonly security: ServerSecurity | undefined
-  /** Opens the pages that this port serves too. */
+  /** Authenticates requests to the dashboard, which this port also serves. */
   readonly token: ClusterToken
   readonly onUnexpectedError: ReportUnexpected
   readonly logger: Logger
-  /** Absent: no faults are injected. */
+  /** If omitted, no faults are injected. */
   readonly failing?: { readonly faults: NodeFaults; readonly calls: FaultyCalls } | undefined
 }
 
-/** A port that is open. */
+/** A listening port. */
 export interface OpenEdge {
-  /** `host:port`, with the port that was really bound. */
+  /** `host:port`, with the bound port. */
   readonly address: string
   close(): Promise<void>
 }
 
-/** Listens at `embedded-pd.addr` and tells the placement driver the address for its clients. @throws AddressTakenError, ListenError */
+/** Listens on `embedded-pd.addr` and sets PD's advertised client URL. @throws AddressTakenError, ListenError */
 export async function openPdEdge(deps: PdEdgeDeps, config: Config, limits: ServingLimits): Promise<OpenEdge> {
   const { clock, security, onUnexpectedError, placementDriver } = deps
   const server = await listen('embedded-pd.addr', config, (at) =>
@@ -60,11 +60,11 @@ export async function openPdEdge(deps: PdEdgeDeps, config: Config, limits: Servi
 
 export interface MemberEdgeDeps extends Omit<PdEdgeDeps, 'placementDriver' | 'failing'> {
   readonly member: PlacementDriverMember
-  /** Reaches the other members. */
+  /** Used to reach the other members. */
   readonly rpc: Rpc
 }
 
-/** Listens at `embedded-pd.addr` for one member of a placement driver with several. @throws AddressTakenError, ListenError */
+/** Listens on `embedded-pd.addr` for one member of a multi-member PD. @throws AddressTakenError, ListenError */
 export async function openMemberEdge(deps: MemberEdgeDeps, config: Config, limits: ServingLimits): Promise<OpenEdge> {
   const { member, clock, rpc, security, onUnexpectedError, logger } = deps
   const forward = forwardingToLeader({ name: member.self.name, ...channelSecurityOf(config) })
@@ -101,7 +101,7 @@ function pdService(deps: PdEdgeDeps, config: Config): Pick<RpcServerDeps, 'metho
   }
 }
 
-/** Serves profiles of this process at both places where PD has them. */
+/** Serves profiles of this process at both of PD's pprof paths. */
 function pdPprof(deps: PprofHttpDeps): HttpHandler {
   const pprof = pprofHttp(deps, { anyForm: 'pprof' })
   return (request) => pprof({ ...request, path: request.path.replace(/^\/pd\/api\/v1(?=\/debug\/)/, '') })

@@ -11,8 +11,8 @@ export interface PdMemberNewsDeps {
 }
 
 /**
- * Logs what an operator wants to know of a member: what it waits for, who leads, and who belongs to the group. While it leads, it also logs the
- * progress of new replicas.
+ * Logs a PD member's state changes: what it is waiting for, the leader, and the membership. On the leader, it also logs
+ * replication progress.
  */
 export class PdMemberNews {
   readonly #deps: PdMemberNewsDeps
@@ -38,17 +38,17 @@ export class PdMemberNews {
     const { waitsFor, leader, members } = member
     if (waitsFor !== this.#waitsFor) {
       this.#waitsFor = waitsFor
-      if (waitsFor !== undefined) logger.info(`the placement driver waits: ${waitsFor}`)
+      if (waitsFor !== undefined) logger.info(`PD is waiting: ${waitsFor}`)
     }
     const names = members.map(({ name, isVoter }) => (isVoter ? name : `${name} (catching up)`)).join(', ')
     if (names !== this.#memberNames) {
       this.#memberNames = names
-      logger.info('members of the placement driver', { members: names })
+      logger.info('PD members changed', { members: names })
     }
     if (leader?.name !== this.#leaderName) {
       this.#leaderName = leader?.name
-      if (leader === undefined) logger.warn('no placement driver leads: an election is needed')
-      else logger.info(`${leader.id === member.self.id ? 'this node' : leader.name} leads the placement driver`)
+      if (leader === undefined) logger.warn('PD has no leader; waiting for an election')
+      else logger.info(`${leader.id === member.self.id ? 'this node' : leader.name} is the PD leader`)
     }
     this.#followTenure()
   }

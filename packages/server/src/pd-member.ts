@@ -36,20 +36,20 @@ export interface PdMemberDeps {
   readonly random: Random
   readonly telemetry: PrometheusTelemetry
   readonly logger: Logger
-  /** Reaches the other members. */
+  /** Used to reach the other members. */
   readonly rpc: Rpc
   /** As in {@link PprofHttpDeps}. */
   readonly profiler: PprofHttpDeps['profiler']
 }
 
-/** One of several processes that form a placement driver together, with its port open. */
+/** A running member of a multi-member PD, with its port open. */
 export interface OpenPdMember {
   readonly member: PlacementDriverMember
-  /** `host:port` at which it serves, with the port that was really bound. */
+  /** `host:port`, with the bound port. */
   readonly address: string
   /**
-   * Resolves when the member cannot go on because its disk has failed. A member that the others have removed is no failure: the node's store
-   * uses them.
+   * Resolves if the member stops because of a disk failure. Removal from the group is not a failure, because the node's
+   * store then uses the other members.
    */
   readonly diskFailed: Promise<Error>
   /**
@@ -57,23 +57,26 @@ export interface OpenPdMember {
    * @throws JoinListError, the error of a failed disk, RpcStatusError CANCELLED when `signal` is aborted
    */
   joined(signal?: AbortSignal): Promise<ClusterId>
-  /** URL of the pages in a browser, with the token of the cluster if they ask for one. Waits for a leader until `signal` aborts. */
+  /**
+   * Returns the dashboard URL, including the cluster token if one is required. Waits for a leader until `signal`
+   * aborts.
+   */
   dashboardUrl(signal?: AbortSignal): Promise<string>
-  /** Lets another member lead, if this one does, so that nobody waits for an election after `close`. Never rejects. */
+  /** Transfers PD leadership if this member is the leader, which avoids an election after `close`. Never rejects. */
   handOver(): Promise<void>
   close(): Promise<void>
 }
 
-/** Files of the Raft log. They are small because the log holds a few entries a minute. */
+/** Raft log files are small, because the log grows by only a few entries per minute. */
 const logFileBytes = MiB(1)
 const maxLogBytes = MiB(4)
 
 /**
- * Opens a member with its directory and its port. The port has to be open before there is a placement driver, because the members find each
- * other through it. So this resolves without waiting for the others.
+ * Opens a member's directory and port without waiting for the other members, which need the port to find it.
  *
- * @param config with the addresses that `joinedConfig` has completed
- * @throws AddressTakenError, ListenError, SecurityFilesError, and what PlacementDriverMember.open throws. Nothing is left open then.
+ * @param config with the addresses completed by `joinedConfig`
+ * @throws AddressTakenError, ListenError, SecurityFilesError, or an error of PlacementDriverMember.open. Nothing is
+ * left open then.
  */
 export async function openPdMember(deps: PdMemberDeps, directory: string, config: Config): Promise<OpenPdMember> {
   const { clock, logger, rpc, telemetry, profiler } = deps
@@ -96,11 +99,11 @@ export async function openPdMember(deps: PdMemberDeps, directory: string, config
     steps.push(() => member.close())
     const news = new PdMemberNews({ member, clock, logger })
     steps.push(async () => news.close())
-    // Any member may be asked, and only the one that leads has the records.
+    // Any member can receive dashboard requests, but only the leader has the records.
     const connection = new PdConnection(deps, { endpoints: config['embedded-pd.join'], clusterId: member.clusterId })
     const { client } = connection
     steps.push(async () => client.close())
-    // The pages ask for a token that cannot be predicted, whatever `deps.random` is.
+    // The token must be unpredictable, so `deps.random` is not used.
     const token = new ClusterToken(
       { records: client.records, clock, random: systemRandom() },
       config['dashboard.token'],
@@ -184,6 +187,6 @@ async function handOver(member: PlacementDriverMember, logger: Logger): Promise<
     await member.resign()
   } catch (error) {
     if (!(error instanceof StrataError)) throw error
-    logger.warn('no other placement driver takes over now: the others elect one', { error: error.message })
+    logger.warn('failed to transfer PD leadership; the other members will hold an election', { error: error.message })
   }
 }

@@ -14,13 +14,13 @@ import { prometheusTelemetry } from './prometheus-telemetry.ts'
 import { type ShutdownStep, shutDown } from './shutdown.ts'
 
 /**
- * One of the processes that form a placement driver together, without a store. `embedded-pd.join` names them all. It works as long as most of
- * them do.
+ * A standalone member of a multi-member PD, without a store. `embedded-pd.join` lists all members. PD is available
+ * while a majority of them is.
  */
 export class PlacementDriverMemberNode implements AsyncDisposable {
   /** Where this member serves, as `host:port`. */
   readonly address: string
-  /** Resolves with the cause when this member cannot go on: its disk has failed, or the others have removed it. */
+  /** Resolves with the cause when this member stops: its disk has failed, or it was removed from the group. */
   readonly failed: Promise<Error>
   readonly #config: Config
   readonly #dashboardUrl: (signal?: AbortSignal) => Promise<string>
@@ -81,28 +81,28 @@ export class PlacementDriverMemberNode implements AsyncDisposable {
     }
   }
 
-  /** The addresses of all members, as this one was told. */
+  /** The configured addresses of all members. */
   get join(): readonly string[] {
     return this.#config['embedded-pd.join']
   }
 
   /**
-   * Waits until one of the members leads, however long that takes. Resolves to the id of the cluster.
-   * @param signal ends the wait, which then rejects with RpcStatusError CANCELLED
+   * Waits indefinitely for a PD leader, and resolves to the cluster id.
+   * @param signal aborts the wait, which then rejects with RpcStatusError CANCELLED
    */
   ready(signal?: AbortSignal): Promise<ClusterId> {
     return this.#awaitLeader(signal)
   }
 
   /**
-   * URL of the pages in a browser. It has the token of the cluster if the pages ask for one, so show it only to operators. Waits for a
-   * leader until `signal` is aborted.
+   * Returns the dashboard URL. It includes the cluster token if one is required, so show it only to operators. Waits
+   * for a leader until `signal` is aborted.
    */
   dashboardUrl(signal?: AbortSignal): Promise<string> {
     return this.#dashboardUrl(signal)
   }
 
-  /** Lets another member lead, ends calls and releases the directory. Idempotent. */
+  /** Transfers leadership, terminates calls and releases the directory. Idempotent. */
   close(): Promise<void> {
     this.#closing ??= shutDown([...this.#steps].reverse())
     return this.#closing

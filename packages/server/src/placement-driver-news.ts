@@ -2,26 +2,25 @@ import { PdUnavailableError } from '@stratakv/grpc/pd-client'
 import type { LogFields, Logger } from './log/logger.ts'
 
 /**
- * Logs an outage of the placement driver once when it begins and once when it ends. Every region sends heartbeats, and a line for each
- * failed one would flood the log.
+ * Logs a PD outage once at its start and once at its end. Logging every failed region heartbeat would flood the log.
  */
 export class PlacementDriverNews {
   readonly #logger: Logger
-  /** Requests that failed since the last answer. */
+  /** Requests that have failed since the last success. */
   #unansweredCount = 0
 
   constructor(logger: Logger) {
     this.#logger = logger
   }
 
-  /** @param what log message for errors other than an outage */
+  /** @param message log message for errors other than an outage */
   failed(what: string, error: unknown, fields: LogFields = {}): void {
     if (!(error instanceof PdUnavailableError)) {
       this.#logger.warn(what, { ...fields, error: String(error) })
       return
     }
     if (this.#unansweredCount === 0) {
-      this.#logger.warn('no placement driver answers: this store goes on with the regions it has, and keeps trying', {
+      this.#logger.warn('PD is unreachable; continuing to serve existing regions and retrying', {
         endpoints: error.endpoints,
         error: String(error.cause),
       })
@@ -31,7 +30,7 @@ export class PlacementDriverNews {
 
   answered(): void {
     if (this.#unansweredCount === 0) return
-    this.#logger.info('the placement driver answers again', { unansweredCount: this.#unansweredCount })
+    this.#logger.info('reconnected to PD', { failedRequests: this.#unansweredCount })
     this.#unansweredCount = 0
   }
 }

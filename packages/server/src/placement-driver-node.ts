@@ -18,9 +18,11 @@ import { type PrometheusTelemetry, prometheusTelemetry } from './prometheus-tele
 import { type ShutdownStep, shutDown } from './shutdown.ts'
 
 export interface PlacementDriverNodeOptions {
-  /** Directory of the placement driver's metadata. Created if missing. Ignored with `storage.engine = "memory"`, which keeps nothing. */
+  /**
+   * Directory for PD's metadata, created if missing. Ignored with `storage.engine = "memory"`, which persists nothing.
+   */
   readonly directory: string
-  /** Keys that are left out have their defaults. Keys that concern only a store have no effect. */
+  /** Omitted keys have their defaults. Store-only keys have no effect. */
   readonly config?: Partial<Config>
   readonly logger?: Logger
   /** As `StorageNodeOptions.processMetrics`. Default false. */
@@ -38,8 +40,8 @@ export const validPdNodeOptions = is.object<PlacementDriverNodeOptions>({
 })
 
 /**
- * A placement driver in a process without a store. Stores find it at `pd.endpoints`. It does not replicate itself: while it is down
- * nobody gets timestamps, and transactions wait.
+ * A standalone single-member PD, without a store. Stores connect to it through `pd.endpoints`. It is not replicated:
+ * while it is down no timestamps are issued, and transactions wait.
  */
 export class PlacementDriverNode implements AsyncDisposable {
   readonly placementDriver: EmbeddedPlacementDriver
@@ -134,14 +136,14 @@ export class PlacementDriverNode implements AsyncDisposable {
   }
 
   /**
-   * URL of the pages in a browser, once `serve` has resolved. It has the token of the cluster if the pages ask for one, so show it only to
-   * operators.
+   * Returns the dashboard URL, serving first if necessary. It includes the cluster token if one is required, so show it
+   * only to operators.
    */
   async dashboardUrl(): Promise<string> {
     return dashboardUrl(this.#token, this.#config, 'pd', await this.serve())
   }
 
-  /** Ends calls and releases the directory. Idempotent. */
+  /** Terminates calls and releases the directory. Idempotent. */
   close(): Promise<void> {
     this.#closing ??= shutDown([...this.#steps].reverse())
     return this.#closing

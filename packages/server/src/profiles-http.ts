@@ -9,24 +9,25 @@ export interface ProfilesReport {
 const kinds: readonly ProfileKind[] = ['cpu', 'heap', 'activity']
 
 /**
- * Serves the stored profiles of the process. Times are Unix milliseconds.
+ * Serves the process's stored profiles. Times are Unix milliseconds.
  *
- * - `GET /profiles?from=&to=&kind=&thread=` lists them. Each parameter may be missing.
- * - `GET /profiles/merged?from=&to=&kind=&thread=` is one profile of a whole time, `cpu` or `heap`. Without `thread`, of all threads.
- * - `GET /profiles/files?from=&to=&kind=&thread=` has the same profiles one after another, each behind its length in 4 bytes, big-endian. The
- *   page Profiles adds them up, because that would keep a store busy for a second.
- * - `GET /profiles/data?kind=&thread=&at=&duration=` is one of them, named by `kind`, `thread`, `unixMs` and `durationMs` of the list: a
- *   gzipped message of pprof's profile.proto, or text for `activity`.
+ * - `GET /profiles?from=&to=&kind=&thread=` lists them. All parameters are optional.
+ * - `GET /profiles/merged?from=&to=&kind=&thread=` merges the `cpu` or `heap` profiles of a time range, by default of
+ *   all threads.
+ * - `GET /profiles/files?from=&to=&kind=&thread=` returns the same profiles concatenated, each prefixed with a 4-byte
+ *   big-endian length. The dashboard merges them in the browser, because merging would block a store for a second.
+ * - `GET /profiles/data?kind=&thread=&at=&duration=` returns one profile, identified by the list's `kind`, `thread`,
+ *   `unixMs` and `durationMs`: a gzipped pprof profile.proto message, or text for `activity`.
  *
- * @param open absent: the process has no profiles
+ * @param open `undefined` if the process is not profiled
  */
 export function profilesHttp(open: (() => Promise<Profiles>) | undefined): HttpHandler {
   return ({ method, path, query }) => {
     const answer = Object.hasOwn(answers, path) ? answers[path] : undefined
     if (answer === undefined) return undefined
-    if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'only GET is served here\n')
+    if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'method not allowed: use GET\n')
     if (open === undefined) {
-      return textAnswer(501, 'this store keeps no profiles: it is part of another program, which may have its own\n')
+      return textAnswer(501, 'this store keeps no profiles: it is embedded in an application, which may have its own profiler\n')
     }
     const wrong = wrongParameter(query)
     if (wrong !== undefined) return textAnswer(400, `${wrong}\n`)
@@ -43,14 +44,14 @@ const answers: Readonly<
   '/profiles/data': answerData,
 }
 
-/** Says what is wrong with the first parameter that has a value of a wrong form. */
+/** Returns an error message for the first malformed parameter. */
 function wrongParameter(query: URLSearchParams): string | undefined {
   for (const name of ['from', 'to', 'at', 'duration']) {
     const text = query.get(name) ?? '0'
-    if (!/^\d{1,15}$/.test(text)) return `${name} takes milliseconds, but is ${text}`
+    if (!/^\d{1,15}$/.test(text)) return `${name} must be a number of milliseconds, got ${text}`
   }
   const kind = query.get('kind') ?? 'cpu'
-  return kinds.some((known) => known === kind) ? undefined : `kind takes ${kinds.join(', ')}, but is ${kind}`
+  return kinds.some((known) => known === kind) ? undefined : `kind must be one of ${kinds.join(', ')}, got ${kind}`
 }
 
 async function answerList(open: () => Promise<Profiles>, query: URLSearchParams): Promise<HttpAnswer> {
@@ -69,11 +70,11 @@ async function answerList(open: () => Promise<Profiles>, query: URLSearchParams)
 async function answerData(open: () => Promise<Profiles>, query: URLSearchParams): Promise<HttpAnswer> {
   const [kind, thread, at, duration] = ['kind', 'thread', 'at', 'duration'].map((name) => query.get(name))
   if (!kind || !thread || !at || !duration) {
-    return textAnswer(400, 'kind, thread, at and duration are needed, as GET /profiles lists them\n')
+    return textAnswer(400, 'kind, thread, at and duration are required; GET /profiles lists their values\n')
   }
   const entry = { kind: kind as ProfileKind, thread, unixMs: Number(at), durationMs: Number(duration) }
   const data = await (await open()).read(entry)
-  if (data === undefined) return textAnswer(404, 'there is no such profile: old ones are deleted\n')
+  if (data === undefined) return textAnswer(404, 'profile not found; it may have expired\n')
   if (kind === 'activity') return { status: 200, contentType: 'text/plain; charset=utf-8', body: data }
   return fileAnswer(data, `${kind}-${at}.pb.gz`)
 }
@@ -83,7 +84,7 @@ async function answerMerged(open: () => Promise<Profiles>, query: URLSearchParam
   if (typeof asked === 'string') return textAnswer(400, `${asked}\n`)
   const data = await (await open()).merged(asked)
   return data === undefined
-    ? textAnswer(404, 'there are no profiles of this time\n')
+    ? textAnswer(404, 'no profiles in this time range\n')
     : fileAnswer(data, `${asked.kind}-${asked.from}-${asked.to}.pb.gz`)
 }
 
@@ -102,10 +103,10 @@ function lengthOf({ length }: Uint8Array): Uint8Array {
   return bytes
 }
 
-/** The parameters of a request for all profiles of a time, or what is wrong with them. */
+/** Parses the parameters of a time range query, or returns an error message. */
 function mergeableIn(query: URLSearchParams): MergedQuery | string {
   const [kind = 'cpu', thread, from, to] = ['kind', 'thread', 'from', 'to'].map((name) => query.get(name) ?? undefined)
-  if (from === undefined || to === undefined) return 'from and to are needed, in Unix milliseconds'
+  if (from === undefined || to === undefined) return 'from and to are required, in Unix milliseconds'
   if (kind !== 'cpu' && kind !== 'heap') return `only cpu and heap can be merged, not ${kind}`
   return { from: Number(from), to: Number(to), kind, ...(thread && { thread }) }
 }

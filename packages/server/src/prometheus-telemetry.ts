@@ -13,7 +13,7 @@ import {
 import type { Metric, Registry } from 'prom-client'
 import { threadCpuMetric } from './thread-cpu.ts'
 
-/** Upper bounds of TiKV's buckets for durations, in seconds: 0.5 ms, and each twice the one before. */
+/** Upper bounds of TiKV's duration buckets, in seconds: exponential from 0.5 ms with factor 2. */
 const defaultBuckets = Array.from({ length: 20 }, (_, power) => 0.0005 * 2 ** power)
 
 interface SampleValue {
@@ -25,13 +25,13 @@ interface SampleValue {
 export interface PrometheusTelemetry extends Telemetry {
   /** All metrics in Prometheus' text format, version 0.0.4. */
   exposition(): Promise<string>
-  /** What a histogram has counted, by the values of its labels, joined with commas. Empty when there is no such metric. */
+  /** Returns a histogram's distributions, keyed by comma-joined label values. Empty if there is no such metric. */
   distributions(name: string): ReadonlyMap<string, MetricDistribution>
-  /** The values of a counter or gauge, by the values of its labels, joined with commas. Empty when there is no such metric. */
+  /** Returns a counter's or gauge's values, keyed by comma-joined label values. Empty if there is no such metric. */
   numbers(name: string): ReadonlyMap<string, number>
 }
 
-/** A copy of what a histogram has counted for some values of its labels. */
+/** A snapshot of a histogram for one combination of label values. */
 export interface MetricDistribution {
   /** Upper bounds of the buckets, ascending. */
   readonly bounds: readonly number[]
@@ -42,20 +42,23 @@ export interface MetricDistribution {
 }
 
 /**
- * {@link Telemetry} that prom-client prints in Prometheus' text format. Observations are kept here in typed arrays and plain numbers, and
- * prom-client reads them only when somebody asks for the metrics: its own `observe` costs more than reading a key.
+ * A {@link Telemetry} exported through prom-client. Observations are stored here in typed arrays and plain numbers and
+ * passed to prom-client only on a scrape, because its own `observe` costs more than reading a key.
  */
 export function prometheusTelemetry(
   deps: { readonly clock: Clock },
   /**
-   * `processMetrics` adds figures of the process, from the first call of `exposition` on. prom-client then samples the event loop until the
-   * process ends.
+   * `processMetrics` adds process metrics from the first `exposition` on. prom-client then samples the event loop until
+   * the process exits.
    */
   options: { readonly processMetrics: boolean },
 ): PrometheusTelemetry {
   checkArgument('deps', deps, is.having({ clock: is.clock }))
   checkArgument('options', options, is.object<typeof options>({ processMetrics: is.boolean }))
-  /** prom-client is loaded at the first `exposition`: it would add a sixth to the start of a node, and many nodes are never asked. */
+  /**
+   * prom-client is loaded on the first `exposition`: it would add a sixth to startup time, and many nodes are never
+   * scraped.
+   */
   let opening: Promise<Registry> | undefined
   const open = async () => {
     const { collectDefaultMetrics, Registry } = await import('prom-client')
@@ -136,8 +139,9 @@ abstract class Series<T> {
   }
 
   /**
-   * The value for these labels, made if it is new. The lookup goes label by label and joins no strings, because it runs a dozen times for
-   * each write. A wrong number of labels is a bug of the caller but must not fail a request: missing ones are empty, others are ignored.
+   * Returns the value for these labels, creating it if necessary. The lookup avoids string concatenation, because it
+   * runs a dozen times per write. A wrong label count is a caller bug but must not fail a request: missing labels are
+   * empty, and extra ones are ignored.
    */
   protected at(labelValues: readonly string[], make: () => T): T {
     let node = this.#root
@@ -190,7 +194,7 @@ class NumberSeries extends Series<{ value: number }> implements Counter, Gauge {
   }
 
   add(amount: number, ...labelValues: readonly string[]): void {
-    // A counter must only grow: Prometheus takes a smaller value for a restart of the process.
+    // A counter must be monotonic, because Prometheus treats a decrease as a process restart.
     if (!(amount >= 0)) return
     this.at(labelValues, () => ({ value: 0 })).value += amount
   }

@@ -87,11 +87,14 @@ export function regionAgentOptions(config: Config): RegionAgentOptions {
   }
 }
 
-/** The Raft log may take this share of the disk before it gives back old files, even if raft-engine.purge-threshold allows more. */
+/**
+ * Old Raft log files are purged once the log exceeds this fraction of the disk, even if raft-engine.purge-threshold is
+ * higher.
+ */
 const logShare = 1 / 16
-/** The share of a small disk is never less than this. */
+/** Lower bound of that limit on a small disk. */
 const minLogBytes = MiB(16)
-/** The share holds at least this many log files. Fewer and larger ones could not be given back in time: a file is removed as a whole. */
+/** The limit spans at least this many files, because space is reclaimed only one whole file at a time. */
 const minLogFileCount = 4
 
 /** @param diskBytes size of the disk that holds `directory` */
@@ -113,7 +116,7 @@ export function raftEngineOptions(config: Config, directory: string, diskBytes: 
   }
 }
 
-/** The options of the embedded placement driver that an operator has chosen, as far as can be told: those that differ from their defaults. */
+/** Returns the embedded PD's options that differ from their defaults, which are assumed to be set by the operator. */
 export function placementConfigOf(config: Config): Partial<PlacementConfig> {
   const chosen = Object.entries(placementOptions)
     .map(([name, option]) => [name, config[option.key], configKeys[option.key].default] as const)

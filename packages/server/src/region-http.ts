@@ -3,14 +3,14 @@ import type { MemberStatus, ReplicaStatus } from '@stratakv/raftstore'
 import type { ComposedNode } from './composed-node.ts'
 
 /**
- * Serves what a store knows of a region and its Raft group at `GET /region/{id}`, in TiKV's form. Keys are lists of bytes there, as in the
- * placement driver.
+ * Serves a region's metadata and Raft status at `GET /region/{id}`, in TiKV's format. Keys are byte arrays, encoded as
+ * in PD.
  */
 export function regionHttp({ replicaStatus }: Pick<ComposedNode, 'replicaStatus'>): HttpHandler {
   return ({ method, path }) => {
     const [, id] = /^\/region\/(\d+)$/.exec(path) ?? []
     if (id === undefined) return undefined
-    if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'only GET is served here\n')
+    if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'method not allowed: use GET\n')
     if (!Number.isSafeInteger(Number(id))) return textAnswer(400, `invalid region id: ${id}\n`)
     const status = replicaStatus(Number(id))
     return status === undefined ? textAnswer(404, `region(${id}) not found\n`) : jsonAnswer(200, regionReport(status))

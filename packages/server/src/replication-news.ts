@@ -2,7 +2,7 @@ import type { Clock, StoreId, Timer } from '@stratakv/core'
 import type { EmbeddedPlacementDriver, ReplicationProgress } from '@stratakv/pd-scheduler'
 import type { Logger } from './log/logger.ts'
 
-/** Messages for the operator about replicas that are being made and stores that are leaving. Each change is told once. */
+/** Produces log messages about the progress of replication and store removal. Each change is reported once. */
 export class ReplicationNews {
   #madeText = ''
   readonly #leaving = new Map<StoreId, number>()
@@ -17,7 +17,7 @@ export class ReplicationNews {
     if (isWhole && this.#madeText === '') return []
     const text = isWhole
       ? `all ${regionCount} regions have ${voterCount} replicas`
-      : `replicas are being made: ${wholeCount} of ${regionCount} regions have ${voterCount}`
+      : `replication in progress: ${wholeCount} of ${regionCount} regions have ${voterCount}`
     const isNew = text !== this.#madeText
     this.#madeText = isWhole ? '' : text
     return isNew ? [text] : []
@@ -28,12 +28,12 @@ export class ReplicationNews {
     for (const storeId of [...this.#leaving.keys()]) {
       if (draining.some((store) => store.storeId === storeId)) continue
       this.#leaving.delete(storeId)
-      news.push(`store ${storeId} is leaving no more: it has left, or was taken back`)
+      news.push(`store ${storeId} is no longer being removed: the removal has finished or was canceled`)
     }
     for (const { storeId, replicaCount } of draining) {
       if (this.#leaving.get(storeId) === replicaCount) continue
       this.#leaving.set(storeId, replicaCount)
-      news.push(`store ${storeId} is leaving, replicas left on it: ${replicaCount}`)
+      news.push(`removing store ${storeId}, remaining replicas: ${replicaCount}`)
     }
     return news
   }
@@ -45,10 +45,10 @@ export interface ReplicationReporterDeps {
   readonly logger: Logger
 }
 
-/** Time between two checks. Each check visits every region, so they are rare. */
+/** Checks are infrequent, because each one visits every region. */
 const lookEveryMs = 10_000
 
-/** Logs {@link ReplicationNews} of a placement driver until `close`. */
+/** Periodically logs a PD's {@link ReplicationNews} until `close`. */
 export class ReplicationReporter {
   readonly #deps: ReplicationReporterDeps
   readonly #news = new ReplicationNews()

@@ -1,20 +1,21 @@
 import type { Clock, Instant, Timer } from '@stratakv/core'
 
-/** Resolved timestamps that are told in a second. With many regions, each gets fewer. */
+/** Rate limit for resolved timestamps over all regions. With many regions, each advances less often. */
 const maxResolvedPerSecond = 50_000
-/** Time between two steps right after a change. Shorter would cost writers more than subscribers gain. */
+/** Interval between steps right after a write. A shorter one would cost writers more than subscribers gain. */
 const shortestMs = 5
 
 export interface StepPaceOptions {
-  /** `cdc.min-ts-interval`: time between two steps while nothing changes. */
+  /** `cdc.min-ts-interval`: the interval between steps while there are no writes. */
   readonly idleMs: number
 }
 
 /**
- * Says when the resolved timestamps of subscribed regions should move. Ordered streams hold a change back until a resolved timestamp has passed it,
- * so steps follow each other quickly after a change. Then the time between them doubles, up to the idle interval.
+ * Decides when to advance the resolved timestamps of subscribed regions. Ordered streams buffer a change until a
+ * resolved timestamp passes it, so the interval drops to its minimum after a write and then doubles up to the idle
+ * interval.
  *
- * One quick step is not enough: the timestamp can stay below the change, because an earlier write of the region is still under way.
+ * A single early step is not enough: an earlier write that is still in flight can hold the timestamp below the change.
  */
 export class StepPace {
   readonly #idleMs: number
@@ -27,7 +28,7 @@ export class StepPace {
     this.#endedAt = now
   }
 
-  /** Somebody waits for a resolved timestamp. */
+  /** Called when a subscriber is waiting for a resolved timestamp. */
   hurry(): void {
     this.#delayMs = Math.min(shortestMs, this.#idleMs)
   }
@@ -52,7 +53,7 @@ export interface ResolvedStepsWork extends StepPaceOptions {
   onError(error: unknown): void
 }
 
-/** Moves the resolved timestamps of subscribed regions forward, again and again. */
+/** Periodically advances the resolved timestamps of subscribed regions. */
 export class ResolvedSteps {
   readonly #clock: Clock
   readonly #work: ResolvedStepsWork
@@ -79,13 +80,13 @@ export class ResolvedSteps {
     this.#timer = undefined
   }
 
-  /** Somebody waits for a resolved timestamp. Cheap, and may be called for every write. */
+  /** Called when a subscriber is waiting for a resolved timestamp. Cheap enough to call for every write. */
   hurry(): void {
     this.#pace.hurry()
     this.#wait()
   }
 
-  /** Sets the timer, unless one fires early enough. A running step does it at its end. */
+  /** Sets the timer, unless it already fires early enough. A running step sets it when it finishes. */
   #wait(): void {
     if (!this.#isRunning || this.#isStepping) return
     const at = this.#pace.nextAt(this.#work.regionCount())

@@ -30,17 +30,20 @@ export interface ResolvedTsManagerDeps {
   readonly telemetry: Telemetry
   readonly logger: Logger
   readonly placementDriver: PlacementDriver
-  /** Absent: this is the only store. */
+  /** If `undefined`, this is the only store. */
   readonly rpc: Rpc | undefined
   readonly config: LiveConfig
   readonly storeId: StoreId
   readonly resolveLocks: AbandonedLockResolverDeps['resolveLocks']
 }
 
-/** Room for about half a million locked keys. */
+/** Enough for about half a million locked keys. */
 const maxLockBytes = MiB(64)
 
-/** The resolved timestamps of a store, which move forward by themselves, and what its leaders tell the other replicas about them. */
+/**
+ * Periodically advances a store's resolved timestamps and sends them to the other replicas of the regions that it
+ * leads.
+ */
 export class ResolvedTsManager {
   readonly timestamps: ResolvedTimestamps
   /** The safe timestamps for stale reads. All are 0 when `resolved-ts.enable` is false. */
@@ -74,7 +77,7 @@ export class ResolvedTsManager {
         },
         writes: writesInFlight(storage),
         onError: (error, regionId) =>
-          logger.warn('the locks of a region cannot be read', { regionId, error: String(error) }),
+          logger.warn('failed to scan the locks of a region', { regionId, error: String(error) }),
       },
       { maxLockBytes },
     )
@@ -86,14 +89,14 @@ export class ResolvedTsManager {
     this.methods = leaderNewsService({ store, safe: this.safe })
     const gauge = (name: string, help: string) => telemetry.gauge({ name: `tikv_resolved_ts_${name}`, help })
     this.#metrics = {
-      lowest: gauge('min_resolved_ts', 'Lowest resolved timestamp of the regions that are led here.'),
-      lag: gauge('min_resolved_ts_gap_millis', 'How far the lowest resolved timestamp is behind the clock.'),
-      unknown: gauge('zero_resolved_ts', 'Regions that are led here and have no resolved timestamp yet.'),
-      lockBytes: gauge('lock_heap_bytes', 'Memory that the locks of these regions take.'),
+      lowest: gauge('min_resolved_ts', 'Minimum resolved timestamp of the regions that this store leads.'),
+      lag: gauge('min_resolved_ts_gap_millis', 'Lag of the minimum resolved timestamp, in milliseconds.'),
+      unknown: gauge('zero_resolved_ts', 'Number of regions led by this store that have no resolved timestamp yet.'),
+      lockBytes: gauge('lock_heap_bytes', 'Memory used for tracking locks, in bytes.'),
     }
   }
 
-  /** The lowest resolved timestamp of the regions that are led here, as the metrics show it. 0: none is known. */
+  /** The minimum resolved timestamp of the regions that this store leads; 0 if none is known. */
   get lowest(): Timestamp {
     let lowest = 0n
     for (const { resolvedTs } of this.timestamps.states()) {
@@ -102,7 +105,7 @@ export class ResolvedTsManager {
     return lowest
   }
 
-  /** Begins to follow the regions. Does nothing when `resolved-ts.enable` is false. */
+  /** Starts tracking the regions. Does nothing when `resolved-ts.enable` is false. */
   start(): void {
     if (!this.#deps.config.current['resolved-ts.enable']) return
     this.trackRegions()
@@ -130,14 +133,14 @@ export class ResolvedTsManager {
     try {
       await this.timestamps.advance()
     } catch {
-      // The placement driver is away, which others report. All timestamps stand still until it is back.
+      // PD is unreachable, which is logged elsewhere. Resolved timestamps stall until it is back.
     }
     if (this.#isClosed || store.failure !== undefined) return
     const states = [...this.timestamps.states()]
     this.#measure(states.length)
     this.timestamps.safe.keepOnly((id) => store.view(id) !== undefined)
     this.#timer = clock.after(config.current['resolved-ts.advance-ts-interval'], () => void this.#run())
-    // The next step does not wait for the answers, which may take long.
+    // Not awaited, so that slow stores do not delay the next round.
     void this.#news.tell(states.filter(({ region }) => region.peers.length > 1))
   }
 

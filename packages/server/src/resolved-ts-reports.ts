@@ -10,14 +10,14 @@ export interface ResolvedTsReportsDeps {
   readonly storeId: StoreId
 }
 
-/** Tells the placement driver regularly up to which timestamp the data of this store is complete. */
+/** Periodically reports this store's minimum resolved timestamp to PD. */
 export class ResolvedTsReports {
   readonly #deps: ResolvedTsReportsDeps
   readonly #intervalMs: number
   #timer: Timer | undefined
   #isClosed = false
 
-  /** @param intervalMs 0: never */
+  /** @param intervalMs 0 disables reporting */
   constructor(deps: ResolvedTsReportsDeps, { intervalMs }: { readonly intervalMs: number }) {
     this.#deps = deps
     this.#intervalMs = intervalMs
@@ -38,14 +38,14 @@ export class ResolvedTsReports {
     try {
       await placementDriver.reportResolvedTs(storeId, this.#lowest())
     } catch {
-      // The placement driver is away, which the heartbeats report. The next report replaces this one.
+      // PD is unreachable, which the heartbeats log. The next report supersedes this one.
     }
     this.start()
   }
 
   /**
-   * The lowest safe timestamp of all replicas. Followers count too: when a leader moves, its locks are known to the new leader only after a
-   * while. 0 when it is not known for one of them.
+   * The minimum safe timestamp of all replicas; 0 if any is unknown. Followers are included, because a new leader needs
+   * some time to load a region's locks.
    */
   #lowest(): Timestamp {
     const { store, safe } = this.#deps

@@ -1,10 +1,13 @@
 import type { HttpHandler, StoreId } from '@stratakv/core'
 import { refusal } from './pprof/pprof-http.ts'
 
-/** Says where the profiles of a store are that runs in one process with another, which records the profiles of both. */
+/**
+ * For a store that shares its process with another: responds with the id of the store that records the profiles of
+ * both.
+ */
 export function sharedProfilesHttp(recordingStore: StoreId): HttpHandler {
   return ({ path }) =>
     /^\/(profiles|debug\/pprof)(\/|$)/.test(path)
-      ? refusal(501, `this store runs in one process with store ${recordingStore}, whose profiles show both`)
+      ? refusal(501, `this store shares a process with store ${recordingStore}, whose profiles cover both`)
       : undefined
 }

@@ -2,7 +2,7 @@
 export type ShutdownStep = () => Promise<void>
 
 /**
- * Runs all steps in order, each after the one before has ended. Later steps run even when an earlier one fails, because they release locks
+ * Runs all steps in order, one at a time. Later steps run even when an earlier one fails, because they release locks
  * and sockets.
  *
  * @throws the error of the first step that failed, after the last step has run

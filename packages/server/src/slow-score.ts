@@ -1,15 +1,18 @@
-/** Time between two inspections: TiKV's `raftstore.inspect-interval`. An inspection that takes longer is late. */
+/**
+ * Interval between inspections (TiKV's `raftstore.inspect-interval`). An inspection that takes longer counts as timed
+ * out.
+ */
 export const inspectionMs = 500
-/** The score changes once in so many inspections. */
+/** Number of inspections per score update. */
 const roundCount = 30
-/** With this share of late inspections, or a greater one, the score doubles. */
+/** The score doubles if at least this fraction of inspections timed out. */
 const maxLateRatio = 0.1
-/** Without late inspections the score falls from 100 to 1 within this time. */
+/** Without timeouts, the score falls from 100 to 1 within this time. */
 const recoveryMs = 5 * 60_000
 
 /**
- * How slow a store's disk has become: 1 is fast, 100 the worst. The score grows by up to twice in 15 s and falls slowly, so that a store that
- * is slow now and then does not swing. The placement driver's evict-slow-store-scheduler acts on it. The rule is TiKV's (tikv v6.1.0
+ * A store's slow score, from 1 (healthy) to 100. It can double every 15 s and falls slowly, so an intermittently slow
+ * store does not flap. PD's evict-slow-store-scheduler acts on it. The algorithm is TiKV's (tikv v6.1.0
  * components/raftstore/src/store/worker/pd.rs, SlowScore).
  */
 export class SlowScore {
@@ -21,7 +24,7 @@ export class SlowScore {
     return this.#value
   }
 
-  /** To be called once for each inspection, which is every {@link inspectionMs}. */
+  /** Records one inspection. Call it every {@link inspectionMs}. */
   inspected(isLate: boolean): void {
     this.#count++
     if (isLate) this.#lateCount++

@@ -13,11 +13,11 @@ import { ConfigChangeError, ConfigNotSavedError, type LiveConfig } from './confi
 import { httpListener } from './http-listener.ts'
 
 export interface StatusServerDeps {
-  /** Answers `/metrics`. */
+  /** Serves `/metrics`. */
   readonly metrics: HttpHandler
   readonly config: LiveConfig
   readonly gate: HttpGate
-  /** Answers requests for other paths than those of {@link statusListener}. */
+  /** Serves the paths that {@link statusListener} does not handle itself. */
   readonly more: HttpHandler | undefined
   readonly onUnexpectedError: (path: string, error: unknown) => void
 }
@@ -34,32 +34,38 @@ export function statusListener(deps: StatusServerDeps): RequestListener {
 async function answerStatus(deps: StatusServerDeps, request: HttpRequest): Promise<HttpAnswer> {
   const { method, path, query } = request
   if (path === '/config/reload')
-    return method === 'PUT' ? reloadConfig(deps.config) : textAnswer(405, 'only PUT is served here')
+    return method === 'PUT' ? reloadConfig(deps.config) : textAnswer(405, 'method not allowed: use PUT')
   if (path !== '/status' && path !== '/config') {
     const answer = (await deps.metrics(request)) ?? (await deps.more?.(request))
     return answer ?? textAnswer(404, 'path not found')
   }
   if (method === 'POST' && path === '/config') return changeConfig(deps.config, request.body)
-  if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'only GET is served here')
+  if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'method not allowed: use GET')
   if (path === '/status') return textAnswer(200, '')
   const full = query.get('full') ?? 'false'
-  if (full !== 'true' && full !== 'false') return textAnswer(400, `full takes true or false, but is ${full}`)
+  if (full !== 'true' && full !== 'false') return textAnswer(400, `full must be true or false, got ${full}`)
   return jsonAnswer(200, publicConfig(deps.config.current))
 }
 
-/** TiKV's answer is always empty. This one names the keys that wait for a restart, because nothing else would tell. */
+/**
+ * TiKV's response is always empty. This one lists the keys that need a restart, which the operator could not otherwise
+ * see.
+ */
 async function reloadConfig(config: LiveConfig): Promise<HttpAnswer> {
   try {
     const waiting = await config.reload()
     if (waiting.length === 0) return textAnswer(200, '')
-    return textAnswer(200, `not taken, because they cannot change while the node runs: ${waiting.join(', ')}\n`)
+    return textAnswer(200, `not applied, because they require a restart: ${waiting.join(', ')}\n`)
   } catch (error) {
     if (error instanceof StrataError) return textAnswer(500, `failed to update, error: ${error.message}\n`)
     throw error
   }
 }
 
-/** Takes one JSON object with dotted keys. As in TiKV, every failure has status 500, and the text says whether the change has taken effect. */
+/**
+ * Accepts a JSON object with dotted keys. As in TiKV, every failure has status 500; the message states whether the
+ * change was applied.
+ */
 async function changeConfig(config: LiveConfig, body: string): Promise<HttpAnswer> {
   let values: unknown
   try {

@@ -63,29 +63,36 @@ import { storeTransport } from './store-transport.ts'
 import { productVersion } from './version.ts'
 
 export interface StorageNodeOptions {
-  /** The data directory. Wins over `storage.data-dir`. Rejected with `storage.engine = "memory"`. */
+  /** The data directory. Overrides `storage.data-dir`. Rejected with `storage.engine = "memory"`. */
   readonly dataDir?: string
-  /** Keys that are left out have their defaults. Sizes are in bytes, durations in milliseconds. `checkConfig` reads a file's values. */
+  /**
+   * Omitted keys have their defaults. Sizes are in bytes, durations in milliseconds. Use `checkConfig` to parse a
+   * file's values.
+   */
   readonly config?: Partial<Config>
-  /** The TOML file that `config` comes from. Changes that are made at `POST /config` are written there. Absent: they are lost at a restart. */
+  /**
+   * The TOML file that `config` was read from. Changes made with `POST /config` are saved to it. If omitted, they are
+   * lost at restart.
+   */
   readonly configFile?: string
   readonly logger?: Logger
-  /** Aborts `open` while it waits for a placement driver at `pd.endpoints`. Without a signal `open` waits until one answers. */
+  /** Aborts `open` while it waits for PD at `pd.endpoints`. Without a signal, `open` waits indefinitely. */
   readonly signal?: AbortSignal
   /**
-   * Adds figures of the process (CPU, memory, event loop, garbage collection) to the node's metrics. Default false. Set it only when the
-   * process does nothing but run this node: a program that embeds a node mostly has such figures already, and collecting them goes on
-   * until the process ends.
+   * Adds process metrics (CPU, memory, event loop, garbage collection) to the node's metrics. Default: false. Set it
+   * only if the process is dedicated to this node: an embedding application usually has its own, and collection
+   * continues until the process exits.
    */
   readonly processMetrics?: boolean
   /**
-   * Records all the time where the process spends its time and memory, as `continuous-profiling.*` say. Default false. Set it for one node of a
-   * process at most: the profiles show the whole process. The other nodes can name that one here, so that people find the profiles.
+   * Enables continuous CPU and heap profiling, as configured by `continuous-profiling.*`. Default: false. Profiles
+   * cover the whole process, so enable it on at most one node. Other nodes can pass that node here, so that their
+   * endpoints refer users to it.
    */
   readonly profiling?: boolean | StorageNode
   /**
-   * Lets tests inject faults into the node: see {@link StorageNode.faults}. Absent: no faults, and no cost. No configuration key
-   * switches this on, so a configuration file cannot do it by mistake.
+   * Enables fault injection for tests: see {@link StorageNode.faults}. It costs nothing if omitted. There is
+   * deliberately no config key for it, so a config file cannot enable it by mistake.
    */
   readonly faults?: FaultOptions
 }
@@ -118,13 +125,13 @@ interface Owned {
   readonly telemetry: PrometheusTelemetry
   readonly faults: NodeFaults | undefined
   readonly profiler: NodeProfiler | undefined
-  /** The store that records the profiles of this process. Absent: this one, or nobody. */
+  /** The store that records this process's profiles, if it is not this one. */
   readonly recordingStore: StoreId | undefined
 }
 
 /**
- * A whole node in this process: a store and, unless `pd.endpoints` names another, its placement driver. It opens sockets only in `serve`,
- * except with `embedded-pd.join`: the placement drivers of several nodes have to find each other first.
+ * A complete node in this process: a store and, unless `pd.endpoints` is set, an embedded PD. It opens no ports before `serve`,
+ * except with `embedded-pd.join`, where the PD members must find each other first.
  *
  * @example
  * await using node = await StorageNode.open({ dataDir: './data' })
@@ -140,12 +147,13 @@ export class StorageNode implements AsyncDisposable {
   }
 
   /**
-   * Opens the node in its data directory, and creates the directory if it is missing. With `embedded-pd.join`, also opens the
-   * port of the placement driver, and waits until one of the members leads.
+   * Opens the node, creating its data directory if necessary. With `embedded-pd.join`, it also opens the PD port and
+   * waits for a PD leader.
    *
-   * @throws InvalidArgumentError, ConfigValueError, JoinPlaceError, JoinMissingError, IoBackendUnavailableError, DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError,
-   * DamagedMarkerError, EngineMismatchError, DataDirectoryIncompleteError, DataDirectoryClusterError, FaultsExposedError, and what
-   * the engine, the placement driver and composeNode throw. Nothing is left open or locked then.
+   * @throws InvalidArgumentError, ConfigValueError, JoinPlaceError, JoinMissingError, IoBackendUnavailableError,
+   * DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError, DamagedMarkerError,
+   * EngineMismatchError, DataDirectoryIncompleteError, DataDirectoryClusterError, FaultsExposedError, or an error of
+   * the engine, PD or composeNode. Nothing is left open or locked then.
    */
   static async open(options: StorageNodeOptions = {}, ...surplus: []): Promise<StorageNode> {
     checkArgument('options', options, optionsObject)
@@ -213,7 +221,7 @@ export class StorageNode implements AsyncDisposable {
             rpc,
             clock,
             random,
-            // All requests that came in during this round of the event loop share one write of the log and one message to each follower.
+            // All requests of one event-loop iteration share one log write and one message per follower.
             schedule: (turn) => void setImmediate(turn),
             telemetry,
             logger,
@@ -258,15 +266,15 @@ export class StorageNode implements AsyncDisposable {
         recordingStore,
       })
     } catch (error) {
-      // The caller needs the first error. An error while closing is only logged.
+      // Cleanup errors are only logged, so that they do not mask the original error.
       await shutDown(undo.reverse()).catch((failure) => {
-        logger.error('closing after a failed start failed too', { error: String(failure) })
+        logger.error('cleanup after a failed start also failed', { error: String(failure) })
       })
       throw error
     }
   }
 
-  /** Keys and values without transactions, in this process. */
+  /** The in-process raw (non-transactional) client. */
   get raw(): RawClient {
     return this.#owned.node.raw
   }
@@ -291,32 +299,33 @@ export class StorageNode implements AsyncDisposable {
     return this.#owned.node.begin(options, ...surplus)
   }
 
-  /** All keys as they are now, or were at an earlier timestamp. */
+  /** Returns a read-only snapshot at the current or an earlier timestamp. */
   snapshot(options?: SnapshotAtOptions, ...surplus: []): Promise<Snapshot> {
     return this.#owned.node.snapshot(options, ...surplus)
   }
 
   /**
-   * What is written and deleted from now on, or since `from`, in commit order: by anybody, on all stores of the cluster. Raw keys have changes
-   * only when the node stores API V2. @throws as `TikvClient.changes` does
+   * Returns a feed of the writes and deletes on all stores, in commit order, from now or from `from`. Raw keys are
+   * included only with API V2. @throws as `TikvClient.changes` does
    */
   changes(options?: ChangesOptions, ...surplus: []): Changes {
     return this.#owned.node.changes(options, ...surplus)
   }
 
   /**
-   * `raw`, `txn`, `begin`, `snapshot` and `changes` for the keys of a keyspace. Those of the node itself use the keyspace `DEFAULT`, when the node stores
-   * API V2. Later calls with the same name return the same object; it ends with the node.
+   * Returns `raw`, `txn`, `begin`, `snapshot` and `changes` for a keyspace. With API V2, the node's own methods use the
+   * keyspace `DEFAULT`. Repeated calls with the same name return the same object, which is closed with the node.
    *
-   * @throws KeyspacesOffError when the node stores API V1, KeyspaceNotFoundError, KeyspaceNotEnabledError, and what the placement driver throws
+   * @throws KeyspacesOffError with API V1, KeyspaceNotFoundError, KeyspaceNotEnabledError, or an error of the PD client
    */
   keyspace(name: string, ...surplus: []): Promise<EmbeddedCalls> {
     return this.#owned.node.keyspace(name, ...surplus)
   }
 
   /**
-   * Resolves with the cause when the store or its member of the placement driver has stopped working, mostly because the disk failed. Close
-   * the node and check the disk. After a `DiskHangError` end the process instead: the node keeps its leaderships, and `close` would hang.
+   * Resolves with the cause if the store or its PD member fails, usually because of a disk error. Close the node and
+   * check the disk. After a `DiskHangError`, exit the process instead: the node keeps its leaderships, and `close`
+   * would hang.
    */
   get failed(): Promise<Error> {
     const { node, placementDriver, watchdog } = this.#owned
@@ -325,12 +334,15 @@ export class StorageNode implements AsyncDisposable {
     )
   }
 
-  /** The commands that clients send, as functions. This is one level below `txn` and `raw`: no retries, and the caller names the region. */
+  /**
+   * The storage commands as functions. This is one layer below `txn` and `raw`: there are no retries, and the caller
+   * specifies the region.
+   */
   get storage(): Storage {
     return this.#owned.node.storage
   }
 
-  /** The placement driver of the cluster: the one in this process, or a client of the one at `pd.endpoints`. */
+  /** The cluster's PD: the embedded one, or a client for `pd.endpoints`. */
   get placementDriver(): PlacementDriver {
     return this.#owned.placementDriver.face
   }
@@ -351,9 +363,9 @@ export class StorageNode implements AsyncDisposable {
   }
 
   /**
-   * Opens the sockets that the configuration names: store, placement driver, status. Later calls return the same addresses.
+   * Opens the configured ports (store, PD, status). Repeated calls return the same addresses.
    *
-   * @throws AddressTakenError naming the configuration key, ListenError, SecurityFilesError, ConfigValueError, ClosedError
+   * @throws AddressTakenError with the config key, ListenError, SecurityFilesError, ConfigValueError, ClosedError
    */
   async serve(...surplus: []): Promise<Endpoints> {
     checkNoSurplus(0, surplus)
@@ -380,7 +392,7 @@ export class StorageNode implements AsyncDisposable {
     return served
   }
 
-  /** Hands leaders over, lets running calls finish, closes the sockets and releases the data directory. Idempotent. */
+  /** Transfers leaders, lets in-flight calls finish, closes the ports and releases the data directory. Idempotent. */
   close(): Promise<void> {
     this.#closing ??= this.#close()
     return this.#closing
@@ -396,7 +408,7 @@ export class StorageNode implements AsyncDisposable {
       async () => placementDriver.member?.handOver(),
       () => node.drain(),
       async () => {
-        // A failed `serve` has already closed what it opened and told its caller why.
+        // A failed `serve` has already closed what it opened and thrown to its caller.
         const served = await this.#served?.catch(() => undefined)
         await served?.close()
       },
@@ -415,7 +427,7 @@ function memoryDisk(random: Random): NodeDisk {
   return { fs: createMemoryDisk({ random }), announce() {}, close: async () => {} }
 }
 
-/** Drawn seeds are below this, so that a person can type them. */
+/** Generated seeds are below this, so that they are easy to type. */
 const maxDrawnSeeds = 1_000_000
 
 function openFaults(
@@ -429,7 +441,7 @@ function openFaults(
       throw new FaultsExposedError(key, config[key])
   }
   const seed = options.seed ?? below(deps.random, maxDrawnSeeds)
-  deps.logger.info('this node can fail on purpose', { faultSeed: seed })
+  deps.logger.info('fault injection is enabled', { faultSeed: seed })
   return new NodeFaults(deps, { seed, methods: faultableMethods() })
 }
 
@@ -443,14 +455,15 @@ async function openEngines(
   config: Config,
 ): Promise<{ readonly engine: KvEngine; readonly logEngine?: RaftLogEngine }> {
   if (directory === undefined) return { engine: createMemoryEngine() }
-  // Imported only here, because a node in memory does not need LevelDB's native module and starts faster without it.
+  // Imported lazily, because an in-memory node starts faster without LevelDB's native module.
   const { openLevelEngine } = await import('@stratakv/level-engine')
   const { openRaftLog } = await import('./open-raft-log.ts')
   const { capacityBytes } = await deps.fs.diskSpace(directory.path)
   const engine = await openLevelEngine({
     path: directory.enginePath,
     blockCacheBytes: config['storage.block-cache.capacity'],
-    // While a memtable is written to a table, its log takes the same space again. A small disk therefore gets small memtables.
+    // During a flush, a memtable's data is on disk twice, in its log and its table, so a small disk gets small
+    // memtables.
     memtableBytes: Math.min(maxMemtableBytes, Math.max(minMemtableBytes, Math.floor(capacityBytes / 64))),
   })
   try {

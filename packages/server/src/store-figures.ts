@@ -4,28 +4,33 @@ import type { KvFlow } from '@stratakv/raftstore'
 export interface StoreFigures {
   /** Bytes of each column family in the engine. */
   sizes(bytesOf: Iterable<readonly [ColumnFamily, number]>): void
-  /** What the store reports to the placement driver. */
+  /** Records the stats that the store reports to PD. */
   report(stats: StoreStats, leaderCount: number): void
   /** Bytes that were written and read since the store was opened. */
   flow(total: Pick<KvFlow, 'bytesWritten' | 'bytesRead'>): void
-  /** What the engine has put off. */
+  /** Records the engine's compaction backlog. */
   debts(signals: FlowSignals | undefined): void
 }
 
-/** TiKV keeps the regions' data and the Raft log in two databases, and its dashboards ask for each by this label. */
+/**
+ * The `db` label. TiKV keeps region data and the Raft log in two databases, and its dashboards filter by this label.
+ */
 const database = 'kv'
 
-/** Gauges of a whole store. They are set at each heartbeat, so reads and writes pay nothing for them. The names are TiKV's where TiKV has them. */
+/**
+ * Store-level gauges. They are updated at each heartbeat, so they add no cost to reads and writes. Names are TiKV's
+ * where it has the metric.
+ */
 export function storeFigures(telemetry: Telemetry): StoreFigures {
   const gauge = (name: string, help: string, ...labels: string[]) => telemetry.gauge({ name, help, labels })
-  const space = gauge('tikv_store_size_bytes', 'Space of the disk, and what the store takes of it', 'type')
+  const space = gauge('tikv_store_size_bytes', 'Disk capacity, available space and space used by the store', 'type')
   const engineSize = gauge('tikv_engine_size_bytes', 'Size of a column family', 'db', 'type')
-  const regions = gauge('tikv_raftstore_region_count', 'Regions with a replica here, and those led here', 'type')
-  const slowScore = gauge('tikv_raftstore_slow_score', 'From 1 for a healthy disk to 100 for one that hangs')
-  const loopDelay = gauge('stratakv_event_loop_delay_seconds', 'How late timers ran since the last heartbeat, p99')
-  const pendingBytes = gauge('tikv_engine_pending_compaction_bytes', 'Bytes that compaction has put off', 'db', 'cf')
-  const files = gauge('tikv_engine_num_files_at_level', 'Files that compaction has put off', 'db', 'cf', 'level')
-  // TiKV counts written bytes in the log of RocksDB, and its dashboards ask for them by that name.
+  const regions = gauge('tikv_raftstore_region_count', 'Number of regions and of leaders on this store', 'type')
+  const slowScore = gauge('tikv_raftstore_slow_score', 'Slow score of the store, from 1 (healthy) to 100')
+  const loopDelay = gauge('stratakv_event_loop_delay_seconds', 'p99 event loop delay since the last heartbeat')
+  const pendingBytes = gauge('tikv_engine_pending_compaction_bytes', 'Pending compaction bytes', 'db', 'cf')
+  const files = gauge('tikv_engine_num_files_at_level', 'Number of files at a level', 'db', 'cf', 'level')
+  // TiKV's dashboards read write throughput from RocksDB's WAL byte count, so the same label is used.
   const flow = telemetry.counter({
     name: 'tikv_engine_flow_bytes',
     help: 'Bytes written to regions and read from them',

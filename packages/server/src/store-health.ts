@@ -2,9 +2,9 @@ import type { Clock, Instant, StoreStats, Timer } from '@stratakv/core'
 import type { LoopDelay } from './loop-delay.ts'
 import { inspectionMs, SlowScore } from './slow-score.ts'
 
-/** What of a store is inspected. */
+/** The part of a store that the health check inspects. */
 export interface InspectedStore {
-  /** Resolves when everything that the Raft log was given before this call is durable. */
+  /** Resolves when all earlier Raft log writes are durable. */
   awaitLogged(): Promise<void>
   takeProposeWaitMs(): number | undefined
 }
@@ -12,23 +12,23 @@ export interface InspectedStore {
 export interface StoreHealthDeps {
   readonly clock: Clock
   readonly store: InspectedStore
-  /** Closed with the store's health. Absent: the event loop is not measured. */
+  /** Closed together with the StoreHealth. If `undefined`, event loop delay is not measured. */
   readonly loopDelay: LoopDelay | undefined
 }
 
 export interface StoreHealthOptions {
-  /** A store that has stood still for this long is busy: its followers elect other leaders. */
+  /** A store that has stalled for this long is reported as busy, because its followers start elections. */
   readonly electionTimeoutMs: number
 }
 
 type HealthFigures = Pick<StoreStats, 'isBusy' | 'slowScore' | 'proposeWaitMs' | 'loopDelayMs'>
 
-/** Measures how well a store keeps up, for its heartbeats. Every half second it looks whether the Raft log is written in time. */
+/** Measures a store's health for its heartbeats, by checking the Raft log's write latency every 500 ms. */
 export class StoreHealth {
   readonly #deps: StoreHealthDeps
   readonly #options: StoreHealthOptions
   readonly #score = new SlowScore()
-  /** When the inspection began that is under way. */
+  /** Start time of the inspection in flight. */
   #inspectedSince: Instant | undefined
   /** Longest inspection since the last heartbeat. */
   #longestMs = 0
@@ -40,7 +40,7 @@ export class StoreHealth {
     this.#arm()
   }
 
-  /** The figures since the last call. */
+  /** Returns the stats since the last call. */
   take(): HealthFigures {
     const { clock, store, loopDelay } = this.#deps
     const delays = loopDelay?.take()
@@ -64,7 +64,7 @@ export class StoreHealth {
   #arm(): void {
     this.#timer = this.#deps.clock.after(inspectionMs, () => {
       this.#arm()
-      // One at a time: a disk that hangs must not gather inspections.
+      // Only one inspection runs at a time, so they do not pile up on a hung disk.
       if (this.#inspectedSince === undefined) void this.#inspect()
       else this.#score.inspected(true)
     })
@@ -78,7 +78,7 @@ export class StoreHealth {
     const tookMs = clock.now() - since
     this.#inspectedSince = undefined
     this.#longestMs = Math.max(this.#longestMs, tookMs)
-    // The timer has counted an inspection that took longer.
+    // A slower inspection was already counted as timed out by the timer.
     if (tookMs < inspectionMs) this.#score.inspected(false)
   }
 }

@@ -9,11 +9,11 @@ export interface StoreTransportDeps {
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
-  /** Tells the addresses of other stores. */
+  /** Resolves the addresses of other stores. */
   readonly placementDriver: PlacementDriver
 }
 
-/** Makes the gRPC transport to other stores, with the limits of the `server.*` keys. */
+/** Creates the gRPC transport to other stores, with the limits of the `server.*` keys. */
 export function storeTransport(deps: StoreTransportDeps, self: NodeIdentity, config: Config): GrpcTransport {
   const { placementDriver, logger } = deps
   return new GrpcTransport(
@@ -26,8 +26,8 @@ export function storeTransport(deps: StoreTransportDeps, self: NodeIdentity, con
         return store.address
       },
       onTrouble: (storeId, error) =>
-        logger.warn('another store is not reached, or refuses this one', { storeId, error: error.message }),
-      onShutDown: (storeId) => logger.info('another store shuts down', { storeId }),
+        logger.warn('failed to send Raft messages to a store', { storeId, error: error.message }),
+      onShutDown: (storeId) => logger.info('a peer store is shutting down', { storeId }),
     },
     {
       ...self,

@@ -6,9 +6,9 @@ import { type FoundLock, oldestLocks } from './oldest-locks.ts'
 export interface StoredLockList {
   /** See {@link oldestLocks}. */
   readonly locks: readonly FoundLock[]
-  /** Number of locks that were found, with those that are left out of `locks`. */
+  /** Number of locks found, including those omitted from `locks`. */
   readonly foundCount: number
-  /** False when there was no time for all locks. Those with the last keys are missing then. */
+  /** False if the scan timed out, in which case the locks with the highest keys are missing. */
   readonly isWhole: boolean
 }
 
@@ -19,9 +19,9 @@ export interface StoredLocksDeps {
   readonly regions: () => readonly RegionView[]
 }
 
-/** Number of locks between two pauses. LevelDB gives as many at a time. */
+/** Number of locks read between yields to the event loop, which matches LevelDB's batch size. */
 const maxPageSize = 1000
-/** Time for one search. A store that finds more than about 100,000 locks does not get to the last. */
+/** Time limit of one scan, which is enough for about 100,000 locks. */
 const maxSearchMs = 1000
 
 /** Finds the locks that are on disk, in the regions that a store leads. */
@@ -33,7 +33,7 @@ export class StoredLocks {
     this.#deps = deps
   }
 
-  /** The oldest locks. Callers at the same time share one search. @throws MvccCorruptionError, and errors of the engine */
+  /** Returns the oldest locks. Concurrent callers share one scan. @throws MvccCorruptionError, or an engine error */
   list(): Promise<StoredLockList> {
     this.#search ??= this.#run().finally(() => {
       this.#search = undefined

@@ -2,7 +2,7 @@ import { readdir, readFile } from 'node:fs/promises'
 import type { Metric } from 'prom-client'
 
 const tasks = '/proc/self/task'
-/** Linux counts processor time for programs in hundredths of a second, on every machine. */
+/** Linux always reports CPU time to user space in hundredths of a second. */
 const ticksPerSecond = 100
 
 interface ThreadSample {
@@ -11,13 +11,13 @@ interface ThreadSample {
 }
 
 /**
- * TiKV's metric of the processor time by thread, from which its dashboards work out the load of a store. `main` runs all JavaScript of the node.
- * Elsewhere than on Linux there are no values.
+ * TiKV's per-thread CPU metric, from which its dashboards compute a store's load. `main` runs all of the node's
+ * JavaScript. It has values only on Linux.
  */
 export function threadCpuMetric(): Metric {
   const metric = {
     name: 'tikv_thread_cpu_seconds_total',
-    help: 'Processor time of each thread',
+    help: 'CPU time per thread',
     type: 'counter',
     aggregator: 'sum',
     get: async () => ({ ...metric, values: await threadSamples() }),
@@ -30,7 +30,7 @@ async function threadSamples(): Promise<ThreadSample[]> {
   const ids = await readdir(tasks).catch(() => [])
   const samples = await Promise.all(
     ids.map(async (tid): Promise<ThreadSample | undefined> => {
-      // A thread can end between the two calls.
+      // A thread can exit between the two calls.
       const stat = await readFile(`${tasks}/${tid}/stat`, 'latin1').catch(() => '')
       return threadSample(tid, stat, Number(tid) === process.pid)
     }),
@@ -38,11 +38,13 @@ async function threadSamples(): Promise<ThreadSample[]> {
   return samples.filter((sample) => sample !== undefined)
 }
 
-/** @param stat a line as proc(5) describes it: the name is in brackets, and may have brackets and blanks itself */
+/**
+ * @param stat a line in the format of proc(5): the name is in parentheses and may itself contain parentheses and spaces
+ */
 export function threadSample(tid: string, stat: string, isMain: boolean): ThreadSample | undefined {
   const [, name, rest] = /^\d+ \((.*)\) (.*)/s.exec(stat) ?? []
   if (name === undefined) return undefined
-  // The fields utime and stime: the 14th and 15th of the line, of which three are taken away.
+  // utime and stime are the 14th and 15th fields of the line, and `rest` starts at the third.
   const [user, system] = rest!.split(' ').slice(11, 13).map(Number)
   return { labels: { name: isMain ? 'main' : name, tid }, value: (user! + system!) / ticksPerSecond }
 }

@@ -3,10 +3,11 @@ import type { Timestamp } from '@stratakv/core'
 import type { Storage } from '@stratakv/storage'
 
 /**
- * Tells resolved timestamps about the writes whose timestamps this store chooses.
+ * Exposes the in-flight writes whose timestamps this store chooses, for resolved-ts tracking.
  *
- * Async commits and one-phase commits take a timestamp above `max_ts`, and in the same step they set their locks in memory. The locks stay there
- * until the write is answered, and its transaction commits above its start timestamp. Raw writes with versions have no locks.
+ * Async commit and one-phase commit choose a timestamp above `max_ts` and set in-memory locks in the same step. The
+ * locks stay until the write is acknowledged, and the transaction commits above its start timestamp. Versioned raw
+ * writes have no locks.
  */
 export function writesInFlight({
   concurrency,
@@ -18,7 +19,7 @@ export function writesInFlight({
       rawWrites?.startAbove(timestamp)
     },
     lowest({ id, startKey, endKey }) {
-      // A raw write appears at its timestamp, and not above it as a transaction does.
+      // A raw write becomes visible at its timestamp, whereas a transaction commits above its start timestamp.
       const rawTs = rawWrites?.lowest(id)
       let lowest: Timestamp | undefined = rawTs === undefined ? undefined : rawTs - 1n
       concurrency.checkRange(startKey, endKey, ({ startTs }) => {

@@ -5,8 +5,8 @@ import { answering } from '../src/edge/answer.ts'
 
 const failures = { region: () => 'region error', command: () => 'command error' }
 
-describe('answering', () => {
-  it('gives no answer to a write whose outcome nobody knows', async () => {
+describe('createCommandRunner', () => {
+  it('fails the call for a write with an undetermined outcome', async () => {
     const incidents: unknown[] = []
     const answer = answering((error) => incidents.push(error))
     const cause = new FileIoError('/data/kv', 'write', 'EIO')
@@ -22,7 +22,7 @@ describe('answering', () => {
     expect(incidents).toEqual([cause])
   })
 
-  it('answers what was certainly not written', async () => {
+  it('returns a response for a write that definitely failed', async () => {
     const answer = answering(() => {})
     expect(await answer(failures, () => Promise.reject(new RawKeyTooLargeError(9000, 8192)))).toBe('command error')
     expect(await answer(failures, () => Promise.reject(new RegionNotFoundError(7)))).toBe('region error')

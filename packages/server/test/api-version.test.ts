@@ -44,7 +44,7 @@ it('V2 serves the raw commands to its clients', async () => {
   expect(config.storage).toMatchObject({ 'api-version': 2, 'enable-ttl': true })
 })
 
-it('V2 says in the words of TiKV what it refuses, each where clients look for it', async () => {
+it("V2 rejects invalid requests with TiKV's messages, in the fields that clients check", async () => {
   const { store, context } = await serve(v2)
   const old = { ...context, apiVersion: kvrpcpb.APIVersion.V1 }
   const put = (fields: Partial<kvrpcpb.RawPutRequest>) =>
@@ -65,14 +65,14 @@ it('V2 says in the words of TiKV what it refuses, each where clients look for it
   expect((await store.call(tikvMethods.kvGet, ofTidb)).notFound).toBe(true)
 })
 
-it('V2 splits at raw keys in the form in which it stores them', async () => {
+it('V2 splits at raw keys in their encoded form', async () => {
   const { store, context } = await serve(v2)
   const request = kvrpcpb.SplitRegionRequest.create({ context, splitKeys: [key('m')], isRawKv: true })
   const { regions } = await store.call(tikvMethods.splitRegion, request)
   expect(regions.map(({ endKey }) => endKey)).toEqual([encodeBytes(key('m')), bytes('')])
 })
 
-it('V1 with a time to live refuses transactions', async () => {
+it('V1 with TTL rejects transactions', async () => {
   const { store, context } = await serve({ 'storage.enable-ttl': true })
   const put = kvrpcpb.RawPutRequest.create({ context, key: bytes('a'), value: bytes('1'), ttl: 100 })
   expect((await store.call(tikvMethods.rawPut, put)).error).toBe('')
@@ -80,7 +80,7 @@ it('V1 with a time to live refuses transactions', async () => {
   expect((await store.call(tikvMethods.kvGet, get)).error?.abort).toMatch(/^Error\(ApiVersionNotMatched/)
 })
 
-it('a store with data of one API version does not start with another, and names a key that is in the way', async () => {
+it('a store with data of one API version does not start with another, and reports a blocking key', async () => {
   const dataDir = await mkdtemp(join(tmpdir(), 'stratakv-api-version-'))
   try {
     const first = await serveTestNode(v2, { dataDir })

@@ -16,7 +16,7 @@ beforeAll(async () => {
 })
 afterAll(async () => served[Symbol.asyncDispose]())
 
-// After every bad request: what was there is there, and the node takes the next request on the same connection.
+// After every bad request, the data is intact and the node serves the next request on the same connection.
 afterEach(async () => {
   const { store, route } = served
   expect(await rawGet(store, route, 'kept')).toBe('safe')
@@ -27,7 +27,7 @@ afterEach(async () => {
   expect(kvs.map(({ key }) => new TextDecoder().decode(key))).toEqual(['counter', 'kept'])
 })
 
-/** A raw put with everything right but what `fields` says. */
+/** A valid raw put, with `fields` overridden. */
 function put(fields: Partial<kvrpcpb.RawPutRequest>) {
   const { context } = served.route
   const request = kvrpcpb.RawPutRequest.create({ context, key: bytes('bad'), value: bytes('v'), ...fields })
@@ -50,14 +50,14 @@ function prewrite(mutation: Partial<kvrpcpb.Mutation>, fields: Partial<kvrpcpb.P
 }
 
 describe('malformed protobuf', () => {
-  it('fails the unary call and says which message and where', async () => {
+  it('fails the unary call, reporting the message type and position', async () => {
     const failure = await served.store.failure(tikvMethods.rawPut, malformed)
     expect(failure.code).toBe(status.INTERNAL)
     expect(failure.details).toContain('kvrpcpb.RawPutRequest')
     expect(failure.details).toMatch(/at byte \d/)
   })
 
-  it('fails the unary call whose bytes end inside a field', async () => {
+  it('fails a unary call that is truncated inside a field', async () => {
     const { context } = served.route
     const whole = kvrpcpb.RawPutRequest.encode(
       kvrpcpb.RawPutRequest.create({ context, key: bytes('bad'), value: bytes('v') }),
@@ -66,14 +66,14 @@ describe('malformed protobuf', () => {
     expect(failure.details).toContain('truncated')
   })
 
-  it('ends the BatchCommands stream that carries it', async () => {
+  it('terminates the BatchCommands stream that carries it', async () => {
     const { answers, status: ended } = await served.store.converse(tikvMethods.batchCommands, [malformed])
     expect(answers).toEqual([])
     expect(ended.code).not.toBe(status.OK)
     expect(ended.details).toContain('tikvpb.BatchCommandsRequest')
   })
 
-  it('fails the call to the placement driver, unary and in a Tso stream', async () => {
+  it('fails a PD call, unary and in a Tso stream', async () => {
     const failure = await served.pd.failure(pdMethods.getRegion, malformed)
     expect(failure.details).toContain('pdpb.GetRegionRequest')
     const { status: ended } = await served.pd.converse(pdMethods.tso, [malformed])
@@ -81,12 +81,12 @@ describe('malformed protobuf', () => {
     expect(ended.details).toContain('pdpb.TsoRequest')
   })
 
-  it('is refused before it is decoded when it is over the size limit', async () => {
+  it('is rejected before decoding if it exceeds the size limit', async () => {
     const failure = await served.store.failure(tikvMethods.rawPut, new Uint8Array(MiB(16) + 1))
     expect(failure.code).toBe(status.RESOURCE_EXHAUSTED)
   })
 
-  it('leaves a number that is too large to its own command', async () => {
+  it('fails only the command that has an oversized number', async () => {
     const { context } = served.route
     const most = Number.MAX_SAFE_INTEGER
     const key = bytes('locked')
@@ -139,7 +139,7 @@ describe('malformed protobuf', () => {
     expect(byId[4].value).toMatchObject({ error: undefined, regionError: undefined })
   })
 
-  it('ends a BatchCommands stream with an id that it could not answer under', async () => {
+  it('terminates a BatchCommands stream with a request id that is too large', async () => {
     const requests = [{ cmd: undefined }]
     const message = BatchCommandsRequest.create({ requests, requestIds: [Number.MAX_SAFE_INTEGER] })
     const { status: ended } = await served.store.converse(tikvMethods.batchCommands, [
@@ -148,25 +148,25 @@ describe('malformed protobuf', () => {
     expect(ended.code).toBe(status.INVALID_ARGUMENT)
   })
 
-  it('ends a BatchCommands stream when ids and requests do not match', async () => {
+  it('terminates a BatchCommands stream when ids and requests do not match', async () => {
     const message = BatchCommandsRequest.create({ requests: [{ cmd: undefined }], requestIds: [1, 2] })
     const { answers, status: ended } = await served.store.converse(tikvMethods.batchCommands, [
       BatchCommandsRequest.encode(message),
     ])
     expect(answers).toEqual([])
-    expect(ended).toEqual({ code: status.INVALID_ARGUMENT, details: '1 requests came with 2 ids' })
+    expect(ended).toEqual({ code: status.INVALID_ARGUMENT, details: 'the message has 1 requests but 2 request ids' })
   })
 })
 
 describe('limits', () => {
-  it('name the key size and the limit, raw and transactional', async () => {
+  it('report the key size and the limit, raw and transactional', async () => {
     const key = new Uint8Array(8193)
     expect((await put({ key })).error).toBe('max key size exceeded, size: 8193, limit: 8192')
     const { errors } = await prewrite({ key })
     expect(errors[0]!.abort).toMatch(/KeyTooLarge \{ size: \d+, limit: 8192 \}/)
   })
 
-  it('turn a value over the entry limit away with raft_entry_too_large, raw and transactional', async () => {
+  it('reject a value over the entry limit with raft_entry_too_large, raw and transactional', async () => {
     const value = new Uint8Array(MiB(8) + 1)
     const raw = await put({ value })
     expect(raw.regionError?.raftEntryTooLarge?.regionId).toBe(served.route.context.regionId)
@@ -175,7 +175,7 @@ describe('limits', () => {
     expect((await prewrite({ value })).regionError?.raftEntryTooLarge).toBeDefined()
   })
 
-  it('let a transaction have the empty key, as TiKV does: encoded it is like any other', async () => {
+  it('allow the empty key in a transaction, as TiKV does', async () => {
     const { context } = served.route
     const key = bytes('')
     expect(await prewrite({ key })).toMatchObject({ errors: [], regionError: undefined })
@@ -185,16 +185,16 @@ describe('limits', () => {
     expect((await served.store.call(tikvMethods.kvGet, get)).value).toEqual(bytes('v'))
   })
 
-  it('refuse an unknown column family by name', async () => {
+  it('reject an unknown column family, naming it', async () => {
     expect((await put({ cf: 'lost' })).error).toContain('lost')
   })
 
-  it('refuse a mutation that a prewrite cannot carry', async () => {
+  it('reject an unsupported mutation in a prewrite', async () => {
     const { errors } = await prewrite({ op: kvrpcpb.Op.Rollback })
     expect(errors[0]?.abort).toContain('a prewrite cannot carry')
   })
 
-  it('refuse a prewrite that could never be committed or resolved, and write nothing', async () => {
+  it('reject a prewrite that could never be committed or resolved, and write nothing', async () => {
     const key = bytes('unresolvable')
     const max = 2n ** 64n - 1n
     for (const fields of [
@@ -212,7 +212,7 @@ describe('limits', () => {
     expect(info?.writes).toEqual([])
   })
 
-  it('refuse a commit that is not after its start', async () => {
+  it('reject a commit timestamp that is not above the start timestamp', async () => {
     const request = kvrpcpb.CommitRequest.create({
       context: served.route.context,
       keys: [bytes('bad')],
@@ -223,21 +223,21 @@ describe('limits', () => {
     expect(error?.abort).toContain('InvalidTxnTso')
   })
 
-  it('refuse a raw request of another API version by name', async () => {
+  it('reject a raw request of another API version, naming it', async () => {
     const { error, regionError } = await putWith({ apiVersion: kvrpcpb.APIVersion.V2 })
     expect(regionError).toBeUndefined()
     expect(error).toMatch(/api.?version/i)
   })
 })
 
-describe('a request for somewhere else', () => {
-  it('names the region that is not here', async () => {
+describe('a misrouted request', () => {
+  it('reports the region that was not found', async () => {
     const { regionError } = await putWith({ regionId: 999 })
     expect(regionError?.regionNotFound).toEqual({ regionId: 999 })
     expect((await put({ context: undefined })).regionError).toBeDefined()
   })
 
-  it('shows the current region when the epoch is another', async () => {
+  it('returns the current region on an epoch mismatch', async () => {
     for (const version of [0, 2]) {
       const { regionError } = await putWith({ regionEpoch: { confVer: 1, version } })
       const [current] = regionError!.epochNotMatch!.currentRegions
@@ -246,13 +246,13 @@ describe('a request for somewhere else', () => {
     }
   })
 
-  it('names both stores when it is for another one', async () => {
+  it('reports both store ids on a store mismatch', async () => {
     const peer = { ...served.route.context.peer!, storeId: 77 }
     const { regionError } = await putWith({ peer })
     expect(regionError?.storeNotMatch).toEqual({ requestStoreId: 77, actualStoreId: served.route.storeId })
   })
 
-  it('names both peers when it is for another one', async () => {
+  it('reports both peer ids on a peer mismatch', async () => {
     const peer = { ...served.route.context.peer!, id: 88 }
     expect((await putWith({ peer })).regionError?.mismatchPeerId).toEqual({
       requestPeerId: 88,
@@ -263,19 +263,19 @@ describe('a request for somewhere else', () => {
     )
   })
 
-  it('ends the call when the context names another cluster', async () => {
+  it('fails the call on a cluster id mismatch', async () => {
     const { context } = served.route
     const request = kvrpcpb.RawPutRequest.create({ context: { ...context, clusterId: 42n }, key: bytes('bad') })
     const failure = await served.store.failure(tikvMethods.rawPut, kvrpcpb.RawPutRequest.encode(request))
     expect(failure.code).toBe(status.INVALID_ARGUMENT)
     expect(failure.details).toContain('request 42')
     expect(failure.details).toContain(String(served.route.clusterId))
-    // The right one passes.
+    // The correct cluster id is accepted.
     const own = { ...context, clusterId: served.route.clusterId }
     expect((await put({ context: own, key: bytes('kept'), value: bytes('safe') })).error).toBe('')
   })
 
-  it('ends the BatchCommands stream in which a context names another cluster', async () => {
+  it('terminates the BatchCommands stream on a cluster id mismatch', async () => {
     const context = { ...served.route.context, clusterId: 42n }
     const value = kvrpcpb.RawPutRequest.create({ context, key: bytes('bad'), value: bytes('v') })
     const message = BatchCommandsRequest.create({ requests: [{ cmd: { case: 'rawPut', value } }], requestIds: [1] })
@@ -287,7 +287,7 @@ describe('a request for somewhere else', () => {
     expect(ended.details).toContain('request 42')
   })
 
-  it('ends the Tso stream in which a header names another cluster', async () => {
+  it('terminates the Tso stream on a cluster id mismatch', async () => {
     const header = pdpb.RequestHeader.create({ clusterId: 42n })
     const message = pdpb.TsoRequest.encode(pdpb.TsoRequest.create({ header, count: 1 }))
     const { answers, status: ended } = await served.pd.converse(pdMethods.tso, [message])
@@ -296,7 +296,7 @@ describe('a request for somewhere else', () => {
     expect(ended.details).toContain('got 42')
   })
 
-  it('ends the call to the placement driver when its header names another cluster', async () => {
+  it('fails a PD call on a cluster id mismatch', async () => {
     const request = pdpb.AllocIDRequest.create({ header: pdpb.RequestHeader.create({ clusterId: 42n }) })
     const failure = await served.pd.failure(pdMethods.allocID, pdpb.AllocIDRequest.encode(request))
     expect(failure).toEqual({
@@ -305,7 +305,7 @@ describe('a request for somewhere else', () => {
     })
   })
 
-  it('answers what nobody serves with UNIMPLEMENTED', async () => {
+  it('fails an unknown method with UNIMPLEMENTED', async () => {
     const request = kvrpcpb.GCRequest.encode(kvrpcpb.GCRequest.create())
     expect((await served.store.failure(tikvMethods.kvGC, request)).code).toBe(status.UNIMPLEMENTED)
   })

@@ -6,16 +6,16 @@ import { describe, expect, it } from 'vitest'
 import { batchCommands } from '../src/edge/batch-commands.ts'
 import { CommandMeter } from '../src/edge/command-meter.ts'
 
-/** The server's end of a stream. The test plays the client, message by message. */
+/** The server side of a stream. The test acts as the client, one message at a time. */
 class ScriptedStream implements RpcStream<BatchCommandsRequest, BatchCommandsResponse> {
   readonly peer = 'script'
   readonly abort = new AbortController()
   readonly signal = this.abort.signal
   retainedCount = 0
   readonly sent: BatchCommandsResponse[] = []
-  /** False while the client takes no answers. `write` then says that the buffer is full. */
+  /** False while the client is not reading responses. `write` then reports a full buffer. */
   isReading = true
-  /** The client takes one more answer, and then no more. */
+  /** The client reads one more response and then stops. */
   takesOne = false
   isPaused = false
   ended: 'no' | 'ok' | RpcStatusError = 'no'
@@ -82,16 +82,16 @@ class ScriptedStream implements RpcStream<BatchCommandsRequest, BatchCommandsRes
     await settled()
   }
 
-  /** Ids of all answers so far. */
+  /** Ids of all responses so far. */
   get answered(): number[] {
     return this.sent.flatMap(({ requestIds }) => requestIds)
   }
 }
 
 const maxInFlight = 4
-/** A command with this id is refused at once. */
+/** A command with this id is rejected immediately. */
 const refusedId = 255
-/** The answer to this one is so large that it leaves at once. */
+/** The response for this id is large enough to be flushed immediately. */
 const largeId = 456
 
 function open() {
@@ -99,9 +99,9 @@ function open() {
   const telemetry = noTelemetry()
   const histogram = telemetry.histogram({ name: 'size', help: 'Size.' })
   const unexpected: unknown[] = []
-  /** Ids of the commands that were begun. */
+  /** Ids of the commands that have started. */
   const ran: number[] = []
-  /** Commands with an odd id wait here until the test lets them go. */
+  /** Commands with an odd id block here until the test releases them. */
   const waiting = new Map<number, (failure?: Error) => void>()
   const serve = batchCommands(
     {
@@ -131,7 +131,7 @@ function open() {
   serve(stream)
   const finish = async (id: number, failure?: Error) => {
     waiting.get(id)!(failure)
-    // One turn for the command, one at whose end its answer goes out.
+    // One microtask runs the command, and the next flushes its response.
     await settled()
     await settled()
   }
@@ -139,7 +139,7 @@ function open() {
 }
 
 describe('BatchCommands', () => {
-  it('answers under the ids of the client, as the answers come', async () => {
+  it("responds with the client's request ids, in completion order", async () => {
     const { stream, finish } = open()
     await stream.say(1, 2)
     await stream.say(3)
@@ -157,19 +157,19 @@ describe('BatchCommands', () => {
     }
   })
 
-  it('puts the answers of one turn into one message, 128 at most', async () => {
+  it('batches responses that are ready together, at most 128 per message', async () => {
     const { stream } = open()
     await stream.say(...Array.from({ length: 300 }, (_, index) => (index * 2) % 256))
     expect(stream.sent.map(({ responses }) => responses.length)).toEqual([128, 128, 44])
   })
 
-  it('answers a command it does not know with an empty response', async () => {
+  it('responds to an unknown command with an empty response', async () => {
     const { stream } = open()
     await stream.sayRaw({ requests: [{ cmd: undefined }], requestIds: [9] })
     expect(stream.sent).toMatchObject([{ responses: [{ cmd: undefined }], requestIds: [9] }])
   })
 
-  it('ends the stream when ids and requests do not match, and runs none of them', async () => {
+  it('terminates the stream when ids and requests do not match, and runs none of them', async () => {
     const { stream } = open()
     const get = { cmd: { case: 'rawGet' as const, value: { key: Uint8Array.of(2) } as RawGetRequest } }
     await stream.sayRaw({ requests: [get, get], requestIds: [1] })
@@ -177,7 +177,7 @@ describe('BatchCommands', () => {
     expect(stream.sent).toEqual([])
   })
 
-  it('reads no further while too many commands are unanswered', async () => {
+  it('pauses the stream while too many commands are in flight', async () => {
     const { stream, finish } = open()
     await stream.say(1, 3, 5)
     expect(stream.isPaused).toBe(false)
@@ -187,7 +187,7 @@ describe('BatchCommands', () => {
     expect(stream.isPaused).toBe(false)
   })
 
-  it('does not begin what a message brings behind an answer that its client does not take', async () => {
+  it('queues the rest of a message once the client stops reading', async () => {
     const { stream, ran } = open()
     stream.isReading = false
     await stream.say(2, largeId, 4, 6, largeId, 8)
@@ -200,7 +200,7 @@ describe('BatchCommands', () => {
     expect(stream.ended).toBe('ok')
   })
 
-  it('holds back again when the client stops in the middle of what had waited', async () => {
+  it('queues again when the client stops reading while the queue is draining', async () => {
     const { stream, ran } = open()
     stream.isReading = false
     await stream.say(largeId, 2, largeId, 4)
@@ -212,7 +212,7 @@ describe('BatchCommands', () => {
     expect(stream.answered).toEqual(ran)
   })
 
-  it('reads no further while its client takes no answers', async () => {
+  it('pauses the stream while the client is not reading', async () => {
     const { stream } = open()
     stream.isReading = false
     await stream.say(2)
@@ -221,10 +221,10 @@ describe('BatchCommands', () => {
     expect(stream.isPaused).toBe(false)
   })
 
-  it('owes a client that reads nothing no more than is in flight', async () => {
+  it('buffers no more than the in-flight limit for a client that never reads', async () => {
     const { stream, finish } = open()
     stream.isReading = false
-    // The client sends for as long as the transport lets it: until the first pause.
+    // The client sends until the transport is first paused.
     let sent = 0
     for (let id = 1; id < 200 && !stream.isPaused; id += 2) {
       await stream.say(id)
@@ -232,7 +232,7 @@ describe('BatchCommands', () => {
     }
     expect(sent).toBe(maxInFlight)
     for (const id of [1, 3, 5, 7]) await finish(id)
-    // All are answered into the full buffer, and still nothing more is read.
+    // All responses go to the full buffer, and the stream stays paused.
     expect(stream.answered).toHaveLength(maxInFlight)
     expect(stream.isPaused).toBe(true)
     await stream.drain()
@@ -260,7 +260,7 @@ describe('BatchCommands', () => {
     expect(stream.retainedCount).toBe(0)
   })
 
-  it('ends after the last answer when the client has half-closed', async () => {
+  it('ends after the last response when the client has half-closed', async () => {
     const { stream, finish } = open()
     await stream.say(1, 3)
     await stream.halfClose()
@@ -271,7 +271,7 @@ describe('BatchCommands', () => {
     expect(stream.answered).toEqual([1, 3])
   })
 
-  it('ends at once when the client half-closes and nothing is owed', async () => {
+  it('ends immediately when the client half-closes with nothing in flight', async () => {
     const { stream } = open()
     await stream.halfClose()
     expect(stream.ended).toBe('ok')
@@ -286,7 +286,7 @@ describe('BatchCommands', () => {
     expect(stream.ended).toMatchObject({ status: rpcStatus.internal, message: 'a bug' })
   })
 
-  it('leaves a command without an answer whose deadline has passed, and answers the others', async () => {
+  it('sends no response for a command past its deadline, and responds to the others', async () => {
     const { stream, finish } = open()
     await stream.say(1, 3)
     await stream.halfClose()
@@ -296,7 +296,7 @@ describe('BatchCommands', () => {
     expect([stream.answered, stream.ended]).toEqual([[3], 'ok'])
   })
 
-  it('runs nothing and answers nothing once the stream has failed', async () => {
+  it('runs no commands and sends no responses once the stream has failed', async () => {
     const { stream, finish, ran } = open()
     await stream.say(1, 3)
     await finish(1, new RpcStatusError(rpcStatus.invalidArgument, 'another cluster'))
@@ -308,7 +308,7 @@ describe('BatchCommands', () => {
     expect(stream.ended).toMatchObject({ message: 'another cluster' })
   })
 
-  it('runs nothing of a message behind the command that failed the stream', async () => {
+  it('skips the rest of a message after a command fails the stream', async () => {
     const { stream, ran } = open()
     await stream.say(refusedId, 2)
     expect(ran).toEqual([refusedId])

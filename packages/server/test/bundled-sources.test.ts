@@ -5,7 +5,7 @@ import { build } from 'esbuild'
 import { expect, it } from 'vitest'
 import { findBundledSources } from '../src/bundled-sources.ts'
 
-it('names file and line of a function that was bundled', async () => {
+it('maps a bundled function to its source file and line', async () => {
   const { lineTable } = await import(new URL('../../stratakv/line-table.mjs', import.meta.url).href)
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-bundle-'))
   try {

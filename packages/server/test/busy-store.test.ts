@@ -10,7 +10,10 @@ import { rawCommands } from '../src/edge/raw-commands.ts'
 import { txnCommands } from '../src/edge/txn-commands.ts'
 import { bytes } from './support/test-node.ts'
 
-/** A node whose engine is behind while `isBehind` is true. It then asks clients to come back after 250 ms. */
+/**
+ * Starts a node whose engine has a compaction backlog while `isBehind` is true. It then asks clients to back off for
+ * 250 ms.
+ */
 async function start() {
   const clock = simulatedClock()
   const random = seededRandom(1)
@@ -41,7 +44,7 @@ async function start() {
   }
 }
 
-it('a client in the same process comes back when the store has asked it to', async () => {
+it('the embedded client retries after the backoff that the store requests', async () => {
   await using busy = await start()
   const { clock, node, engine } = busy
   await clock.settle(node.raw.put('k', 'before'), 1000)
@@ -56,7 +59,7 @@ it('a client in the same process comes back when the store has asked it to', asy
   expect(await node.raw.get('k')).toEqual(bytes('after'))
 })
 
-it('a busy store takes requests of high priority, and tells the others when to come back', async () => {
+it('a busy store accepts high-priority requests, and returns a backoff to the others', async () => {
   await using busy = await start()
   const { node, engine, placementDriver } = busy
   const { region } = (await placementDriver.regionByKey(bytes('')))!

@@ -7,7 +7,7 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { tikvMethods } from './support/rpc-client.ts'
 import { bytes, type ServedTestNode, serveTestNode } from './support/test-node.ts'
 
-// Async commit and one-phase commit, message by message over a socket, with timestamps of the node's own placement driver.
+// Async commit and one-phase commit, message by message over a socket, with timestamps of the node's embedded PD.
 
 const directories: string[] = []
 afterEach(async () => {
@@ -62,8 +62,8 @@ function clientOf({ node, store, route: { context } }: ServedTestNode) {
   }
 }
 
-describe('a transaction in one phase', () => {
-  it('is committed by its only request, above every read so far', async () => {
+describe('a one-phase commit', () => {
+  it('commits in a single request, above every earlier read', async () => {
     await using served = await serveTestNode()
     const client = clientOf(served)
     const startTs = await client.timestamp()
@@ -81,7 +81,7 @@ describe('a transaction in one phase', () => {
 })
 
 describe('an async commit', () => {
-  it('is undone by nobody who asks its primary; its locks together tell when it was committed', async () => {
+  it('is not rolled back by a status check of its primary; its locks determine the commit timestamp', async () => {
     await using served = await serveTestNode()
     const client = clientOf(served)
     const startTs = await client.timestamp()
@@ -95,7 +95,7 @@ describe('an async commit', () => {
     expect(locks.every((lock) => lock.useAsyncCommit && lock.minCommitTs > startTs)).toBe(true)
   })
 
-  it('that died half-way is rolled back for good by whoever misses a secondary', async () => {
+  it('that was interrupted is rolled back permanently once a secondary is found missing', async () => {
     await using served = await serveTestNode()
     const client = clientOf(served)
     const startTs = await client.timestamp()
@@ -114,7 +114,7 @@ describe('an async commit', () => {
     expect(await client.get('a', await client.timestamp())).toMatchObject({ notFound: true, error: undefined })
   })
 
-  it('survives a restart of the node: the locks on disk still tell, and new commits lie above old reads', async () => {
+  it('survives a restart: its locks are intact, and new commits are above earlier reads', async () => {
     const dataDir = await mkdtemp(join(tmpdir(), 'strata-async-'))
     directories.push(dataDir)
     let startTs: Timestamp
@@ -141,7 +141,7 @@ describe('an async commit', () => {
       expect(await client.get(key, readTs)).toMatchObject({ value: bytes(`${key} by ${startTs}`) })
       expect(await client.get(key, commitTs - 1n)).toMatchObject({ notFound: true })
     }
-    // It began before the restart, and what was read of its key then must stay true.
+    // It started before the restart, and earlier reads of its key must stay repeatable.
     const { onePcCommitTs } = await client.prewrite(startTs + 1n, ['z'], { tryOnePc: true })
     expect(onePcCommitTs).toBeGreaterThan(readTs)
     expect(await client.get('z', readTs)).toMatchObject({ notFound: true })

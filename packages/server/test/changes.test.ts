@@ -42,8 +42,8 @@ async function write({ txn }: Pick<TikvClient, 'txn'>): Promise<void> {
 
 const written = ['txn a 1', 'txn b 1', 'txn a deleted', `txn long ${'x'.repeat(1000)}`]
 
-describe('changes of a node', () => {
-  it('come in its own process, from now on and from an earlier time', async () => {
+describe('the change feed of a node', () => {
+  it('works in-process, from now on and from an earlier timestamp', async () => {
     const node = await openNode()
     const { timestamp: from } = await node.snapshot()
     const live = take(node.changes({ from }), written.length)
@@ -52,13 +52,13 @@ describe('changes of a node', () => {
     expect(await take(node.changes({ from }), written.length)).toEqual(written)
   })
 
-  it('wait without failing when they start at the largest timestamp', async () => {
+  it('waits without failing when it starts at the largest timestamp', async () => {
     const node = await openNode()
     const changes = node.changes({ from: 2n ** 64n - 1n, signal: AbortSignal.timeout(500) })
     await expect(take(changes, 1)).rejects.toMatchObject({ code: 'CLIENT_CALL_ABORTED' })
   })
 
-  it('come over gRPC', async () => {
+  it('works over gRPC', async () => {
     const { pd } = await (await openNode()).serve()
     const client = await connect({ pd: [pd] })
     opened.push(client)
@@ -68,7 +68,7 @@ describe('changes of a node', () => {
     expect(await live).toEqual(written)
   })
 
-  it('of raw keys and transactions of a keyspace come together with API V2', async () => {
+  it('combines the raw and transactional changes of a keyspace with API V2', async () => {
     const node = await openNode({ 'storage.api-version': 2 })
     const batches = node.changes({ prefix: 'k' }).batches()[Symbol.asyncIterator]()
     const { checkpoint: from } = (await batches.next()).value as ChangeBatch
@@ -80,13 +80,13 @@ describe('changes of a node', () => {
     await node.raw.delete('k1')
     await node.raw.put('k1', '3')
     const changes = await live
-    // Raw writes take timestamps that were fetched ahead, so they may come before a transaction that was committed earlier.
+    // Raw writes use prefetched timestamps, so they may be ordered before a transaction that committed earlier.
     expect(changes.filter((change) => change.startsWith('raw'))).toEqual(['raw k1 1', 'raw k1 deleted', 'raw k1 3'])
     expect(changes.filter((change) => change.startsWith('txn'))).toEqual(['txn k2 2'])
     expect(await take(node.changes({ from, kind: 'txn' }), 1)).toEqual(['txn k2 2'])
   })
 
-  it('end with the node', async () => {
+  it('ends when the node closes', async () => {
     const node = await openNode()
     const live = take(node.changes(), 1)
     const ended = expect(live).rejects.toMatchObject({ code: 'CORE_CLOSED' })

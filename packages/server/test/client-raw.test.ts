@@ -26,7 +26,7 @@ import { serveTestNode } from './support/test-node.ts'
 const clock = systemClock()
 const random = systemRandom()
 
-/** A client and a node that know each other without a socket between them. */
+/** A client connected to a node in-process. */
 async function inProcess(engine: KvEngine, logEngine?: RaftLogEngine): Promise<RawClientFixture> {
   const placementDriver = await openPlacementDriver(
     { fs: createMemoryDisk({ random }), clock, random, telemetry: noTelemetry() },
@@ -51,14 +51,14 @@ async function inProcess(engine: KvEngine, logEngine?: RaftLogEngine): Promise<R
   }
 }
 
-describe('raw client in the process of a node in memory', () => {
+describe('in-process raw client on the memory engine', () => {
   rawClientCases(
     { describe, it, expect },
     { supports: { ttl: false, checksum: true }, create: () => inProcess(createMemoryEngine()) },
   )
 })
 
-describe('raw client in the process of a node on LevelDB', () => {
+describe('in-process raw client on LevelDB', () => {
   rawClientCases(
     { describe, it, expect },
     {
@@ -100,8 +100,8 @@ describe('raw client over gRPC', () => {
   )
 })
 
-describe('raw client over gRPC: a write that is more than the store takes', () => {
-  it('is refused, and takes no other call with it', async () => {
+describe('raw client over gRPC: an oversized write', () => {
+  it('is rejected without failing other calls', async () => {
     await using served = await serveTestNode({ 'server.grpc-receive-size-max': 1 << 20 })
     await using client = await connect({ pd: [served.endpoints.pd] })
     await client.raw.put('first', 'v')

@@ -5,16 +5,16 @@ import { ClusterApiVersionError, claimClusterApiVersion, tellClusterApiVersion }
 
 const newStore = createMemoryEngine
 
-it('a new store has to have the API version of the others', async () => {
+it("a new store must use the cluster's API version", async () => {
   const records = createMemoryClusterRecords()
   await claimClusterApiVersion(newStore(), records, 'V2')
   await claimClusterApiVersion(newStore(), records, 'V2')
   const refused = claimClusterApiVersion(newStore(), records, 'V1')
   await expect(refused).rejects.toThrow(ClusterApiVersionError)
-  await expect(refused).rejects.toThrow('the stores of this cluster have API version V2, and this store is set to V1')
+  await expect(refused).rejects.toThrow('the cluster uses API version V2, but this store is configured for V1')
 })
 
-it('stores that have joined can be changed one after another, and new ones follow them', async () => {
+it('existing stores can be reconfigured one at a time, and new stores must match', async () => {
   const records = createMemoryClusterRecords()
   await claimClusterApiVersion(newStore(), records, 'V1')
   const member = createMemoryEngine()

@@ -4,12 +4,12 @@ import { askingOver } from '../src/cluster-access.ts'
 import { clusterHttp } from '../src/cluster-http.ts'
 import { PdHttp } from '../src/pd-http/pd-http.ts'
 
-it('names the placement driver that does not answer, once', async () => {
-  // Nobody listens on port 1.
+it('reports the unreachable PD endpoint once', async () => {
+  // Port 1 is closed.
   const serve = clusterHttp(systemClock(), askingOver(new PdHttp({ endpoints: ['127.0.0.1:1'] })))
   const answer = await serve({ method: 'GET', path: '/dashboard/api/cluster', query: new URLSearchParams(), body: '' })
   expect(answer).toMatchObject({
     status: 502,
-    body: expect.stringMatching(/^no placement driver answers at 127\.0\.0\.1:1: [^:]*ECONNREFUSED/),
+    body: expect.stringMatching(/^cannot connect to PD at 127\.0\.0\.1:1: [^:]*ECONNREFUSED/),
   })
 })

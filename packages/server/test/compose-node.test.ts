@@ -56,7 +56,7 @@ async function compose(parts: Partial<NodeParts> = {}): Promise<ComposedNode> {
   return node
 }
 
-/** A Raft log whose writes wait until the test lets them go: nothing is acknowledged meanwhile. */
+/** A Raft log whose writes block until the test releases them, so nothing is acknowledged meanwhile. */
 function heldLog(): { logEngine: RaftLogEngine; hold(): () => void } {
   const logEngine = createMemoryRaftLog()
   const write = logEngine.write.bind(logEngine)
@@ -84,11 +84,11 @@ const prewriteRequest = (key: string, fields: Partial<kvrpcpb.PrewriteRequest> =
     ...fields,
   })
 
-/** No failure here is one that an operator must hear of. */
+/** No error in these tests may be reported as an internal error. */
 const unreported = (error: unknown) => expect(error).toBeUndefined()
 
 describe('composeNode', () => {
-  it('asks every part it is given', async () => {
+  it('uses every provided part', async () => {
     const asked = new Set<string>()
     const watched = <T extends object>(name: string, part: T): T =>
       new Proxy(part, {
@@ -116,7 +116,7 @@ describe('composeNode', () => {
     expect([...asked].sort()).toEqual(['admission', 'apiVersion', 'checksum', 'diskSpace', 'engine', 'telemetry'])
   })
 
-  it('tells the placement driver about the store, its region and its space, again and again', async () => {
+  it('periodically reports the store, its region and its disk space to PD', async () => {
     const heard: string[] = []
     const listening: PlacementDriver = new Proxy(placementDriver as PlacementDriver, {
       get(target, member) {
@@ -147,11 +147,11 @@ describe('composeNode', () => {
     })
     await composed.close()
     await clock.advance(60_000)
-    // The last heartbeat says that the store is ending, so that it gets no more leaders.
+    // The last heartbeat marks the store as busy, so that it gets no more leaders.
     expect(heard.slice(9)).toEqual(['store'])
   })
 
-  it('refuses a durable engine without a durable log', async () => {
+  it('rejects a durable engine without a durable log', async () => {
     const engine = createMemoryEngine()
     const durable: KvEngine = new Proxy(engine, {
       get: (target, name) =>
@@ -161,7 +161,7 @@ describe('composeNode', () => {
     await expect(engine.write([], { sync: true })).rejects.toBeInstanceOf(ClosedError)
   })
 
-  it('goes on although the placement driver misses a round', async () => {
+  it('continues after failed PD heartbeats', async () => {
     let isDown = false
     const flaky: PlacementDriver = new Proxy(placementDriver as PlacementDriver, {
       get(target, member) {
@@ -194,7 +194,7 @@ describe('composeNode', () => {
     await expect(engine.write([], { sync: true })).rejects.toBeInstanceOf(ClosedError)
   })
 
-  it('finishes what was promised before it closes, and answers what comes later with the text that clients retry on', async () => {
+  it('finishes accepted commands before closing, and fails later ones with the message that clients retry on', async () => {
     const { logEngine, hold } = heldLog()
     const composed = await compose({ logEngine })
     const raw = rawCommands(composed.storage.raw, unreported)
@@ -212,7 +212,7 @@ describe('composeNode', () => {
 })
 
 describe('max_execution_duration_ms', () => {
-  it('ends a command that waits longer for its keys with server_is_busy, and the one before it is unharmed', async () => {
+  it('fails a command that waits too long for its latches with server_is_busy, without affecting the earlier one', async () => {
     const { logEngine, hold } = heldLog()
     const txn = txnCommands((await compose({ logEngine })).storage, unreported)
     const letGo = hold()

@@ -16,7 +16,7 @@ import { describe, expect, it } from 'vitest'
 
 const check = (key: string, value: unknown): CheckedConfig => checkConfig(new Map([[key, value]]))
 
-/** One key of each kind: what it takes (value in the file, value inside), and what it refuses. */
+/** One key of each type, with the values that it accepts (file form, parsed form) and rejects. */
 const kinds: Record<
   string,
   { key: ConfigKeyName; takes: readonly [given: unknown, inside: unknown][]; refuses: readonly unknown[] }
@@ -34,7 +34,7 @@ const kinds: Record<
     ],
     refuses: [5, true, ['a']],
   },
-  'a limit that may be left to the placement driver': {
+  'a limit that may be auto': {
     key: 'schedule.leader-schedule-limit',
     takes: [
       ['auto', 'auto'],
@@ -57,12 +57,12 @@ const kinds: Record<
     takes: [['', '']],
     refuses: ['nowhere', 0, false],
   },
-  'one of several words': {
+  'a string enum': {
     key: 'log.level',
     takes: [['debug', 'debug']],
     refuses: ['DEBUG', 'trace', '', 1],
   },
-  'one of several numbers': {
+  'a numeric enum': {
     key: 'storage.api-version',
     takes: [[1, 1]],
     refuses: [3, '1', 0],
@@ -166,7 +166,7 @@ const kinds: Record<
     ],
     refuses: ['999ms', '', '5', 5000, '-1s', '1 minute', '30m1h'],
   },
-  'a duration that was a number of milliseconds': {
+  'a duration that may be a number of milliseconds': {
     key: 'pessimistic-txn.wait-for-lock-timeout',
     takes: [
       ['1s', 1000],
@@ -179,12 +179,12 @@ const kinds: Record<
 describe('configuration values', () => {
   for (const [kind, { key, takes, refuses }] of Object.entries(kinds)) {
     for (const [given, inside] of takes) {
-      it(`${kind} takes ${JSON.stringify(given)}`, () => {
+      it(`${kind} accepts ${JSON.stringify(given)}`, () => {
         expect(check(key, given)).toEqual({ config: { ...defaultConfig(), [key]: inside }, unknownKeys: [] })
       })
     }
     for (const given of refuses) {
-      it(`${kind} refuses ${typeof given} ${JSON.stringify(given)}, naming key, value and what it takes`, () => {
+      it(`${kind} rejects ${typeof given} ${JSON.stringify(given)}, naming key, value and the expected values`, () => {
         const refusal = (() => {
           try {
             check(key, given)
@@ -202,23 +202,23 @@ describe('configuration values', () => {
     }
   }
 
-  it('are not repeated by the error when they are secrets', () => {
+  it('are redacted in errors if they are secrets', () => {
     expect(() => check('dashboard.token', 'not-long-enough')).toThrow(/^(?!.*not-long-enough)/s)
   })
 
-  it('have a kind above for each way in which a key checks', () => {
+  it('are covered above for every type of key', () => {
     const seen = new Set(Object.values(kinds).map(({ key }) => String(configKeys[key].parse)))
     for (const [name, key] of Object.entries(configKeys)) expect(seen, name).toContain(String(key.parse))
   })
 
-  it('of every key pass its own check in the form in which they are shown', () => {
+  it('round-trip through format and parse for every key', () => {
     for (const [name, key] of Object.entries(configKeys)) {
       const shown = (key.show as (value: unknown) => unknown)(key.default)
       expect(key.parse(name, shown), name).toBe(key.default)
     }
   })
 
-  it('given by a program are checked too', () => {
+  it('are validated when set programmatically', () => {
     expect(completeConfig({ 'storage.reserve-space': 5 })).toEqual({ ...defaultConfig(), 'storage.reserve-space': 5 })
     expect(() => completeConfig({ 'server.addr': 'nonsense' })).toThrow(ConfigValueError)
     expect(() => completeConfig({ 'server.advertise-addr': '10.0.0.1.5:20160' })).toThrow(ConfigValueError)
@@ -229,7 +229,7 @@ describe('configuration values', () => {
     expect(completeConfig({ 'storage.data-dir': undefined } as never)).toEqual(defaultConfig())
   })
 
-  it('that are wrong are all told at once', () => {
+  it('are all reported together when several are invalid', () => {
     const values = new Map([
       ['storage.engine', 'stone'],
       ['server.addr', 'nonsense'],
@@ -246,11 +246,11 @@ describe('unknown keys', () => {
     expect(check('coprocessor.approximate-bucket-nothing', '96MiB').unknownKeys[0]!.nearest).toBeUndefined()
   })
 
-  it('that only an older TiKV had has no effect', () => {
+  it('from older TiKV versions are ignored', () => {
     expect(check('pessimistic-txn.enabled', false)).toEqual({ config: defaultConfig(), unknownKeys: [] })
   })
 
-  it('may have a name that every object has', () => {
+  it('may be named like an Object.prototype property', () => {
     for (const key of ['constructor', 'toString', '__proto__', 'hasOwnProperty']) {
       expect(check(key, 1).unknownKeys.map((unknown) => unknown.key)).toEqual([key])
     }
@@ -260,27 +260,27 @@ describe('unknown keys', () => {
 describe('storage.api-version', () => {
   const read = (toml: string) => checkConfig(readToml('node.toml', `[storage]\n${toml}`)).config
 
-  it('2 includes a time to live, which cannot be switched off', () => {
+  it('2 implies TTL, which cannot be disabled', () => {
     expect(read('api-version = 2')['storage.enable-ttl']).toBe(true)
     expect(read('api-version = 2\nenable-ttl = true')['storage.enable-ttl']).toBe(true)
     expect(read('api-version = 1')['storage.enable-ttl']).toBe(false)
     expect(completeConfig({ 'storage.api-version': 2 })['storage.enable-ttl']).toBe(true)
     expect(() => read('api-version = 2\nenable-ttl = false')).toThrow(
-      'configuration key storage.enable-ttl takes true or nothing together with storage.api-version = 2, because API V2 forces to enable TTL, but is false',
+      'invalid value false for configuration key storage.enable-ttl: expected true or no value when storage.api-version = 2, because API V2 forces to enable TTL',
     )
   })
 
-  it('2 takes timestamps in batches whose limits are in order', () => {
+  it('2 requires a minimum timestamp batch size no larger than the maximum', () => {
     const values = new Map([
       ['causal-ts.renew-batch-min-size', 200],
       ['causal-ts.renew-batch-max-size', 100],
     ])
-    expect(() => checkConfig(values)).toThrow('causal-ts.renew-batch-min-size takes at most')
+    expect(() => checkConfig(values)).toThrow('causal-ts.renew-batch-min-size: expected at most')
   })
 })
 
 describe('the TOML file', () => {
-  it('gives dotted keys, for tables, dotted tables and dotted names alike', () => {
+  it('yields dotted keys for tables, dotted tables and dotted names alike', () => {
     const source = `
 log.level = "warn"
 [storage]
@@ -296,7 +296,7 @@ deep = 1
     expect(unknownKeys.map(({ key }) => key)).toEqual(['storage.unknown-table.deep'])
   })
 
-  it('is refused with file, line and column when it is not TOML', () => {
+  it('is rejected with file, line and column on a syntax error', () => {
     const refusal = (() => {
       try {
         readToml('/etc/node.toml', '[storage]\nreserve-space = \n')
@@ -309,11 +309,11 @@ deep = 1
     expect(String(refusal)).toMatch(/\/etc\/node\.toml: line 2, column \d+/)
   })
 
-  it('is refused when a key is given twice', () => {
+  it('is rejected when a key is duplicated', () => {
     expect(() => readToml('node.toml', 'a = 1\na = 2')).toThrow(/line 2/)
   })
 
-  it('is refused when a table stands where a value belongs', () => {
+  it('is rejected when a value is a table', () => {
     expect(() => checkConfig(readToml('node.toml', '[server.addr]\nhost = "a"'))).toThrow(/server\.addr takes/)
   })
 
@@ -322,8 +322,8 @@ deep = 1
   })
 })
 
-describe('shown', () => {
-  it('is nested and spelt as in the file, and reads back as it was', () => {
+describe('the formatted config', () => {
+  it('is nested and formatted as in the file, and round-trips', () => {
     const { config } = check('storage.reserve-space', '1536KiB')
     const shown = showConfig(config)
     expect(shown).toMatchObject({ storage: { 'api-version': 1, 'reserve-space': '1536KiB' }, log: { level: 'info' } })

@@ -12,7 +12,7 @@ import { decodeMarker, encodeMarker, formatVersion, type Marker, readMarker } fr
 import { type UpgradeStep, upgradeDirectory, upgradeSteps } from '../src/data-directory/upgrade.ts'
 import { bytes } from './support/test-node.ts'
 
-/** Markers as released versions have written them. Never change these texts: such directories exist. */
+/** Markers as released versions have written them. Never change these strings: such directories exist. */
 const golden = {
   1: '{"product":"stratakv","format":1,"engine":"level"}\n',
   2: '{"product":"stratakv","format":2,"engine":"level","clusterId":"7301584293846253569","createdBy":"0.1.0","lastOpenedBy":"0.2.0","crc32":"05adbea8"}\n',
@@ -70,13 +70,13 @@ async function text(disk: MemoryDisk, path: string): Promise<string> {
 describe('the marker', () => {
   for (const [format, line] of Object.entries(golden)) {
     const marker = markers[format as unknown as keyof typeof golden]
-    it(`of format ${format} reads as it always did`, () => {
+    it(`of format ${format} still decodes correctly`, () => {
       expect(decodeMarker(bytes(line))).toEqual({ kind: 'marker', marker })
       if (marker.format > 1) expect(encodeMarker(marker)).toBe(line)
     })
   }
 
-  it('shows each flipped bit and each cut', () => {
+  it('detects every bit flip and truncation', () => {
     const line = bytes(golden[2])
     for (let bit = 0; bit < line.length * 8; bit++) {
       const flipped = line.slice()
@@ -88,7 +88,7 @@ describe('the marker', () => {
     }
   })
 
-  it('never reads as another, whatever the bytes', () => {
+  it('never decodes as a different marker, whatever the bytes', () => {
     const dice = seededRandom(5)
     const line = bytes(golden[2])
     for (let round = 0; round < 20_000; round++) {
@@ -126,13 +126,13 @@ describe('a directory of an older format', () => {
     return { disk, clusterId: pd.id }
   }
 
-  it('is upgraded when it is opened, and says so', async () => {
+  it('is upgraded when opened, with a log message', async () => {
     const { disk, clusterId } = await oldDirectory()
     const said: [string, LogFields | undefined][] = []
     const directory = await open(disk, { ...silentLogger(), info: (message, fields) => said.push([message, fields]) })
     expect(said).toHaveLength(2)
-    expect(said[0]).toMatchObject([/an older version will refuse it/, { directory: '/srv/node', from: 1, to: 2 }])
-    expect(said[1]).toMatchObject([/an older version will refuse it/, { directory: '/srv/node', from: 2, to: 3 }])
+    expect(said[0]).toMatchObject([/older versions will no longer open it/, { directory: '/srv/node', from: 1, to: 2 }])
+    expect(said[1]).toMatchObject([/older versions will no longer open it/, { directory: '/srv/node', from: 2, to: 3 }])
     await directory.claim(clusterId, parts)
     await directory.release()
     expect(await readMarker(disk, '/srv/node')).toEqual({
@@ -141,7 +141,7 @@ describe('a directory of an older format', () => {
     })
   })
 
-  it('is the old one or the new one after a power cut anywhere, and the next start finishes the work', async () => {
+  it('has the old or the new format after a power failure at any point, and the next start completes the upgrade', async () => {
     const { disk, clusterId } = await oldDirectory()
     const cuts: MemoryDisk[] = []
     const dice = seededRandom(12)
@@ -166,12 +166,12 @@ describe('a directory of an older format', () => {
       await again.release()
       expect(await text(cut, '/srv/node/STRATAKV')).toBe(await text(disk, '/srv/node/STRATAKV'))
     }
-    // Old, upgraded twice, claimed: each was met.
+    // Every state was reached: old, after each of the two upgrade steps, and claimed.
     expect(seen.size).toBe(4)
   })
 
   for (const format of [1, 2] as const) {
-    it(`as a real node of format ${format} left it opens with its data and its cluster`, () => opensWithItsData(format))
+    it(`written by a real format ${format} node opens with its data and cluster id`, () => opensWithItsData(format))
   }
 
   async function opensWithItsData(format: 1 | 2): Promise<void> {
@@ -197,30 +197,30 @@ describe('a directory of an older format', () => {
         },
       })
     }
-    // The same again with the marker as it was: a start that was cut off right before it replaced the marker.
+    // Repeat with the original marker, as if the start had crashed just before replacing it.
     await writeFile(join(dataDir, 'STRATAKV'), left)
     {
       await using node = await StorageNode.open({ dataDir })
       const value = await node.storage.raw.get({ context: { kv: { regionId: 2 } }, key: bytes('since') })
       expect(new TextDecoder().decode(value)).toBe('then')
     }
-    // From then on its Raft log is a part of it.
+    // From now on the Raft log is required.
     await rm(join(dataDir, 'raft-engine'), { recursive: true })
-    await expect(StorageNode.open({ dataDir })).rejects.toThrow(/raft-engine is gone/)
+    await expect(StorageNode.open({ dataDir })).rejects.toThrow(/raft-engine is missing/)
     await rm(parent, { recursive: true })
   }
 })
 
 describe('upgrade steps', () => {
-  it('lead to the present format without a gap', () => {
+  it('lead to the current format without a gap', () => {
     expect(upgradeSteps.map(({ from }) => from)).toEqual(Array.from({ length: formatVersion - 1 }, (_, at) => at + 1))
   })
 
-  it('are each done, in order, whatever cut them off: a chain that moves files', async () => {
+  it('all run in order despite interruptions, in a chain that moves files', async () => {
     const move =
       (from: string, to: string): UpgradeStep['run'] =>
       async ({ fs, directory }, marker) => {
-        // Right on what the old format left, and on its own work: the second run finds the file moved.
+        // The step is idempotent: a second run finds the file already moved.
         if ((await fs.stat(`${directory}/${from}`)) !== undefined)
           await fs.rename(`${directory}/${from}`, `${directory}/${to}`)
         await fs.syncDirectory(directory)
@@ -248,7 +248,7 @@ describe('upgrade steps', () => {
     const formats = new Set<number>()
     for (const cut of cuts) {
       const reading = (await readMarker(cut, '/node'))!
-      // Formats 3 and 4 are of a version that is not written yet, but their number is to be read.
+      // These formats belong to a future version, but their numbers must still be readable.
       const format = reading.kind === 'marker' ? reading.marker.format : reading.kind === 'too-new' ? reading.format : 0
       formats.add(format)
       expect(await upgrade(cut, { ...markers[2], format })).toEqual({ ...markers[2], format: 4 })

@@ -45,7 +45,7 @@ const failure = (promise: Promise<unknown>): Promise<unknown> =>
   )
 
 describe('openDataDirectory', () => {
-  it('makes a folder that survives a power cut, with every folder on the way', async () => {
+  it('durably creates the directory and all its parents', async () => {
     for (const path of ['/srv/kv/node', '/node', '/srv/node/']) {
       const disk = newDisk()
       const directory = await openOn(disk, path)
@@ -57,7 +57,7 @@ describe('openDataDirectory', () => {
     }
   })
 
-  it('completes a start that was cut off anywhere', async () => {
+  it('completes a start that was interrupted at any point', async () => {
     const disk = newDisk()
     const cuts: MemoryDisk[] = []
     const dice = seededRandom(11)
@@ -73,7 +73,7 @@ describe('openDataDirectory', () => {
     }
   })
 
-  it('is held by one at a time', async () => {
+  it('allows only one holder at a time', async () => {
     const disk = newDisk()
     const first = await openOn(disk, '/node')
     const refusal = await failure(openOn(disk, '/node'))
@@ -84,7 +84,7 @@ describe('openDataDirectory', () => {
     await (await openOn(disk, '/node')).release()
   })
 
-  /** As every format from 2 on ends. */
+  /** Appends the checksum trailer of formats 2 and later. */
   const sealed = (fields: string) => `${fields},"crc32":"${crc32(fields).toString(16).padStart(8, '0')}"}\n`
 
   const refused: Record<string, [marker: string, error: new (...parts: never[]) => Error, says: RegExp]> = {
@@ -93,7 +93,7 @@ describe('openDataDirectory', () => {
       DataDirectoryTooNewError,
       /has format 4, this version reads up to 3: run version 9\.1\.0, which wrote it, or a newer one/,
     ],
-    'of a newer format that says no more': [
+    'of a newer format without a writer version': [
       sealed('{"product":"stratakv","format":7'),
       DataDirectoryTooNewError,
       /run the version that wrote it or a newer one/,
@@ -106,21 +106,21 @@ describe('openDataDirectory', () => {
     'of another engine': [
       '{"product":"stratakv","format":1,"engine":"lsm"}',
       EngineMismatchError,
-      /storage\.engine = "lsm", the configuration says "level"/,
+      /storage\.engine = "lsm", but "level" is configured/,
     ],
-    'of another product': ['{"product":"tikv","format":1}', ForeignDataDirectoryError, /not of this product/],
-    'that is null': ['null', ForeignDataDirectoryError, /not of this product/],
+    'of another product': ['{"product":"tikv","format":1}', ForeignDataDirectoryError, /not written by StrataKV/],
+    'that is null': ['null', ForeignDataDirectoryError, /not written by StrataKV/],
     'that is empty': ['', DamagedMarkerError, /\/node\/STRATAKV is corrupted/],
-    'that is cut off': [
+    'that is truncated': [
       '{"product":"strat',
       DamagedMarkerError,
-      /stratakv doctor --repair.*this line will do too: \{"product":"stratakv","format":3,"engine":"level",.*\}$/,
+      /stratakv doctor --repair.*replace the file with this line: \{"product":"stratakv","format":3,"engine":"level",.*\}$/,
     ],
-    'without a format': ['{"product":"stratakv","engine":"level"}', DamagedMarkerError, /Restore the file/],
-    'without an engine': ['{"product":"stratakv","format":1}', DamagedMarkerError, /Restore the file/],
+    'without a format': ['{"product":"stratakv","engine":"level"}', DamagedMarkerError, /Restore it from a backup/],
+    'without an engine': ['{"product":"stratakv","format":1}', DamagedMarkerError, /Restore it from a backup/],
   }
   for (const [name, [marker, error, says]] of Object.entries(refused)) {
-    it(`refuses a marker ${name}, changes nothing and holds no lock`, async () => {
+    it(`rejects a marker ${name}, changes nothing and holds no lock`, async () => {
       const disk = newDisk()
       await (await openOn(disk, '/node')).release()
       await write(disk, '/node/STRATAKV', marker)
@@ -131,14 +131,14 @@ describe('openDataDirectory', () => {
       }
       const file = await disk.open('/node/STRATAKV', 'read')
       expect(await file.sizeBytes()).toBe(marker.length)
-      // As the message of a damaged one says: the right line brings the directory back.
-      const line = /this line will do too: (.*)$/.exec(String(await failure(openOn(disk, '/node'))))?.[1]
+      // The line suggested in the corruption error restores the directory.
+      const line = /replace the file with this line: (.*)$/.exec(String(await failure(openOn(disk, '/node'))))?.[1]
       await write(disk, '/node/STRATAKV', `${line ?? '{"product":"stratakv","format":1,"engine":"level"}'}\n`)
       await (await openOn(disk, '/node')).release()
     })
   }
 
-  it('refuses a folder of somebody else and names what it found', async () => {
+  it('rejects an unrelated directory and reports what it contains', async () => {
     const disk = newDisk()
     await disk.createDirectory('/home')
     await write(disk, '/home/letter.txt', 'dear')
@@ -148,14 +148,14 @@ describe('openDataDirectory', () => {
     expect(await disk.stat('/home/STRATAKV')).toBeUndefined()
   })
 
-  it('refuses a file', async () => {
+  it('rejects a file', async () => {
     const disk = newDisk()
     await write(disk, '/letter.txt', 'dear')
-    expect(String(await failure(openOn(disk, '/letter.txt')))).toMatch(/it is a file. Give storage.data-dir/)
+    expect(String(await failure(openOn(disk, '/letter.txt')))).toMatch(/it is a file. Set storage.data-dir/)
   })
 })
 
-describe('a node on a real folder', () => {
+describe('a node on a real directory', () => {
   let parent: string
   let dataDir: string
   beforeEach(async () => {
@@ -167,7 +167,7 @@ describe('a node on a real folder', () => {
   const key = bytes('k')
 
   function contextOf() {
-    // The only region there is: bootstrap gives the store the first id and the region the next.
+    // The only region: bootstrap allocates the first id to the store and the next to the region.
     return { kv: { regionId: 2 } } satisfies Parameters<StorageNode['storage']['raw']['get']>[0]['context']
   }
 
@@ -185,7 +185,9 @@ describe('a node on a real folder', () => {
     await put(node, value)
   }
 
-  /** Opening fails twice in the same way (nothing stays locked), and after `repair` everything is there. */
+  /**
+   * Checks that opening fails twice in the same way (nothing stays locked), and that all data is intact after `repair`.
+   */
   async function refuses(error: new (...parts: never[]) => Error, says: RegExp, repair: () => Promise<unknown>) {
     for (let attempt = 0; attempt < 2; attempt++) {
       const refusal = await failure(StorageNode.open({ dataDir }))
@@ -198,20 +200,20 @@ describe('a node on a real folder', () => {
     await put(node, 'new')
   }
 
-  it('keeps what was acknowledged over a restart', async () => {
+  it('keeps acknowledged writes across a restart', async () => {
     await nodeWith(dataDir, 'safe')
     await using node = await StorageNode.open({ dataDir })
     expect(await get(node)).toBe('safe')
   })
 
-  it('is refused to a second node in the same process', async () => {
+  it('locks out a second node in the same process', async () => {
     await using first = await StorageNode.open({ dataDir })
     await put(first, 'safe')
     expect(await failure(StorageNode.open({ dataDir }))).toBeInstanceOf(DataDirectoryInUseError)
     expect(await get(first)).toBe('safe')
   })
 
-  it('is refused when kv/ stands beside the pd/ of another cluster', async () => {
+  it('fails to open when kv/ and pd/ belong to different clusters', async () => {
     const other = join(parent, 'other')
     await nodeWith(dataDir, 'safe')
     await nodeWith(other, 'theirs')
@@ -219,7 +221,7 @@ describe('a node on a real folder', () => {
     await rename(join(other, 'pd'), join(dataDir, 'pd'))
     await refuses(
       DataDirectoryClusterError,
-      /is that of cluster \d+, but its pd\/ belongs to cluster \d+/,
+      /belongs to cluster \d+, but its pd\/ belongs to cluster \d+/,
       async () => {
         await rm(join(dataDir, 'pd'), { recursive: true })
         await rename(join(parent, 'pd'), join(dataDir, 'pd'))
@@ -227,23 +229,23 @@ describe('a node on a real folder', () => {
     )
   })
 
-  it('is refused when pd/ is gone', async () => {
+  it('fails to open when pd/ is missing', async () => {
     await nodeWith(dataDir, 'safe')
     await rename(join(dataDir, 'pd'), join(parent, 'pd'))
-    await refuses(DataDirectoryIncompleteError, /has held cluster \d+, but .*\/pd is gone/, async () => {
+    await refuses(DataDirectoryIncompleteError, /belongs to cluster \d+, but .*\/pd is missing/, async () => {
       await rename(join(parent, 'pd'), join(dataDir, 'pd'))
     })
   })
 
-  it('is refused when kv/ is gone, with what to do if that was meant', async () => {
+  it('fails to open when kv/ is missing, and explains how to start over', async () => {
     await nodeWith(dataDir, 'safe')
     await rename(join(dataDir, 'kv'), join(parent, 'kv'))
-    await refuses(DataDirectoryIncompleteError, /\/kv is gone.*begin in an empty directory/, async () => {
+    await refuses(DataDirectoryIncompleteError, /\/kv is missing.*start with an empty directory/, async () => {
       await rename(join(parent, 'kv'), join(dataDir, 'kv'))
     })
   })
 
-  it("is refused when the placement driver's file is damaged in the middle, naming file and place", async () => {
+  it("fails to open when PD's file is corrupted in the middle, reporting file and offset", async () => {
     await nodeWith(dataDir, 'safe')
     const path = join(dataDir, 'pd', 'metadata.log')
     const whole = await readFile(path)
@@ -255,7 +257,7 @@ describe('a node on a real folder', () => {
     )
   })
 
-  it('is refused when the manifest of the engine is damaged, naming it and what to do', async () => {
+  it("fails to open when the engine's manifest is corrupted, reporting the file and the fix", async () => {
     await nodeWith(dataDir, 'safe')
     const directory = join(dataDir, 'kv')
     const manifest = join(directory, (await readdir(directory)).find((name) => name.startsWith('MANIFEST'))!)
@@ -267,9 +269,9 @@ describe('a node on a real folder', () => {
     await refuses(EngineCorruptionError, /data\/kv.* is corrupted.*restore a backup/s, () => writeFile(manifest, whole))
   })
 
-  it('is refused when a table of the engine is lost, naming it', async () => {
+  it('fails to open when an engine table is missing, naming it', async () => {
     await nodeWith(dataDir, 'safe')
-    // The next start makes a table of the log.
+    // The next start flushes the log to a table.
     await (await StorageNode.open({ dataDir })).close()
     const directory = join(dataDir, 'kv')
     const table = (await readdir(directory)).find((name) => name.endsWith('.ldb'))!
@@ -279,7 +281,7 @@ describe('a node on a real folder', () => {
     )
   })
 
-  it('serves what it can when a table is damaged under it: the answer and the log name the file and what to do', async () => {
+  it('keeps serving intact keys when a table is corrupted, and reports the file and the fix in the response and the log', async () => {
     await nodeWith(dataDir, 'safe')
     const pairs = Array.from({ length: 3000 }, (_, index) => ({
       key: bytes(`key ${String(index).padStart(6, '0')}`),
@@ -289,7 +291,7 @@ describe('a node on a real folder', () => {
       await using node = await StorageNode.open({ dataDir })
       await node.storage.raw.batchPut({ context: contextOf(), pairs })
     }
-    // The next start makes a table of the log, of many blocks.
+    // The next start flushes the log to a table with many blocks.
     await (await StorageNode.open({ dataDir })).close()
     const logged: string[] = []
     const logger: Logger = {
@@ -302,7 +304,8 @@ describe('a node on a real folder', () => {
     for (const name of tables) {
       const file = await open(join(directory, name), 'r+')
       const { size } = await file.stat()
-      // A stretch in the middle of a large table: the index is at the end. LevelDB maps it into memory and trusts it, so that damage there ends the process.
+      // Corrupt the middle of a large table. The index is at the end, and corruption there would crash the process,
+      // because LevelDB memory-maps it without validation.
       if (size > KiB(64)) await file.write(new Uint8Array(size >> 2).fill(0xff), 0, size >> 2, size >> 1)
       await file.close()
     }
@@ -317,20 +320,20 @@ describe('a node on a real folder', () => {
     )
     expect(failed.length).toBeGreaterThan(0)
     expect(intact.length).toBeGreaterThan(0)
-    // No third outcome: a wrong value, or a key that is suddenly not there.
+    // A read either succeeds or fails. It never returns a wrong value or a missing key.
     expect(failed.length + intact.length).toBe(pairs.length)
     for (const { error } of failed) expect(error).toMatch(/data\/kv\S* is corrupted: .*restore a backup/)
     expect(logged).toHaveLength(failed.length)
-    expect(logged[0]).toMatch(/a request met what an operator must know .*is corrupted/)
+    expect(logged[0]).toMatch(/request failed: internal error .*is corrupted/)
   })
 
-  it('is refused when a folder stands where a file belongs', async () => {
+  it('fails to open when a directory is in place of a file', async () => {
     await mkdir(join(dataDir, 'STRATAKV'), { recursive: true })
     const refusal = await failure(StorageNode.open({ dataDir }))
     expect(String(refusal)).toContain('STRATAKV')
   })
 
-  it('fails at once when the path leads through a file', async () => {
+  it('fails immediately when a parent of the path is a file', async () => {
     await (await open(join(parent, 'file'), 'w')).close()
     const refusal = await failure(StorageNode.open({ dataDir: join(parent, 'file', 'data') }))
     expect(String(refusal)).toContain(join(parent, 'file'))

@@ -38,7 +38,7 @@ const rollBack = (startVersion: bigint, ...keys: string[]) =>
 
 const report = async () => (await (await fetch(`http://${served.endpoints.status}/locks`)).json()) as LocksReport
 
-it('two transactions wait for each other: one is told so, and the other gets the lock', async () => {
+it('of two deadlocked transactions, one gets a deadlock error and the other gets the lock', async () => {
   expect((await lock(10n, 'a')).errors).toEqual([])
   expect((await lock(20n, 'b')).errors).toEqual([])
   const waiting = lock(10n, 'b')
@@ -60,13 +60,13 @@ it('two transactions wait for each other: one is told so, and the other gets the
     [20n, 10n, 'a'],
   ])
   expect((await report()).deadlocks).toMatchObject([{ chain: [{ start_ts: '10' }, { start_ts: '20' }] }])
-  // The transaction that gives up lets the other one go on.
+  // Rolling back one transaction unblocks the other.
   await rollBack(20n, 'b')
   expect((await waiting).errors[0]?.conflict).toMatchObject({ startTs: 10n, conflictTs: 20n })
   expect((await lock(10n, 'b')).errors).toEqual([])
 })
 
-it('a wait ends after the time of the request, or of pessimistic-txn.wait-for-lock-timeout', async () => {
+it("a lock wait times out after the request's timeout or pessimistic-txn.wait-for-lock-timeout", async () => {
   await lock(10n, 'a')
   const answer = await lock(20n, 'a', { waitTimeout: 5 })
   expect(answer.errors[0]?.locked).toMatchObject({ lockVersion: 10n, lockType: kvrpcpb.Op.PessimisticLock })

@@ -15,7 +15,9 @@ import { txnCommands } from '../src/edge/txn-commands.ts'
 import { tikvMethods } from './support/rpc-client.ts'
 import { bytes, rawGet, rawPut, type ServedTestNode, serveTestNode } from './support/test-node.ts'
 
-/** Why a small file system cannot be mounted here, if it cannot. Containers often run as root without the right to. */
+/**
+ * Why a small file system cannot be mounted here, if it cannot. Containers often run as root without that capability.
+ */
 function whyNoMount(): string | undefined {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'mounting a small disk needs Linux and root'
   const probe = join(tmpdir(), `stratakv-mount-probe-${process.pid}`)
@@ -28,7 +30,7 @@ function run(command: string, ...parameters: string[]): void {
   if (status !== 0) throw new Error(`${command} failed: ${stderr}`)
 }
 
-/** A value that no compression makes smaller. */
+/** An incompressible value. */
 function noise(seed: number, lengthBytes: number): Uint8Array {
   const random = seededRandom(seed)
   const value = new Uint8Array(lengthBytes)
@@ -69,14 +71,14 @@ describe('a full disk', () => {
   })
 
   it.skipIf(whyNot)(
-    `has room again when data is deleted${whyNot ? ` (skipped: ${whyNot})` : ''}`,
+    `accepts writes again when data is deleted${whyNot ? ` (skipped: ${whyNot})` : ''}`,
     { tags: 'long' },
     async () => {
       const dataDir = await mkdtemp(join(tmpdir(), 'stratakv-full-'))
       run('mount', '-t', 'tmpfs', '-o', 'size=130m', 'none', dataDir)
       try {
         await using node = await StorageNode.open({ dataDir })
-        // The client goes on trying while the disk is full.
+        // The client keeps retrying while the disk is full.
         const put = (index: number) =>
           node.raw.put(`key ${index}`, noise(index, MiB(1)), { signal: AbortSignal.timeout(5000) }).then(
             () => true,
@@ -95,7 +97,7 @@ describe('a full disk', () => {
   )
 
   it.skipIf(whyNot)(
-    `fails writes by name and goes on reading${whyNot ? ` (skipped: ${whyNot})` : ''}`,
+    `fails writes with a specific error and keeps serving reads${whyNot ? ` (skipped: ${whyNot})` : ''}`,
     { tags: 'long' },
     async () => {
       const dataDir = await mkdtemp(join(tmpdir(), 'stratakv-full-'))
@@ -103,7 +105,7 @@ describe('a full disk', () => {
       try {
         let acknowledged = 0
         {
-          // Without the reserve, so that the disk itself is met.
+          // Disable the reserve, so that the disk actually fills up.
           await using served = await serveTestNode({ 'storage.reserve-space': 0 }, { dataDir })
           const { store, route } = served
           await rawPut(store, route, 'kept', 'safe')
@@ -116,7 +118,8 @@ describe('a full disk', () => {
                 value: noise(index, KiB(256)),
               }),
             )
-          // The write that meets the full disk may be in the log, and so appear after the restart: its call ends without an answer.
+          // The write that hits the full disk may be in the log and appear after the restart, so its call fails
+          // without a response.
           let failure: Error | undefined
           while (failure === undefined) {
             const answer = await put(acknowledged).catch((error: Error) => error)
@@ -128,7 +131,7 @@ describe('a full disk', () => {
           }
           expect(acknowledged).toBeGreaterThan(4)
           expect(failure.message).toContain('no space left on the disk')
-          // Later writes are refused, saying what to do; reads, and whoever asks the placement driver, are served.
+          // Later writes are rejected with advice. Reads and PD requests are still served.
           const next = await put(0)
           expect(next.regionError?.diskFull?.storeId).toEqual([route.storeId])
           expect(next.regionError?.diskFull?.reason).toContain('restart after freeing space')
@@ -149,11 +152,11 @@ describe('a full disk', () => {
   )
 })
 
-/** No failure here is one that an operator must hear of. */
+/** No error in these tests may be reported as an internal error. */
 const unreported = (error: unknown) => expect(error).toBeUndefined()
 
 describe('a nearly full disk', () => {
-  it('is noticed within a second: new data is refused, transactions end, and space freed is noticed too', async () => {
+  it('is detected within a second: new data is rejected, transactions can finish, and freed space is detected too', async () => {
     const clock = simulatedClock()
     let space: DiskSpace = { capacityBytes: MiB(1000), availableBytes: MiB(500) }
     const said: string[] = []
@@ -199,7 +202,7 @@ describe('a nearly full disk', () => {
 
     space = { ...space, availableBytes: MiB(63) }
     await clock.advance(1000)
-    expect(said).toEqual(['disk space is below storage.reserve-space: new data is refused'])
+    expect(said).toEqual(['disk space is below storage.reserve-space: rejecting new data'])
     // A one-phase commit of a short value writes only a commit record.
     for (const refused of [await rawPutNow('s'), await prewrite('b', 20n), await prewrite('c', 21n, true)]) {
       expect(refused.regionError?.diskFull).toEqual({
@@ -207,7 +210,7 @@ describe('a nearly full disk', () => {
         reason: `${MiB(63)} bytes are free, fewer than storage.reserve-space (${MiB(64)}): free space on the disk, or delete data`,
       })
     }
-    // What was begun can end, and what frees space can be done.
+    // Started transactions can finish, and operations that free space are allowed.
     const commit = kvrpcpb.CommitRequest.create({ context, keys: [bytes('a')], startVersion: 10n, commitVersion: 11n })
     expect(await txn.kvCommit(commit)).toMatchObject({ error: undefined, regionError: undefined })
     const get = kvrpcpb.GetRequest.create({ context, key: bytes('a'), version: 12n })
@@ -218,7 +221,7 @@ describe('a nearly full disk', () => {
 
     space = { ...space, availableBytes: MiB(64) }
     await clock.advance(1000)
-    expect(said.at(-1)).toBe('disk space is back above storage.reserve-space: new data is taken again')
+    expect(said.at(-1)).toBe('disk space is back above storage.reserve-space: accepting new data again')
     expect(await rawPutNow('s')).toMatchObject({ error: '', regionError: undefined })
     await node.close()
     await placementDriver.close()

@@ -19,7 +19,7 @@ import { createChecksum, createKernels } from '@stratakv/wasm'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { anyPorts, bytes } from './support/test-node.ts'
 
-/** A node's directory with raw keys in tables, and transactions in all forms; copied for each test. */
+/** A data directory with flushed raw keys and transactions in all states, copied for each test. */
 let parent: string
 let healthy: string
 let dataDir: string
@@ -83,7 +83,7 @@ const examine = (
   )
 const codes = async (repair = false) => (await examine({ repair })).findings.map(({ code }) => code)
 
-/** Every file of a directory with its bytes, to show that nothing has changed. */
+/** Every file of a directory with its bytes, to verify that nothing has changed. */
 async function content(directory: string): Promise<Map<string, string>> {
   const found = new Map<string, string>()
   for (const entry of await readdir(directory, { recursive: true, withFileTypes: true })) {
@@ -120,7 +120,7 @@ async function writeRecords(
 }
 
 describe('a healthy directory', () => {
-  it('of API V2 has no findings: versions of raw keys are no lost values', async () => {
+  it('of API V2 has no findings: raw key versions are not orphaned values', async () => {
     const directory = join(dataDir, 'v2')
     {
       await using node = await StorageNode.open({ dataDir: directory, config: { 'storage.api-version': 2 } })
@@ -129,7 +129,7 @@ describe('a healthy directory', () => {
     expect((await examine({ directory })).findings).toEqual([])
   })
 
-  it('has no findings, is described, and is left as it was to the last byte', async () => {
+  it('has no findings, is described, and is left byte-for-byte unchanged', async () => {
     const before = await content(dataDir)
     const progress: DoctorProgress[] = []
     const { findings, facts, repairs } = await examine({ onProgress: (step) => progress.push(step) })
@@ -146,14 +146,14 @@ describe('a healthy directory', () => {
     expect([pd, kv]).toEqual([marker, marker])
     expect(await content(dataDir)).toEqual(before)
     expect(progress.at(-1)!.done).toBe(progress.at(-1)!.total)
-    // With nothing to mend --repair does nothing either.
+    // With nothing to repair, --repair changes nothing either.
     await examine({ repair: true })
     expect(await content(dataDir)).toEqual(before)
-    // What the doctor wrote elsewhere is gone.
+    // The doctor's temporary files are removed.
     expect((await readdir(parent)).sort()).toEqual(['data', 'healthy'])
   })
 
-  it('of format 1 is healthy, and said to be old', async () => {
+  it('of format 1 is healthy, and reported as old', async () => {
     await rm(dataDir, { recursive: true })
     await cp(join(import.meta.dirname, 'testdata', 'format-1'), dataDir, { recursive: true })
     const { findings } = await examine()
@@ -161,8 +161,8 @@ describe('a healthy directory', () => {
   })
 })
 
-describe('what cannot be looked at', () => {
-  it('is a folder that is not there, or not ours: nothing appears in it', async () => {
+describe('the doctor rejects', () => {
+  it('a missing or unrelated directory, without creating files in it', async () => {
     await expect(examine({ directory: join(parent, 'nowhere') })).rejects.toThrow(NotThereError)
     await expect(examine({ directory: parent })).rejects.toThrow(ForeignDataDirectoryError)
     expect((await readdir(parent)).sort()).toEqual(['data', 'healthy'])
@@ -170,14 +170,14 @@ describe('what cannot be looked at', () => {
     await expect(examine()).rejects.toThrow(ForeignDataDirectoryError)
   })
 
-  it('is one in use', async () => {
+  it('a directory in use', async () => {
     await using node = await StorageNode.open({ dataDir })
     await expect(examine()).rejects.toThrow(DataDirectoryInUseError)
     await node.close()
     expect(await codes()).toEqual([])
   })
 
-  it('is one of a newer version', async () => {
+  it('a directory of a newer version', async () => {
     await writeFile(join(dataDir, 'STRATAKV'), '{"product":"stratakv","format":9,"crc32":"NOT"}')
     expect(await codes()).toEqual(['MARKER_DAMAGED'])
     const { crc32 } = await import('node:zlib')
@@ -187,7 +187,7 @@ describe('what cannot be looked at', () => {
   })
 
   it.skipIf(process.getuid?.() === 0)(
-    'is a file that may not be read: skipped for root, who may read everything',
+    'an unreadable file (skipped for root, who can read everything)',
     async () => {
       await chmod(await kvFile(/\.ldb$/), 0)
       await expect(examine()).rejects.toThrow(/EACCES/)
@@ -195,7 +195,7 @@ describe('what cannot be looked at', () => {
   )
 })
 
-describe('a broken marker', () => {
+describe('a corrupted marker', () => {
   const damage: Record<string, (path: string) => Promise<unknown>> = {
     truncated: async (path) => writeFile(path, (await readFile(path)).subarray(0, 30)),
     'with a flipped bit': (path) => flip(path, () => 60),
@@ -203,7 +203,7 @@ describe('a broken marker', () => {
     gone: (path) => rm(path),
   }
   for (const [name, inflict] of Object.entries(damage)) {
-    it(`that is ${name} is found, and made again from kv/ and pd/`, async () => {
+    it(`that is ${name} is detected, and rebuilt from kv/ and pd/`, async () => {
       const marker = join(dataDir, 'STRATAKV')
       const { clusterIds } = (await examine()).facts
       await inflict(marker)
@@ -226,7 +226,7 @@ describe('a Raft log that ends before the data', () => {
   const regionId = 2
   const openNode = () => StorageNode.open({ dataDir })
 
-  /** As if the file's last page had not come to the disk: what is left of the log is whole by itself. */
+  /** Simulates a last page that never reached the disk. The remaining log is valid by itself. */
   async function cutLog(): Promise<void> {
     const directory = join(dataDir, 'raft-engine')
     const name = (await readdir(directory))
@@ -246,7 +246,7 @@ describe('a Raft log that ends before the data', () => {
     }
   })
 
-  it('is found, as the start refuses it', async () => {
+  it('is detected, and also fails startup', async () => {
     await cutLog()
     await expect(openNode()).rejects.toThrow(`region ${regionId}`)
     const before = await content(dataDir)
@@ -256,7 +256,7 @@ describe('a Raft log that ends before the data', () => {
     expect(await content(dataDir)).toEqual(before)
   })
 
-  it('is left behind by --repair, with all data there and a copy kept', async () => {
+  it('is skipped by --repair, which keeps all data and a backup copy', async () => {
     await cutLog()
     const { findings, repairs } = await examine({ repair: true })
     expect(findings.filter(({ severity }) => severity !== 'info')).toEqual([])
@@ -271,40 +271,40 @@ describe('a Raft log that ends before the data', () => {
   })
 })
 
-describe('folders that do not belong together', () => {
+describe('mismatched directories', () => {
   async function otherNode(): Promise<string> {
     const other = join(parent, 'other')
     await (await StorageNode.open({ dataDir: other })).close()
     return other
   }
 
-  it('are named: kv/ of another cluster', async () => {
+  it('are reported: kv/ of another cluster', async () => {
     const other = await otherNode()
     await rm(join(dataDir, 'kv'), { recursive: true })
     await rename(join(other, 'kv'), join(dataDir, 'kv'))
     const { findings } = await examine()
     expect(findings).toMatchObject([
       { code: 'RAFT_LOG', detail: expect.stringContaining('put back the folders that belong together') },
-      { code: 'CLUSTER_MISMATCH', advice: expect.stringContaining('kv/ does not belong') },
+      { code: 'CLUSTER_MISMATCH', advice: expect.stringContaining('kv/ belongs to a different cluster') },
     ])
     expect(findings[0]).not.toHaveProperty('repair')
     await rm(other, { recursive: true })
   })
 
-  it('are written down by --repair when all were exchanged', async () => {
+  it('are recorded in the marker by --repair when all were replaced', async () => {
     const other = await otherNode()
     for (const directory of ['kv', 'pd', 'raft-engine']) {
       await rm(join(dataDir, directory), { recursive: true })
       await rename(join(other, directory), join(dataDir, directory))
     }
     expect(await codes()).toEqual(['CLUSTER_MISMATCH'])
-    await expect(StorageNode.open({ dataDir })).rejects.toThrow(/is that of cluster/)
+    await expect(StorageNode.open({ dataDir })).rejects.toThrow(/belongs to cluster/)
     expect(await codes(true)).toEqual([])
     await (await StorageNode.open({ dataDir })).close()
     await rm(other, { recursive: true })
   })
 
-  it('are missed when they are gone', async () => {
+  it('are reported when they are missing', async () => {
     for (const directory of ['kv', 'pd']) {
       await rename(join(dataDir, directory), join(parent, 'aside'))
       const { findings } = await examine()
@@ -314,7 +314,7 @@ describe('folders that do not belong together', () => {
   })
 })
 
-it('a store of a placement driver in another process needs no pd/', async () => {
+it('a store with an external PD needs no pd/', async () => {
   await using other = await StorageNode.open({ dataDir, config: anyPorts })
   const { pd } = await other.serve()
   const directory = join(parent, 'store')
@@ -323,8 +323,8 @@ it('a store of a placement driver in another process needs no pd/', async () => 
   await rm(directory, { recursive: true })
 })
 
-describe('a broken placement driver', () => {
-  it('is named with the byte, and left alone', async () => {
+describe('corrupted PD metadata', () => {
+  it('is reported with its offset, and left unchanged', async () => {
     await flip(join(dataDir, 'pd', 'metadata.log'), () => 40)
     const before = await content(dataDir)
     const { findings } = await examine({ repair: true })
@@ -332,15 +332,15 @@ describe('a broken placement driver', () => {
     expect(await content(dataDir)).toEqual(before)
   })
 
-  it('whose last record is cut off by a crash is healthy', async () => {
+  it('is healthy if only its last record was truncated by a crash', async () => {
     const path = join(dataDir, 'pd', 'metadata.log')
     await writeFile(path, Buffer.concat([await readFile(path), Buffer.from([1, 2, 3])]))
     expect(await codes()).toEqual(['PD_TORN_TAIL'])
   })
 })
 
-describe('a broken engine', () => {
-  it('is named by the table that a flipped byte is in, wherever it is; --repair keeps a copy and the rest', async () => {
+describe('a corrupted engine', () => {
+  it('is reported with the affected table, wherever the flipped byte is; --repair keeps a copy and the intact data', async () => {
     for (const part of [0.01, 0.4, 0.99]) {
       const table = await kvFile(/\.ldb$/)
       const whole = await readFile(table)
@@ -353,7 +353,7 @@ describe('a broken engine', () => {
     await flip(table, (size) => size >> 1)
     const broken = await readFile(table)
     const { repairs, findings, facts } = await examine({ repair: true })
-    expect(repairs).toMatchObject([expect.stringContaining('was rebuilt from what is readable')])
+    expect(repairs).toMatchObject([expect.stringContaining('was rebuilt from its readable parts')])
     expect(findings.filter(({ severity }) => severity === 'error')).toEqual([])
     // A block of the raw keys is lost, and nothing else.
     expect(facts.records!.values).toBeLessThan(3002)
@@ -366,14 +366,14 @@ describe('a broken engine', () => {
     await (await StorageNode.open({ dataDir })).close()
   })
 
-  it('is named by the log that a flipped byte is in, though LevelDB would drop the rest without a word', async () => {
+  it('is reported with the affected log, although LevelDB would silently drop the rest', async () => {
     const log = await kvFile(/\.log$/)
     await flip(log, () => 20)
     const { findings } = await examine()
     expect(findings.find(({ place }) => place === log)).toMatchObject({ detail: expect.stringContaining('at byte 0') })
   })
 
-  it('without its manifest, its CURRENT or a table is named and can be rebuilt', async () => {
+  it('without its manifest, its CURRENT or a table is reported and can be rebuilt', async () => {
     for (const pattern of [/^MANIFEST/, /^CURRENT$/]) {
       await rm(await kvFile(pattern))
       const { findings } = await examine()
@@ -390,8 +390,8 @@ describe('a broken engine', () => {
   })
 })
 
-describe('broken records', () => {
-  it('are named by family and key', async () => {
+describe('corrupted records', () => {
+  it('are reported by column family and key', async () => {
     await writeRecords([
       { cf: 'lock', key: txnKey('x'), value: bytes('?') },
       { cf: 'write', key: appendTs(txnKey('y'), 9n), value: bytes('?') },
@@ -400,7 +400,7 @@ describe('broken records', () => {
     expect((await codes()).sort()).toEqual(['KEY_DAMAGED', 'LOCK_DAMAGED', 'WRITE_DAMAGED'])
   })
 
-  it('that name a value which is not there are errors; a value that nothing names, and a lock without a primary, are not', async () => {
+  it('are errors if a value is missing, but not if a value is orphaned or a lock has no primary', async () => {
     await writeRecords([
       { cf: 'default', key: appendTs(txnKey('b'), 10n) },
       { cf: 'default', key: appendTs(txnKey('c'), 50n) },
@@ -421,7 +421,7 @@ describe('broken records', () => {
     expect(findings[0]!.detail).toContain('written at 10')
   })
 
-  it('in numbers are counted, not listed', async () => {
+  it('are counted instead of listed when there are many', async () => {
     await writeRecords(
       Array.from({ length: 100 }, (_, index) => ({ cf: 'lock' as const, key: txnKey(`x${index}`), value: bytes('?') })),
     )

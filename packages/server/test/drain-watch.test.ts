@@ -19,7 +19,7 @@ const pd = () => inProcessPd(sample.pd, () => isAway)
 const store = () => pd().get<PdStore>('/store/1')
 const isDrained = async () => drainOf(await store()) !== undefined || (await new StoreDrains(pd()).isEvicted(1))
 
-/** As a store does when it has opened its port. */
+/** Starts a DrainWatch, as a store does after opening its port. */
 async function start(startTimestamp: number): Promise<DrainWatch> {
   await sample.pd.putStore(storeMeta(1, { startTimestamp, labels: [{ key: 'zone', value: 'a' }] }))
   return new DrainWatch({ clock: sample.clock, pd: pd(), logger: silentLogger() }, { storeId: 1, startTimestamp })
@@ -36,7 +36,7 @@ afterEach(async () => {
 })
 
 describe('a drain', () => {
-  it('lasts while the store runs, over a restart of the placement driver, and ends with the next start', async () => {
+  it('lasts while the store runs, survives a PD restart, and ends when the store restarts', async () => {
     const first = await start(startedAt)
     await new StoreDrains(pd()).begin(await store(), 1800, startedAt)
     await sample.clock.advance(60_000)
@@ -50,7 +50,7 @@ describe('a drain', () => {
     second.close()
   })
 
-  it('ends when its time is over and the store was not restarted', async () => {
+  it('times out if the store is not restarted', async () => {
     const watch = await start(startedAt)
     await new StoreDrains(pd()).begin(await store(), 600, startedAt)
     await sample.clock.advance(590_000)
@@ -60,7 +60,7 @@ describe('a drain', () => {
     watch.close()
   })
 
-  it('begins anew when it is asked for again', async () => {
+  it('restarts its timeout when requested again', async () => {
     const watch = await start(startedAt)
     await new StoreDrains(pd()).begin(await store(), 600, startedAt)
     await sample.clock.advance(500_000)
@@ -70,7 +70,7 @@ describe('a drain', () => {
     watch.close()
   })
 
-  it('ends although the placement driver is away when the store starts', async () => {
+  it('ends even if PD is unreachable when the store starts', async () => {
     await new StoreDrains(pd()).begin(await store(), 1800, startedAt)
     isAway = true
     const watch = await start(startedAt + 60)
@@ -81,7 +81,7 @@ describe('a drain', () => {
     watch.close()
   })
 
-  it('leaves an eviction alone that an operator has set', async () => {
+  it('does not remove a manual eviction', async () => {
     await pd().change('POST', '/schedulers', { name: 'evict-leader-scheduler', store_id: 1 })
     const watch = await start(startedAt + 60)
     await sample.clock.advance(60_000)

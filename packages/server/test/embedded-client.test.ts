@@ -17,8 +17,8 @@ async function move(node: StorageNode, amount: number): Promise<void> {
   })
 }
 
-describe('a node in its own process', () => {
-  it('has keys and values, transactions and snapshots without a socket', async () => {
+describe('the embedded client', () => {
+  it('supports raw calls, transactions and snapshots without a socket', async () => {
     await using node = await StorageNode.open(inMemory)
     await node.raw.put('city', 'Ulm')
     expect(text(await node.raw.get('city'))).toBe('Ulm')
@@ -33,7 +33,7 @@ describe('a node in its own process', () => {
     expect(text(await (await node.snapshot()).get('from'))).toBe('80')
   })
 
-  it('shares its data with clients on the socket, which may be opened in between', async () => {
+  it('shares its data with network clients, even if the ports are opened later', async () => {
     await using served = await serveTestNode()
     await served.node.raw.put('a', 'from inside')
     expect(await rawGet(served.store, served.route, 'a')).toBe('from inside')
@@ -41,7 +41,7 @@ describe('a node in its own process', () => {
     expect(text(await served.node.raw.get('b'))).toBe('from outside')
   })
 
-  it('has finished its commits when it is closed, and keeps them', async () => {
+  it('finishes and persists its commits on close', async () => {
     const dataDir = await mkdtemp(join(tmpdir(), 'strata-embedded-'))
     try {
       const first = await StorageNode.open({ dataDir })
@@ -71,7 +71,7 @@ describe('a node in its own process', () => {
     }
   })
 
-  it('refuses by name once it is closed, whether or not it was asked before', async () => {
+  it('throws ClosedError after close, whether or not it was used before', async () => {
     for (const asksBefore of [true, false]) {
       const node = await StorageNode.open(inMemory)
       if (asksBefore) await node.raw.put('a', '1')

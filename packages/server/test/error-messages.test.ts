@@ -7,7 +7,8 @@ import { describe, expect, it } from 'vitest'
 import { keyErrorToMessage } from '../src/edge/key-error-message.ts'
 import { regionErrorToMessage } from '../src/edge/region-error-message.ts'
 
-// Clients act on the field that is set, and some also search the texts. So change a row only if all clients can deal with the change.
+// Clients act on the field that is set, and some also match the messages. Change a row only if all clients can handle
+// it.
 
 const text = (string: string) => new TextEncoder().encode(string)
 const region: core.Region = {
@@ -279,7 +280,7 @@ describe('region errors', () => {
     it(`${name} sets ${Object.keys(fields).join(' and ')}, and nothing else`, () => {
       const message = regionErrorToMessage(error)
       expect(filled(message, errorpb.Error.create())).toEqual(fields)
-      // It can be put on the wire and says the same there.
+      // It round-trips through protobuf.
       expect(errorpb.Error.decode(errorpb.Error.encode(message))).toEqual(message)
     })
   }
@@ -301,7 +302,7 @@ describe('key errors', () => {
   }
 
   for (const [name, [error, abort]] of Object.entries(otherErrors)) {
-    it(`${name} is an abort with its text`, () => {
+    it(`${name} is an abort with its message`, () => {
       expect(filled(keyErrorToMessage(error), kvrpcpb.KeyError.create())).toEqual({ abort })
     })
   }

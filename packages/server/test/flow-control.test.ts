@@ -26,7 +26,7 @@ beforeEach(async () => {
     { directory: '/pd', clientUrls: ['http://127.0.0.1:2379'] },
   )
   const engine = Object.assign(createMemoryEngine(), { flowSignals: signals })
-  // A record cache would hide that a write takes place.
+  // A record cache would hide that a write happens.
   node = await composeNode({ engine, placementDriver, clock, random, logger }, completeConfig({}))
   close = async () => {
     const closed = node.close()
@@ -49,7 +49,7 @@ async function put(value: number): Promise<void> {
 }
 
 describe('flow control of a node', () => {
-  it('slows clients down when the engine is behind, and says why', async () => {
+  it('throttles writes when compaction falls behind, and reports why', async () => {
     await put(100)
     expect(await report()).toMatchObject({ policy: 'adaptive', bytes_per_second: null, steps: [] })
 
@@ -60,17 +60,17 @@ describe('flow control of a node', () => {
       debts: [{ level0_files: 11, column_families: ['default', 'lock', 'write', 'raft'] }],
       steps: [{ action: 'begin', cause: expect.stringContaining('11 files at level 0'), column_family: 'default' }],
     })
-    expect(lines.at(-1)).toMatch(/compaction is behind/)
+    expect(lines.at(-1)).toMatch(/throttling writes/)
     await put(2_000_000)
     await expect(put(1)).rejects.toThrow(ServerIsBusyError)
 
     signals.owe('default', { level0Files: 0 })
     await clock.advance(25_000)
-    expect(lines.at(-1)).toMatch(/clients write at full speed again/)
+    expect(lines.at(-1)).toMatch(/write throttling ended/)
     await put(100)
   })
 
-  it('takes other thresholds and another policy while it throttles', async () => {
+  it('applies new thresholds and a new policy while throttling', async () => {
     await put(100)
     signals.owe('default', { level0Files: 11 })
     await clock.advance(200)
@@ -82,13 +82,13 @@ describe('flow control of a node', () => {
     expect(await report()).toMatchObject({ policy: null, bytes_per_second: null })
     expect((await report()).steps.at(-1)).toMatchObject({ action: 'end', cause: 'the policy is now tikv-6.1' })
     await clock.advance(11_000)
-    expect(lines.at(-1)).toMatch(/clients write at full speed again/)
+    expect(lines.at(-1)).toMatch(/write throttling ended/)
   })
 
-  it('refuses thresholds that contradict each other, at the start and later', async () => {
+  it('rejects contradictory thresholds, at startup and online', async () => {
     const soft = 'storage.flow-control.soft-pending-compaction-bytes-limit'
     expect(() => completeConfig({ [soft]: 2 ** 41 })).toThrow(ConfigValueError)
-    expect(() => completeConfig({ [soft]: 2 ** 41 })).toThrow(`configuration key ${soft} takes at most the value of`)
+    expect(() => completeConfig({ [soft]: 2 ** 41 })).toThrow(`configuration key ${soft}: expected at most the value of`)
     expect(() => completeConfig({ 'storage.flow-control.l0-files-threshold': 0 })).toThrow(/from 1 to/)
     expect(() => completeConfig({ 'storage.flow-control.memtables-threshold': -1 })).toThrow(/from 1 to/)
     await expect(node.liveConfig.change({ [soft]: '2TiB' })).rejects.toThrow(soft)

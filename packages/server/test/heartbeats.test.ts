@@ -5,8 +5,8 @@ import { completeConfig, composeNode, defaultConfig } from '@stratakv/server'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
 
-// Found by the simulator: a store that was cut off from the placement driver took seven seconds to close.
-it('a node closes while the placement driver does not answer its heartbeat', async () => {
+// Found by the simulator: a store that was partitioned from PD took seven seconds to close.
+it('a node closes while PD does not respond to its heartbeat', async () => {
   const [clock, random] = [simulatedClock(), seededRandom(1)]
   const driver = await openPlacementDriver(
     { fs: createMemoryDisk({ random }), clock, random, telemetry: noTelemetry() },
@@ -34,7 +34,7 @@ it('a node closes while the placement driver does not answer its heartbeat', asy
   clock.assertIdle()
 })
 
-it('a store tells the placement driver where it is, since when it runs and how it keeps up', async () => {
+it('a store reports its address, start time and health to PD', async () => {
   const [clock, random] = [simulatedClock(), seededRandom(1)]
   const placementDriver = await openPlacementDriver(
     { fs: createMemoryDisk({ random }), clock, random, telemetry: noTelemetry() },
@@ -58,7 +58,7 @@ it('a store tells the placement driver where it is, since when it runs and how i
   expect(report!.proposeWaitMs).toBeGreaterThan(0)
   expect(report).toMatchObject({ keysWritten: 1, keysRead: 1 })
   await node.close()
-  // Otherwise the placement driver would bring back the leaders that the store hands over before it ends.
+  // Otherwise PD would move back the leaders that the store transfers at shutdown.
   expect(placementDriver.storeRecord(node.storeId)!.report!.isBusy).toBe(true)
   await placementDriver.close()
   clock.assertIdle()

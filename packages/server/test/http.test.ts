@@ -12,7 +12,7 @@ afterAll(async () => served[Symbol.asyncDispose]())
 const status = (path: string, init?: RequestInit) => fetch(`http://${served.endpoints.status}${path}`, init)
 const pd = (path: string, init?: RequestInit) => fetch(`http://${served.endpoints.pd}${path}`, init)
 
-/** Sends text as it stands and gives all that comes back until the connection ends. */
+/** Sends a raw request and returns everything received until the connection closes. */
 function exchange(address: string, request: string): Promise<string> {
   const [host, port] = address.split(':')
   return new Promise((resolve, reject) => {
@@ -27,12 +27,12 @@ function exchange(address: string, request: string): Promise<string> {
 }
 
 describe('the status server', () => {
-  it('answers /status with 200 and nothing', async () => {
+  it('serves /status with 200 and an empty body', async () => {
     const answer = await status('/status')
     expect([answer.status, await answer.text()]).toEqual([200, ''])
   })
 
-  it("answers /config as JSON with TiKV's keys, which clients look at for storage.api-version", async () => {
+  it("serves /config as JSON with TiKV's keys, where clients read storage.api-version", async () => {
     for (const path of ['/config', '/config?full=true', '/config?full=false']) {
       const answer = await status(path)
       expect(answer.headers.get('content-type')).toBe('application/json')
@@ -45,7 +45,7 @@ describe('the status server', () => {
     expect((await status('/config?full=maybe')).status).toBe(400)
   })
 
-  it("answers /metrics in Prometheus' format with TiKV's names", async () => {
+  it("serves /metrics in Prometheus format with TiKV's names", async () => {
     const answer = await status('/metrics')
     expect(answer.headers.get('content-type')).toBe('text/plain; version=0.0.4; charset=utf-8')
     const text = await answer.text()
@@ -53,15 +53,15 @@ describe('the status server', () => {
     for (const name of ['tikv_grpc_msg_fail_total', 'tikv_server_grpc_req_batch_size', 'pd_tso_events']) {
       expect(text).toContain(`# TYPE ${name} `)
     }
-    // The process is not the node's to measure here.
+    // Process metrics are disabled by default.
     expect(text).not.toContain('process_cpu')
-    // Each name is declared once, and nothing else stands between the lines.
+    // Each name is declared once, and there are no stray lines.
     const declared = [...text.matchAll(/^# TYPE (\S+)/gm)].map(([, name]) => name)
     expect(new Set(declared).size).toBe(declared.length)
     for (const line of text.split('\n')) expect(line).toMatch(/^$|^# (HELP|TYPE) |^\w+(\{.*\})? \S+$/)
   })
 
-  it('compresses long answers for clients that accept it', async () => {
+  it('compresses large responses for clients that accept gzip', async () => {
     const ask = (accepted: string) =>
       exchange(
         served.endpoints.status!,
@@ -74,14 +74,14 @@ describe('the status server', () => {
     }
     expect(zipped).toContain('content-encoding: gzip')
     expect(zipped.length).toBeLessThan(plain.length / 4)
-    // Such clients read it as before.
+    // These clients get an uncompressed response.
     const answer = await status('/metrics')
     expect(answer.headers.get('content-encoding')).toBe('gzip')
     expect(await answer.text()).toContain('# TYPE tikv_grpc_msg_duration_seconds')
     expect((await status('/status')).headers.has('content-encoding')).toBe(false)
   })
 
-  it('refuses other paths and methods by status', async () => {
+  it('rejects other paths and methods with the matching status', async () => {
     expect((await status('/nowhere')).status).toBe(404)
     for (const method of ['PUT', 'DELETE']) expect((await status('/config', { method })).status).toBe(405)
     expect((await status('/metrics', { method: 'POST' })).status).toBe(405)
@@ -91,22 +91,22 @@ describe('the status server', () => {
   })
 })
 
-describe('the placement driver port', () => {
-  it('serves HTTP beside gRPC', async () => {
+describe('the PD port', () => {
+  it('serves HTTP alongside gRPC', async () => {
     expect(await (await pd('/pd/api/v1/version')).json()).toMatchObject({ version: expect.stringMatching(/^v?\d+\./) })
     const members = await (await pd('/pd/api/v1/members')).json()
     expect(members).toMatchObject({ members: [{ client_urls: [`http://${served.endpoints.pd}`] }] })
-    // The cluster id is over 2^53: it must be there digit by digit.
+    // The cluster id exceeds 2^53 and must not be rounded.
     expect(await (await pd('/pd/api/v1/cluster')).text()).toContain(String(served.route.clusterId))
   })
 
-  it('answers /metrics with the state of the cluster, for a placement driver that runs alone', async () => {
+  it('serves cluster metrics at /metrics for a standalone PD', async () => {
     const answer = await pd('/metrics')
     expect(answer.headers.get('content-type')).toBe('text/plain; version=0.0.4; charset=utf-8')
     expect(await answer.text()).toContain('pd_cluster_status{type="store_up_count"} 1\n')
   })
 
-  it('knows the store where it serves and the region of all keys', async () => {
+  it("lists the store's address and the initial region", async () => {
     const { count, stores } = (await (await pd('/pd/api/v1/stores')).json()) as {
       count: number
       stores: { store: { address: string; status_address: string; version: string; state_name: string } }[]
@@ -121,20 +121,20 @@ describe('the placement driver port', () => {
     expect(await (await pd('/pd/api/v1/regions')).json()).toMatchObject({ count: 1 })
   })
 
-  it('answers what it does not serve with 404', async () => {
+  it('responds to unknown paths with 404', async () => {
     expect((await pd('/pd/api/v1/nowhere')).status).toBe(404)
     expect((await pd('/')).status).toBe(404)
   })
 
-  it('refuses a body over the limit, and the answer arrives', async () => {
+  it('rejects an oversized body, and still delivers the response', async () => {
     const body = 'x'.repeat(2 * 1024 * 1024)
     const answer = await pd('/pd/api/v1/members', { method: 'POST', body })
     expect(answer.status).toBe(413)
   })
 })
 
-describe('what is no HTTP request', () => {
-  it('with a target that is no path is answered 400, and the process lives', async () => {
+describe('a malformed HTTP request', () => {
+  it('with an invalid target gets 400, and does not crash the process', async () => {
     for (const address of [served.endpoints.status!, served.endpoints.pd]) {
       const answer = await exchange(address, 'GET // HTTP/1.1\r\nhost: h\r\nconnection: close\r\n\r\n')
       expect(answer).toMatch(/^HTTP\/1\.1 400 /)
@@ -142,7 +142,7 @@ describe('what is no HTTP request', () => {
     expect((await status('/status')).status).toBe(200)
   })
 
-  it('is refused on every port, and the process lives', async () => {
+  it('is rejected on every port, and does not crash the process', async () => {
     for (const address of [served.endpoints.status!, served.endpoints.pd, served.endpoints.store]) {
       const answer = await exchange(address, 'nonsense\r\n\r\n').catch(() => '')
       expect(answer).toMatch(/^$|^HTTP\/1\.1 400 /)
@@ -153,7 +153,7 @@ describe('what is no HTTP request', () => {
   })
 })
 
-it('answers the pages with the state of the cluster and the figures of a store', async () => {
+it('serves the cluster status and store metrics to the dashboard', async () => {
   const cluster = await (await status('/dashboard/api/cluster')).json()
   expect(cluster).toMatchObject({
     stores: [{ id: 1, state: 'Up', region_count: 1, leader_count: 1, version: '6.1.0' }],

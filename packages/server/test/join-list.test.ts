@@ -18,8 +18,8 @@ async function addressesOf(join: string, given: Partial<Config> = {}): Promise<r
   return keys.map((key) => config[key])
 }
 
-describe('a node in a list of placement drivers', () => {
-  it('finds itself by an address of its interfaces, and serves there', async () => {
+describe('a node in a join list', () => {
+  it('finds itself by an interface address, and listens there', async () => {
     expect(await addressesOf('10.0.0.3:2379,10.0.0.1:2380,10.0.0.2:2379')).toEqual([
       '10.0.0.1:2380',
       '10.0.0.1:2380',
@@ -34,7 +34,7 @@ describe('a node in a list of placement drivers', () => {
     ])
   })
 
-  it('finds itself by its name, also when that stands for a loopback address, and serves at all interfaces', async () => {
+  it('finds itself by its host name, even if that resolves to loopback, and listens on all interfaces', async () => {
     expect(await addressesOf('db1:2379,db2:2379,unknown:2379')).toEqual([
       '0.0.0.0:2379',
       'db1:2379',
@@ -43,7 +43,7 @@ describe('a node in a list of placement drivers', () => {
     ])
   })
 
-  it('lets the others reach its status port, if it has one', async () => {
+  it('makes its status port reachable, if it has one', async () => {
     const statusOf = async (join: string, given: Partial<Config> = {}) => {
       const config = await joinedConfig(completeConfig({ ...given, 'embedded-pd.join': join.split(',') }), machine)
       return [config['server.status-addr'], config['server.advertise-status-addr']]
@@ -56,7 +56,7 @@ describe('a node in a list of placement drivers', () => {
     expect(await statusOf('127.0.0.1:2379,127.0.0.1:2479')).toEqual(['127.0.0.1:20180', ''])
   })
 
-  it('keeps addresses that others can reach', async () => {
+  it('keeps non-loopback addresses', async () => {
     const given = {
       'embedded-pd.addr': '0.0.0.0:2379',
       'server.addr': '0.0.0.0:4000',
@@ -70,7 +70,7 @@ describe('a node in a list of placement drivers', () => {
     ])
   })
 
-  it('is one of several on a machine by its own port', async () => {
+  it('is identified by its port among several nodes on one machine', async () => {
     const join = '127.0.0.1:2379,127.0.0.1:2479,127.0.0.1:2579'
     const ports = await addressesOf(join, { 'embedded-pd.addr': '127.0.0.1:2479', 'server.addr': '127.0.0.1:20161' })
     expect(ports).toEqual(['127.0.0.1:2479', '127.0.0.1:2479', '127.0.0.1:20161', ''])
@@ -78,22 +78,22 @@ describe('a node in a list of placement drivers', () => {
     expect(await addressesOf('10.0.0.1:2379,10.0.0.1:2479', onOneInterface)).toContain('10.0.0.1:2479')
   })
 
-  it('takes the address that it is told, behind a network that it cannot see', async () => {
+  it('uses the configured advertise address behind NAT', async () => {
     const given = { 'embedded-pd.advertise-addr': '192.168.7.7:2379', 'embedded-pd.addr': '0.0.0.0:2379' }
     expect(await addressesOf('192.168.7.7:2379,192.168.7.8:2379', given)).toContain('192.168.7.7:2379')
   })
 
   it.each([
-    ['none is here', '10.0.0.2:2379,10.0.0.3:2379', {}, /this machine has the addresses 127.0.0.1, ::1, 10.0.0.1/],
-    ['several are here', '10.0.0.1:1,10.0.0.1:2', {}, /10.0.0.1:1 and 10.0.0.1:2 are on this machine/],
-    ['it is told another', '10.0.0.1:1', { 'embedded-pd.advertise-addr': 'db9:1' }, /db9:1, which is not among them/],
-  ])('says what to set when %s', async (_case, join, given, reason) => {
+    ['no address is local', '10.0.0.2:2379,10.0.0.3:2379', {}, /this machine has the addresses 127.0.0.1, ::1, 10.0.0.1/],
+    ['several addresses are local', '10.0.0.1:1,10.0.0.1:2', {}, /10.0.0.1:1 and 10.0.0.1:2 are on this machine/],
+    ['the advertise address is not listed', '10.0.0.1:1', { 'embedded-pd.advertise-addr': 'db9:1' }, /db9:1, which is not in the list/],
+  ])('reports what to configure when %s', async (_case, join, given, reason) => {
     const error = await addressesOf(join, given).catch((thrown) => thrown)
     expect(error).toBeInstanceOf(JoinPlaceError)
     expect(error.message).toMatch(reason)
   })
 
-  it('uses no other placement driver', () => {
+  it('cannot also use an external PD', () => {
     const both = { 'embedded-pd.join': ['db1:2379'], 'pd.endpoints': ['db2:2379'] }
     expect(() => completeConfig(both)).toThrow(ConfigValueError)
   })

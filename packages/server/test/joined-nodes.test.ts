@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import { certificateDirectory, createAuthority } from '../../grpc/test/certificates.ts'
 import { callHttp } from '../src/pd-http/http-call.ts'
 
-/** An address of this machine that nobody listened on a moment ago. The nodes have to know each other's before they listen. */
+/** Returns a currently unused local address, because the nodes must know each other's addresses before they listen. */
 async function freeAddress(): Promise<string> {
   const server = createServer()
   server.listen(0, '127.0.0.1')
@@ -16,7 +16,7 @@ async function freeAddress(): Promise<string> {
   return `127.0.0.1:${port}`
 }
 
-it('three nodes with the same list are a cluster, which goes on when the one that leads has ended; all over TLS', async () => {
+it('three nodes with the same join list form a cluster over TLS, which survives the loss of the PD leader', async () => {
   const directory = await certificateDirectory()
   const authority = await createAuthority('joined nodes')
   const own = await authority.issue({ name: 'node' })
@@ -51,9 +51,9 @@ it('three nodes with the same list are a cluster, which goes on when the one tha
   }
   try {
     expect(new Set(nodes.map(({ node }) => node.clusterId)).size).toBe(1)
-    // Whichever node is asked, the answer is the leader's.
+    // Every node returns the leader's response.
     for (const address of join) expect((await ask(address, '/pd/api/v1/stores')).count).toBe(3)
-    // So do the pages, which are on the port of each.
+    // So does the dashboard on each node's port.
     for (const address of join) expect((await ask(address, '/dashboard/api/pd/stores')).count).toBe(3)
     for (const { status } of nodes) expect((await ask(status, '/dashboard/api/pd/stores')).count).toBe(3)
     const leaderUrl: string = (await ask(join[0]!, '/pd/api/v1/leader')).client_urls[0]

@@ -45,8 +45,8 @@ function connectTo(served: Served, keyspace: string | undefined = 'DEFAULT'): Pr
   return connect({ pd: [served.endpoints.pd], keyspace })
 }
 
-describe('applications side by side in one cluster', () => {
-  it('do not see the keys of each other', async () => {
+describe('applications sharing a cluster', () => {
+  it("do not see each other's keys", async () => {
     await using served = await serveTestNode(v2)
     await using cache = await connectTo(served)
     await using ledger = await connectTo(served)
@@ -75,7 +75,7 @@ describe('applications side by side in one cluster', () => {
     expect(text(await (await tidb.snapshot()).get('t1'))).toBe('of TiDB')
   })
 
-  it('have a keyspace each, also in the process of the node', async () => {
+  it('each have a keyspace, also through the embedded client', async () => {
     await using served = await serveTestNode(v2)
     const { node } = served
     await (node.placementDriver as EmbeddedPlacementDriver).keyspaces.create({ name: 'shop' })
@@ -96,7 +96,7 @@ describe('applications side by side in one cluster', () => {
 })
 
 describe('a client with the wrong API version', () => {
-  it('is told what to change', async () => {
+  it('gets an error that explains the fix', async () => {
     await using served = await serveTestNode(v2)
     await using client = await connect({ pd: [served.endpoints.pd] })
     const calls = [
@@ -115,7 +115,7 @@ describe('a client with the wrong API version', () => {
     }
   })
 
-  it('is told so in a cluster without keyspaces too', async () => {
+  it('gets such an error in a cluster without keyspaces too', async () => {
     await using served = await serveTestNode()
     await using client = await connectTo(served)
     await expect(client.raw.put('k', 'v')).rejects.toMatchObject({ storageVersion: 'V1' })

@@ -2,7 +2,7 @@ import { MiB } from '@stratakv/core'
 import { StorageNode } from '@stratakv/server'
 import { expect, it } from 'vitest'
 
-/** Together more than one answer may hold, which is 64 MiB. */
+/** Together these exceed the 64 MiB response limit. */
 const keys = Array.from({ length: 70 }, (_, index) => `key ${String(index).padStart(2, '0')}`)
 const value = new Uint8Array(MiB(1))
 
@@ -12,7 +12,7 @@ async function count(pairs: AsyncIterable<unknown>): Promise<number> {
   return found
 }
 
-it('values that do not fit into one answer are read in several, raw and by transactions', {
+it('values that exceed one response are read in several, raw and transactional', {
   tags: 'long',
 }, async () => {
   await using node = await StorageNode.open({ config: { 'storage.engine': 'memory' } })

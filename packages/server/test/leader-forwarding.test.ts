@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { expect, it } from 'vitest'
 import { forwardingToLeader } from '../src/leader-forwarding.ts'
 
-it('passes a request on to the leader as it was sent, also with keys that are no text', async () => {
+it('forwards a request to the leader verbatim, including binary keys', async () => {
   const received: Pick<IncomingMessage, 'method' | 'url' | 'headers'>[] = []
   const leader = createServer((request, response) => {
     received.push(request)

@@ -31,7 +31,7 @@ async function takenPort(): Promise<AsyncDisposable & { readonly address: string
 
 describe('serving', () => {
   for (const key of ['server.addr', 'embedded-pd.addr', 'server.status-addr'] as const satisfies ConfigKeyName[]) {
-    it(`names the port that is taken and ${key}, and frees the others`, async () => {
+    it(`reports the port in use and ${key}, and frees the others`, async () => {
       await using taken = await takenPort()
       const config = { ...anyPorts, [key]: taken.address }
       await using node = await StorageNode.open({ dataDir, config })
@@ -40,13 +40,13 @@ describe('serving', () => {
       expect(String(refusal)).toContain(`${taken.address} is in use by another process`)
       expect(String(refusal)).toContain(key)
       await node.close()
-      // Nothing of it is left open or locked.
+      // Nothing is left open or locked.
       await using again = await StorageNode.open({ dataDir, config: anyPorts })
       expect((await again.serve()).store).toMatch(/^127\.0\.0\.1:\d+$/)
     })
   }
 
-  it('leaves no port open when one is taken', async () => {
+  it('leaves no port open when one is in use', async () => {
     await using free = await takenPort()
     const store = free.address
     await free[Symbol.asyncDispose]()
@@ -56,7 +56,7 @@ describe('serving', () => {
       config: { ...anyPorts, 'server.addr': store, 'embedded-pd.addr': taken.address },
     })
     await expect(node.serve()).rejects.toBeInstanceOf(AddressTakenError)
-    // The store's port, opened first, can be listened on again although the node still lives.
+    // The store's port, which was opened first, is free again although the node is still open.
     const server = createServer()
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject)
@@ -65,7 +65,7 @@ describe('serving', () => {
     await new Promise((resolve) => server.close(resolve))
   })
 
-  it('gives the same answer when asked again, and none after close', async () => {
+  it('returns the same endpoints when called again, and throws after close', async () => {
     await using node = await StorageNode.open({ dataDir, config: anyPorts })
     const endpoints = await node.serve()
     expect(await node.serve()).toEqual(endpoints)
@@ -73,12 +73,12 @@ describe('serving', () => {
     await expect(node.serve()).rejects.toBeInstanceOf(ClosedError)
   })
 
-  it('without a status address opens none', async () => {
+  it('opens no status port without a status address', async () => {
     await using node = await StorageNode.open({ dataDir, config: { ...anyPorts, 'server.status-addr': '' } })
     expect((await node.serve()).status).toBeUndefined()
   })
 
-  it('tells clients the addresses they are to use', async () => {
+  it('advertises the configured addresses to clients', async () => {
     await using served = await serveTestNode({
       'server.advertise-addr': 'db1.example:20160',
       'embedded-pd.advertise-addr': 'pd1.example:2379',
@@ -89,7 +89,7 @@ describe('serving', () => {
     expect(members).toContain('http://pd1.example:2379')
   })
 
-  it('answers the health check on both gRPC ports', async () => {
+  it('serves the health check on both gRPC ports', async () => {
     await using served = await serveTestNode()
     for (const client of [served.store, served.pd]) {
       expect(await client.call(healthMethods.check, HealthCheckRequest.create())).toEqual({ status: Status.SERVING })
@@ -98,7 +98,7 @@ describe('serving', () => {
 })
 
 describe('closing', () => {
-  it('is idempotent, and releases the folder', async () => {
+  it('is idempotent, and releases the directory', async () => {
     const node = await StorageNode.open({ dataDir, config: anyPorts })
     await node.serve()
     await Promise.all([node.close(), node.close()])
@@ -106,7 +106,7 @@ describe('closing', () => {
     await (await StorageNode.open({ dataDir })).close()
   })
 
-  it('waits for a serve that is under way', async () => {
+  it('waits for a serve in progress', async () => {
     const node = await StorageNode.open({ dataDir, config: anyPorts })
     const serving = node.serve()
     await node.close()
@@ -120,7 +120,7 @@ describe('closing', () => {
     client[Symbol.dispose]()
   })
 
-  it('amid requests loses nothing that was acknowledged, on either road', async () => {
+  it('under load loses no acknowledged write, unary or batched', async () => {
     const node = await StorageNode.open({ dataDir, config: anyPorts })
     const { store: storeAddress, pd: pdAddress } = await node.serve()
     using store = new RpcClient(storeAddress)

@@ -21,8 +21,8 @@ data-dir = "/data" # a fast disk
 pipelined = true # as everywhere
 `
 
-describe('a change of the configuration', () => {
-  it('is made as a whole or not at all', async () => {
+describe('an online config change', () => {
+  it('is atomic', async () => {
     const config = new LiveConfig(defaultConfig())
     const change = config.change({
       'pessimistic-txn.pipelined': false,
@@ -32,31 +32,31 @@ describe('a change of the configuration', () => {
     })
     await expect(change).rejects.toThrow(ConfigChangeError)
     await expect(change).rejects.toThrow(
-      /wake-up-delay-duration takes a duration[\s\S]*server.addr cannot change[\s\S]*no.such-key/,
+      /wake-up-delay-duration: expected a duration[\s\S]*server.addr cannot be changed[\s\S]*no.such-key/,
     )
     expect(config.current).toEqual(defaultConfig())
   })
 
-  it('takes the texts that TiKV’s tools send for numbers and booleans', async () => {
+  it('accepts the strings that TiKV’s tools send for numbers and booleans', async () => {
     const config = new LiveConfig(defaultConfig())
     await config.change({ 'pessimistic-txn.in-memory': 'false', 'storage.reserve-space': '1GB' })
     expect(config.current).toMatchObject({ 'pessimistic-txn.in-memory': false, 'storage.reserve-space': 2 ** 30 })
   })
 
-  it('can be made for each key that says so', async () => {
+  it('works for every online key', async () => {
     const config = new LiveConfig(defaultConfig())
     for (const key of onlineKeys)
       await config.change({ [key]: 'true' }).catch((error) => expect(error.message).toContain(key))
   })
 
-  it('says when it is not saved, and has taken effect', async () => {
+  it('reports when it was applied but not saved', async () => {
     const config = new LiveConfig(defaultConfig(), savingTo(join(directory, 'missing.toml')))
     const change = config.change({ 'pessimistic-txn.pipelined': false })
     await expect(change).rejects.toThrow(ConfigNotSavedError)
     expect(config.current['pessimistic-txn.pipelined']).toBe(false)
   })
 
-  it('leaves all else in the file as it is', async () => {
+  it('preserves the rest of the file', async () => {
     const path = join(directory, 'node.toml')
     await writeFile(path, source)
     const config = new LiveConfig(defaultConfig(), savingTo(path))
@@ -75,7 +75,7 @@ describe('a change of the configuration', () => {
     expect(await readdir(directory)).toEqual(['node.toml'])
   })
 
-  it('begins a file that has no such table', () => {
+  it('adds a missing table to the file', () => {
     const changes = new Map([['pessimistic-txn.pipelined', false]] as const)
     expect(changedToml('node.toml', '', changes)).toBe('[pessimistic-txn]\npipelined = false')
   })

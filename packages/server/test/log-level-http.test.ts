@@ -14,7 +14,7 @@ async function ask(handle: HttpHandler, body: string, method = 'POST', path = '/
   return answer?.status
 }
 
-it('changes what a running node logs', async () => {
+it('changes the log level of a running node', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'log-level-'))
   const path = join(directory, 'log')
   const fd = openSync(path, 'w')
@@ -34,7 +34,7 @@ it('changes what a running node logs', async () => {
   await rm(directory, { recursive: true })
 })
 
-it('says when the logger of the program around the node has no level', async () => {
+it("fails when the embedding application's logger has no setLevel", async () => {
   expect(
     await ask(
       logLevelHttp(silentLogger(), () => undefined),

@@ -39,7 +39,7 @@ describe('pinoLogger', () => {
   })
 
   it.runIf(process.platform === 'linux').each(['json', 'text'] as const)(
-    'loses lines on a full disk, and not the process (%s)',
+    'drops lines on a full disk without crashing (%s)',
     async (format) => {
       const fd = openSync('/dev/full', 'w')
       expect(() => writeSync(fd, 'x')).toThrow('ENOSPC')
@@ -53,7 +53,7 @@ describe('pinoLogger', () => {
 })
 
 describe('a text line', () => {
-  it('quotes what would break it apart, and nothing else', () => {
+  it('quotes only values that need it', () => {
     const line = (message: string, fields = {}) => textLine('T', 'INFO', message, fields)
     expect(line('Welcome')).toBe('[T] [INFO] [<unknown>] [Welcome]\n')
     expect(line('two\nlines')).toBe('[T] [INFO] [<unknown>] ["two\\nlines"]\n')
@@ -62,7 +62,7 @@ describe('a text line', () => {
     )
   })
 
-  it('tells the time as the machine sees it, with its distance from UTC', () => {
+  it('shows local time with its UTC offset', () => {
     const shown = /^(\d{4})\/(\d\d)\/(\d\d) (\d\d):(\d\d):(\d\d)\.(\d{3}) ([+-])(\d\d):(\d\d)$/.exec(logTime(startMs))!
     const [, year, month, day, hours, minutes, seconds, ms, sign, offsetHours, offsetMinutes] = shown
     const iso = `${year}-${month}-${day}T${hours}:${minutes}:${seconds}.${ms}${sign}${offsetHours}:${offsetMinutes}`
@@ -86,13 +86,13 @@ describe('a log file', () => {
       .trimEnd()
       .split('\n')
 
-  it('is made with its folder, and gone on with after a restart', () => {
+  it('is created with its directory, and appended to after a restart', () => {
     fileLogger({}).info('first')
     fileLogger({}).info('second')
     expect(lines('tikv.log')).toHaveLength(2)
   })
 
-  it('is put aside under its time before it would pass its size; no line is lost or cut', () => {
+  it('is rotated with a timestamp before it exceeds its size, without losing or splitting lines', () => {
     const logger = fileLogger({ maxSizeBytes: 300 })
     for (let index = 0; index < 40; index++) logger.info(`line ${index}`)
     const names = readdirSync(join(directory, 'logs'))
@@ -105,25 +105,25 @@ describe('a log file', () => {
     expect(said).toEqual(Array.from({ length: 40 }, (_, index) => `line ${index}`))
   })
 
-  it('counts what an earlier run wrote, and lets a longer line in whole', () => {
+  it('counts the bytes of an earlier run, and writes an oversized line whole', () => {
     fileLogger({ maxSizeBytes: 300 }).info('x'.repeat(1000))
     fileLogger({ maxSizeBytes: 300 }).info('next')
     expect(lines('tikv.log')).toHaveLength(1)
     expect(readdirSync(join(directory, 'logs'))).toHaveLength(2)
   })
 
-  it('leaves as many files aside as it may', () => {
+  it('keeps at most the configured number of backups', () => {
     const logger = fileLogger({ maxSizeBytes: 200, maxBackupCount: 2 })
     for (let index = 0; index < 20; index++) logger.info(`line ${index}`)
     expect(readdirSync(join(directory, 'logs'))).toHaveLength(3)
   })
 
-  it('goes on when it cannot be put aside, and anew when it can', () => {
+  it('keeps logging when rotation fails, and rotates again once it can', () => {
     const logger = fileLogger({ maxSizeBytes: 200 })
     logger.info('first')
     const [logs, moved] = [join(directory, 'logs'), join(directory, 'moved')]
     renameSync(logs, moved)
-    // Where its directory was there is a file now: there is nothing to rename, and no way to make a new one.
+    // A file has replaced the directory, so the log can be neither renamed nor recreated.
     writeFileSync(logs, '')
     for (let index = 0; index < 10; index++) logger.info(`line ${index}`)
     expect(readFileSync(join(moved, 'tikv.log'), 'utf8').trimEnd().split('\n')).toHaveLength(11)
@@ -134,13 +134,13 @@ describe('a log file', () => {
     expect(readdirSync(logs).length).toBeGreaterThan(2)
   })
 
-  it('that cannot be opened is named, with its key', () => {
-    writeFileSync(join(directory, 'logs'), 'a file where the folder should be')
+  it('that cannot be opened is reported with its config key', () => {
+    writeFileSync(join(directory, 'logs'), 'a file where the directory should be')
     expect(() => fileLogger({})).toThrow(LogFileError)
-    expect(() => fileLogger({})).toThrow(/log\.file\.filename: .*tikv\.log cannot be written: E/)
+    expect(() => fileLogger({})).toThrow(/log\.file\.filename: cannot write .*tikv\.log: E/)
   })
 
-  it('is expired by age and by count, and nothing else in the folder is', () => {
+  it('expires backups by age and count, and ignores other files', () => {
     const files = [
       'tikv.log',
       'tikv-2026-11-25T22-28-14.123.log',

@@ -9,33 +9,33 @@ import { memoryShares } from '../src/memory-shares.ts'
 const sharesOf = ({ config = {} }: { readonly config?: Partial<Config> }, machineBytes: number) =>
   memoryShares({ ...defaultConfig(), ...config }, machineBytes)
 
-describe('the shares of memory-usage-limit', () => {
-  it('are parts of three quarters of the machine unless it is set', () => {
+describe('the budgets of memory-usage-limit', () => {
+  it("are based on 75% of the machine's memory by default", () => {
     const shares = sharesOf({}, GiB(16))
     expect(shares.limitBytes).toBe(GiB(12))
     expect(sharesOf({ config: { 'memory-usage-limit': GiB(1) } }, GiB(16)).limitBytes).toBe(GiB(1))
     expect(shares.maxAnswersBytes).toBe(MiB(256))
   })
 
-  it('always leave room for one list and one reply, however small the machine', () => {
+  it('always allow building one response while sending another, however small the machine', () => {
     expect(sharesOf({}, MiB(256)).maxAnswersBytes).toBe(MiB(128))
   })
 
-  it('have room for a record cache, but not beside the memory engine', () => {
+  it('include a record cache, except with the memory engine', () => {
     expect(sharesOf({}, GiB(16)).maxRecordCacheBytes).toBe(MiB(64))
     expect(sharesOf({}, MiB(256)).maxRecordCacheBytes).toBe(MiB(32))
     expect(sharesOf({ config: { 'storage.engine': 'memory' } }, GiB(16)).maxRecordCacheBytes).toBe(0)
   })
 
-  it('refuse a limit below what the fixed parts take, naming what to change', () => {
+  it('reject a limit below the fixed overhead, naming the keys to change', () => {
     const open = () => sharesOf({ config: { 'memory-usage-limit': MiB(256) } }, GiB(16))
     expect(open).toThrow(ConfigValueError)
-    expect(open).toThrow(/memory-usage-limit takes at least \d+MiB .*storage.block-cache.capacity/)
+    expect(open).toThrow(/memory-usage-limit: expected at least \d+MiB .*storage.block-cache.capacity/)
   })
 })
 
 describe('a memory engine', () => {
-  it('takes no new data beyond its share, and takes deletes', async () => {
+  it('rejects new data beyond its budget, but accepts deletes', async () => {
     const clock = simulatedClock()
     const random = seededRandom(1)
     const placementDriver = await openPlacementDriver(

@@ -25,7 +25,7 @@ function listening(): { logger: Logger; lines: string[] } {
 
 const absent: NativeDiskFinder = async () => ({ absence: 'there is no binary for this machine' })
 
-/** A disk that says what was asked for, and whether it was closed. */
+/** A stub disk that records which backend was requested and whether it was closed. */
 function present(fallback?: string): { find: NativeDiskFinder; events: string[] } {
   const events: string[] = []
   const find: NativeDiskFinder = async (backend) => {
@@ -39,7 +39,7 @@ function present(fallback?: string): { find: NativeDiskFinder; events: string[] 
 }
 
 describe('storage.io-backend', () => {
-  it('takes five words, and says so to others', () => {
+  it('accepts five values, and lists them in errors', () => {
     const refusal = (() => {
       try {
         checkConfig(new Map([['storage.io-backend', 'io_uring']]))
@@ -54,7 +54,7 @@ describe('storage.io-backend', () => {
       expect((refusal as ConfigValueError).takes).toContain(`"${backend}"`)
   })
 
-  it('auto is native where it is, and node with the reason where it is not', async () => {
+  it('auto selects native if available, otherwise node with the reason', async () => {
     const [here, there] = [listening(), listening()]
     const { find, events } = present()
     const disk = await openNodeDisk('auto', { logger: here.logger, findNativeDisk: find })
@@ -70,7 +70,7 @@ describe('storage.io-backend', () => {
     ])
   })
 
-  it('a backend that was asked for by name and is not there ends the start, with the command that makes it', async () => {
+  it('an explicitly requested backend that is unavailable fails startup, with the build command', async () => {
     for (const backend of ['native', 'native-direct', 'native-uring'] as const) {
       const { logger, lines } = listening()
       const refusal = await openNodeDisk(backend, { logger, findNativeDisk: absent }).catch((error: unknown) => error)
@@ -81,14 +81,14 @@ describe('storage.io-backend', () => {
     }
   })
 
-  it('node asks nobody', async () => {
+  it('node does not load the native backend', async () => {
     const { logger, lines } = listening()
     const { find, events } = present()
     ;(await openNodeDisk('node', { logger, findNativeDisk: find })).announce()
     expect([events, lines.length]).toEqual([[], 1])
   })
 
-  it('warns when the kernel gives less than was asked for', async () => {
+  it('warns when the kernel does not support the requested backend', async () => {
     const { logger, lines } = listening()
     const { find } = present('the kernel grants no io_uring: EPERM')
     ;(await openNodeDisk('native-uring', { logger, findNativeDisk: find })).announce()
@@ -98,7 +98,7 @@ describe('storage.io-backend', () => {
   })
 })
 
-/** With the binary on this machine, or without: both are a node. */
+/** The tests must pass with or without the native binary. */
 const installed = findNativeFileSystem()
 await installed?.close()
 
@@ -114,7 +114,7 @@ describe('a node', () => {
   const open = (backend: IoBackend, logger: Logger) =>
     StorageNode.open({ dataDir, logger, config: { ...addresses, 'storage.io-backend': backend } })
 
-  it('keeps its data from one backend to the next, excludes other backends, and says which one it has when it serves', async () => {
+  it('keeps its data across backends, locks out other backends, and logs its backend when serving', async () => {
     const backends: IoBackend[] = ['auto', 'node', 'native', 'native-direct', 'native-uring']
     const { logger, lines } = listening()
     let opened = 0

@@ -14,7 +14,7 @@ function open(config: LiveConfig) {
   return { clock, fs, profiler: openNodeProfiler(deps, '/data/profiles') }
 }
 
-it('starts by itself after the node, and follows its configuration', async () => {
+it('starts automatically after the node, and applies config changes', async () => {
   const config = new LiveConfig(defaultConfig())
   const { clock, fs, profiler } = open(config)
   await clock.advance(2999)
@@ -30,7 +30,7 @@ it('starts by itself after the node, and follows its configuration', async () =>
   clock.assertIdle()
 })
 
-it('does nothing when it is switched off, until it is switched on', async () => {
+it('stays idle while disabled, until it is enabled', async () => {
   const config = new LiveConfig({ ...defaultConfig(), 'continuous-profiling.enable': false })
   const { clock, fs, profiler } = open(config)
   await clock.advance(60_000)

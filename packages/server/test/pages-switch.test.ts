@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { pagesSwitch } from '../src/pages-switch.ts'
 import { serveTestNode } from './support/test-node.ts'
 
-it('no node serves pages when pd-server.dashboard-address is "none"', async () => {
+it('no node serves the dashboard when pd-server.dashboard-address is "none"', async () => {
   await using served = await serveTestNode({ 'pd-server.dashboard-address': 'none' })
   for (const address of [served.endpoints.status, served.endpoints.pd]) {
     for (const path of ['/dashboard/', '/dashboard/sign-in', '/dashboard/api/cluster', '/dashboard/api/data/keys']) {
@@ -14,7 +14,7 @@ it('no node serves pages when pd-server.dashboard-address is "none"', async () =
   }
 })
 
-it('a change takes effect within a second, and holds while the placement driver is away', async () => {
+it('a change takes effect within a second, and is kept while PD is unreachable', async () => {
   const clock = simulatedClock()
   let answer: string | Error = 'none'
   const areOff = pagesSwitch({
@@ -29,12 +29,12 @@ it('a change takes effect within a second, and holds while the placement driver 
     return areOff()
   }
   expect(await areOff()).toBe(true)
-  answer = new Error('nobody is there')
+  answer = new Error('PD is unreachable')
   expect(await afterSecond()).toBe(true)
   answer = 'http://127.0.0.1:2379'
   expect(await afterSecond()).toBe(false)
   answer = 'none'
-  // Pages that are on do not wait for the answer. The next call knows it.
+  // While enabled, the check does not wait for PD, so only the next call sees the change.
   expect(await afterSecond()).toBe(false)
   expect(await areOff()).toBe(true)
 })

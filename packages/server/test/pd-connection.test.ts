@@ -6,7 +6,7 @@ import { seededRandom } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
 import { sampleDriver } from '../../pd-scheduler/test/sample-driver.ts'
 
-/** A connection whose PD has responded once and then gone away. */
+/** A connection whose PD has responded once and then become unreachable. */
 async function interruptedConnection() {
   const { pd, clock } = await sampleDriver()
   const servers = new InProcessServers()

@@ -88,7 +88,7 @@ async function write(startVersion: bigint, key: string, value: string): Promise<
 }
 
 describe('KvPessimisticLock', () => {
-  it('answers what was asked of the keys, and nothing else', async () => {
+  it('returns only the requested information about the keys', async () => {
     await write(1n, 'a', 'v')
     const said = async (fields: Partial<kvrpcpb.PessimisticLockRequest>) => {
       const { values, notFounds, errors, regionError } = await lock(5n, 'ab', fields)
@@ -100,7 +100,7 @@ describe('KvPessimisticLock', () => {
     expect(await said({ checkExistence: true })).toEqual({ values: [], notFounds: [false, true] })
   })
 
-  it('gives one error for all keys, in the field that clients look at', async () => {
+  it('returns one error for all keys, in the field that clients check', async () => {
     await write(5n, 'a', 'v')
     const error = async (...parameters: Parameters<typeof lockRequest>) => {
       const { errors, regionError } = await lock(...parameters)
@@ -115,7 +115,7 @@ describe('KvPessimisticLock', () => {
     expect(waits).toEqual([])
   })
 
-  it('refuses requests that make no sense', async () => {
+  it('rejects invalid requests', async () => {
     const put = kvrpcpb.Mutation.create({ op: kvrpcpb.Op.Put, key: bytes('a'), value: bytes('v') })
     const refused: [Partial<kvrpcpb.PessimisticLockRequest>, RegExp][] = [
       [{ mutations: [toLock('a'), put] }, /cannot carry mutations of op 0/],
@@ -126,7 +126,7 @@ describe('KvPessimisticLock', () => {
     for (const [fields, text] of refused) expect((await lock(5n, 'a', fields)).errors[0]?.abort).toMatch(text)
     const elsewhere = { context: kvrpcpb.Context.create({ ...context, regionId: 99 }) }
     expect((await lock(5n, 'a', elsewhere)).regionError?.regionNotFound).toBeDefined()
-    // A key that is named twice is locked once, and answered twice.
+    // A duplicated key is locked once and gets two results.
     expect((await lock(5n, 'aa', { checkExistence: true })).notFounds).toEqual([true, true])
   })
 
@@ -138,7 +138,7 @@ describe('KvPessimisticLock', () => {
     expect((await lock(6n, 'c', { waitTimeout: -1 })).errors).toMatchObject([{ locked: { lockVersion: 5n } }])
   })
 
-  it('takes very many keys', async () => {
+  it('accepts a very large number of keys', async () => {
     const mutations = Array.from({ length: 100_000 }, (_, index) => toLock(String(index)))
     const { errors, regionError } = await lock(5n, 'p', { mutations })
     expect([errors, regionError]).toEqual([[], undefined])
@@ -146,7 +146,7 @@ describe('KvPessimisticLock', () => {
 })
 
 describe('a request that waits for a lock', () => {
-  it('says whose lock it waits for, and answers how the wait has ended', async () => {
+  it('reports the lock holder, and returns the outcome of the wait', async () => {
     await lock(5n, 'a')
     const tagged = { context: { ...context, resourceGroupTag: bytes('tag') }, isFirstLock: true }
     const ends: [LockWaitEnd, object][] = [
@@ -203,7 +203,7 @@ describe('a request that waits for a lock', () => {
     expect(warnings).toEqual([])
   })
 
-  it('does not hold up the other commands of its BatchCommands stream, and ends with it', async () => {
+  it('does not block the other commands of its BatchCommands stream, and ends with it', async () => {
     await lock(5n, 'a')
     const client = new AbortController()
     const stream = rpc.stream(address, tikvMethods.batchCommands, { signal: client.signal })

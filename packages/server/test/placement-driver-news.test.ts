@@ -3,7 +3,7 @@ import { silentLogger } from '@stratakv/server'
 import { expect, it } from 'vitest'
 import { PlacementDriverNews } from '../src/placement-driver-news.ts'
 
-it('tells of an absent placement driver twice, whatever number of heartbeats it meets', () => {
+it('logs a PD outage only at its start and end, however many heartbeats fail', () => {
   const lines: string[] = []
   const keep = (line: string) => void lines.push(line)
   const news = new PlacementDriverNews({ ...silentLogger(), info: keep, warn: keep })
@@ -13,8 +13,8 @@ it('tells of an absent placement driver twice, whatever number of heartbeats it 
   news.answered()
   news.failed('not told', new Error('another kind'))
   expect(lines).toEqual([
-    'no placement driver answers: this store goes on with the regions it has, and keeps trying',
-    'the placement driver answers again',
+    'PD is unreachable; continuing to serve existing regions and retrying',
+    'reconnected to PD',
     'not told',
   ])
 })

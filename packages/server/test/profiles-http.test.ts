@@ -28,7 +28,7 @@ async function answer(target: string, method = 'GET'): Promise<HttpAnswer | unde
   return handle({ method, path, query, body: '' })
 }
 
-it('lists profiles that the parameters choose', async () => {
+it('lists the profiles that match the parameters', async () => {
   const chosen = async (query: string) => {
     const { body } = (await answer(`/profiles${query}`))!
     const { profiles } = JSON.parse(body as string) as { profiles: ProfileEntry[] }
@@ -38,7 +38,7 @@ it('lists profiles that the parameters choose', async () => {
   expect(await chosen('?from=0&to=5&kind=cpu&thread=flush')).toEqual({ from: 0, to: 5, kind: 'cpu', thread: 'flush' })
 })
 
-it('gives one profile, or says why not', async () => {
+it('returns one profile, or an error', async () => {
   const found = await answer('/profiles/data?kind=activity&thread=main&at=60000&duration=0')
   expect(found).toMatchObject({ status: 200, contentType: 'text/plain; charset=utf-8' })
   expect(JSON.parse(new TextDecoder().decode(found!.body as Uint8Array))).toEqual({
@@ -60,7 +60,7 @@ it('gives one profile, or says why not', async () => {
   expect(await answer('/profiles/other')).toBeUndefined()
 })
 
-it('gives the profiles of a time as one', async () => {
+it('merges the profiles of a time range', async () => {
   const found = await answer('/profiles/merged?from=0&to=9&kind=heap&thread=main')
   expect(JSON.parse(new TextDecoder().decode(found!.body as Uint8Array))).toEqual({
     from: 0,
@@ -73,23 +73,23 @@ it('gives the profiles of a time as one', async () => {
   expect((await answer('/profiles/merged?from=0&to=9&kind=activity'))?.status).toBe(400)
 })
 
-it('gives the profiles of a time one after another, without those that are gone', async () => {
+it('concatenates the profiles of a time range, skipping deleted ones', async () => {
   const { body } = (await answer('/profiles/files?from=0&to=9&kind=heap'))!
   const file = new TextEncoder().encode(JSON.stringify(entry))
   expect(body).toEqual(Uint8Array.of(0, 0, 0, file.length, ...file, 0, 0, 0, file.length, ...file))
   expect((await answer('/profiles/files?from=0'))?.status).toBe(400)
 })
 
-it('a node gives its profiles to its pages', async () => {
+it('a node serves its profiles to the dashboard', async () => {
   await using served = await serveTestNode({}, { profiling: true })
-  // Starts the profiler, for which the pages would not wait.
+  // Starts the profiler, which the dashboard would not wait for.
   expect((await fetch(`http://${served.endpoints.status}/profiles`)).status).toBe(200)
   const at = `http://${served.endpoints.status}/dashboard/api/stores/${served.route.storeId}/profiles`
   expect(await (await fetch(at)).json()).toMatchObject({ profiles: [] })
   expect((await fetch(`${at}/data?kind=cpu&thread=main&at=1&duration=1`)).status).toBe(404)
 })
 
-it('a node in another program says that it keeps no profiles', async () => {
+it('an embedded node reports that it keeps no profiles', async () => {
   await using served = await serveTestNode()
   const none = await fetch(`http://${served.endpoints.status}/profiles`)
   expect([none.status, await none.text()]).toEqual([501, expect.stringContaining('keeps no profiles')])

@@ -10,7 +10,7 @@ telemetryCompliance(
       const telemetry = prometheusTelemetry({ clock: simulatedClock() }, { processMetrics: false })
       return {
         telemetry,
-        /** As a scraper reads it: out of the text. */
+        /** Parses values from the exposition text, as a scraper does. */
         async read(name, ...labelValues) {
           const lines = (await telemetry.exposition()).split('\n')
           const isSeries = (line: string) => {

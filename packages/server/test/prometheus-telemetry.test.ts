@@ -3,7 +3,7 @@ import { simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 
 describe('prometheusTelemetry', () => {
-  it('shows each kind of metric in the text format', async () => {
+  it('exports each kind of metric in the text format', async () => {
     const clock = simulatedClock()
     const telemetry = prometheusTelemetry({ clock }, { processMetrics: false })
     const requests = telemetry.counter({ name: 'requests_total', help: 'Requests.', labels: ['type', 'result'] })
@@ -44,7 +44,7 @@ stratakv_span_duration_seconds_count{name="flush",outcome="error"} 1
 `)
   })
 
-  it("has TiKV's buckets where a histogram names none", async () => {
+  it("uses TiKV's buckets by default", async () => {
     const telemetry = prometheusTelemetry({ clock: simulatedClock() }, { processMetrics: false })
     telemetry.histogram({ name: 'seconds', help: 'Seconds.' }).observe(0.0007)
     const text = await telemetry.exposition()
@@ -58,13 +58,13 @@ stratakv_span_duration_seconds_count{name="flush",outcome="error"} 1
     expect(bounds.at(-2)).toEqual(['262.144', '1'])
   })
 
-  it('shows a metric without labels from the start, as nothing observed yet', async () => {
+  it('exports a metric without labels before its first observation', async () => {
     const telemetry = prometheusTelemetry({ clock: simulatedClock() }, { processMetrics: false })
     telemetry.counter({ name: 'rare_total', help: 'Rare.' })
     expect(await telemetry.exposition()).toContain('rare_total 0\n')
   })
 
-  it('fills up and cuts off label values that do not match the definition', async () => {
+  it('pads or truncates label values that do not match the definition', async () => {
     const telemetry = prometheusTelemetry({ clock: simulatedClock() }, { processMetrics: false })
     const counter = telemetry.counter({ name: 'odd_total', help: 'Odd.', labels: ['one', 'two'] })
     counter.add(1, 'a')
@@ -74,7 +74,7 @@ stratakv_span_duration_seconds_count{name="flush",outcome="error"} 1
     expect(text).toContain('odd_total{one="a",two="b"} 2\n')
   })
 
-  it('adds the process when asked', async () => {
+  it('adds process metrics on request', async () => {
     const telemetry = prometheusTelemetry({ clock: simulatedClock() }, { processMetrics: true })
     expect(await telemetry.exposition()).toContain('process_cpu_user_seconds_total')
   })

@@ -19,7 +19,7 @@ const directories = async () => (await readdir(dataDir)).sort()
 const parts = async () => JSON.parse(await readFile(join(dataDir, 'STRATAKV'), 'utf8')).parts
 
 describe('the Raft log of a node', () => {
-  it('is copied when raft-engine.enable changes, there and back, with what was written meanwhile', async () => {
+  it('is migrated in both directions when raft-engine.enable changes, including intermediate writes', async () => {
     {
       await using node = await open()
       await node.raw.put('a', '1')
@@ -37,20 +37,20 @@ describe('the Raft log of a node', () => {
     expect(await directories()).toEqual(['LOCK', 'STRATAKV', 'kv', 'pd', 'raft-engine', 'snap'])
   })
 
-  it('may lie elsewhere', async () => {
+  it('can be in another directory', async () => {
     const config = { 'raft-engine.dir': join(parent, 'log') }
     {
       await using node = await open(config)
       await node.raw.put('a', '1')
     }
     expect(await directories()).toEqual(['LOCK', 'STRATAKV', 'kv', 'pd', 'snap'])
-    // Forgotten, it is missed before anything is made in its place.
-    await expect(open()).rejects.toThrow(/raft-engine is gone/)
+    // Without the setting, the missing log is detected before a new one is created.
+    await expect(open()).rejects.toThrow(/raft-engine is missing/)
     await using node = await open(config)
     expect(text(await node.raw.get('a'))).toBe('1')
   })
 
-  it('that is gone is missed, and nothing is made in its place', async () => {
+  it('is reported when missing, and not recreated', async () => {
     await (await open()).close()
     await rm(join(dataDir, 'raft-engine'), { recursive: true })
     await expect(open()).rejects.toMatchObject({ code: 'SERVER_DATA_DIRECTORY_INCOMPLETE' })

@@ -4,12 +4,12 @@ import { ConfigValueError, checkConfig, defaultConfig, raftStoreOptions, readTom
 import { expect, it } from 'vitest'
 import { placementConfigOf, raftEngineOptions } from '../src/raft-options.ts'
 
-it('a store of its own begins with the same options as a node', () => {
+it('a standalone RaftStore has the same default options as a node', () => {
   const store = { storeId: 1, snapshotDirectory: '/snapshots' }
   expect(raftStoreOptions(defaultConfig(), store)).toEqual({ ...defaultRaftStoreOptions, ...store })
 })
 
-it('the Raft log keeps to a sixteenth of the disk, in files that can be given back', () => {
+it('the Raft log is limited to 1/16 of the disk, in files small enough to purge', () => {
   const sizesOn = (diskBytes: number) => {
     const { purgeThreshold, targetFileSize } = raftEngineOptions(defaultConfig(), '/log', diskBytes)
     return [purgeThreshold, targetFileSize]
@@ -19,7 +19,7 @@ it('the Raft log keeps to a sixteenth of the disk, in files that can be given ba
   expect(sizesOn(MiB(100))).toEqual([MiB(16), MiB(4)])
 })
 
-it('a limit for transfers of leaders holds also when it equals the default of PD', () => {
+it("an explicit leader schedule limit applies even if it equals PD's default", () => {
   const limitOf = (text: string) =>
     placementConfigOf(checkConfig(readToml('test.toml', `[schedule]\n${text}`)).config).leaderScheduleLimit
   expect(limitOf('leader-schedule-limit = 4')).toBe(4)

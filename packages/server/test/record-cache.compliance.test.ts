@@ -11,7 +11,7 @@ async function open(path: string) {
   return openRecordCache({ engine: await openLevelEngine({ path }), telemetry: noTelemetry() }, { maxBytes: KiB(256) })
 }
 
-// A node on disk puts these two together. The cache alone is tested in its own package.
+// An on-disk node combines these two. The cache alone is tested in its own package.
 describe('record cache over the level engine', () => {
   kvEngineCompliance(
     { describe, it, expect },

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { serveTestNode } from './support/test-node.ts'
 
-it('a store whose process is profiled by another store says by which', async () => {
+it('a store whose process is profiled by another store names that store', async () => {
   await using recording = await serveTestNode({}, { profiling: true })
   await using other = await serveTestNode({}, { profiling: recording.node })
   for (const path of ['/profiles', '/profiles/files', '/debug/pprof/heap']) {

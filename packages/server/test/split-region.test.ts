@@ -16,7 +16,7 @@ function split(fields: Partial<kvrpcpb.SplitRegionRequest>) {
   return served.store.call(tikvMethods.splitRegion, request)
 }
 
-it('cuts a region where a client asks for it, and tells of the pieces', async () => {
+it('splits a region at the requested keys, and returns the new regions', async () => {
   const { context } = served.route
   const { regionError, regions } = await split({ splitKeys: [bytes('m'), bytes('c'), bytes('m')] })
   expect(regionError).toBeUndefined()
@@ -26,7 +26,7 @@ it('cuts a region where a client asks for it, and tells of the pieces', async ()
     [c, m],
     [m, bytes('')],
   ])
-  // The region as the client knew it is no more: it is told of all that came of it.
+  // The client's epoch is now stale, so the error lists all resulting regions.
   const stale = await split({ splitKey: bytes('x') })
   expect(stale.regionError?.epochNotMatch?.currentRegions).toEqual(regions.toReversed())
   const last = {
@@ -42,7 +42,7 @@ it('cuts a region where a client asks for it, and tells of the pieces', async ()
   expect([halves.left?.endKey, halves.right?.startKey]).toEqual([bytes('raw'), bytes('raw')])
 })
 
-it('a dropped range loses its keys in all regions, and no others', async () => {
+it('destroying a range deletes its keys in all regions, and no others', async () => {
   const { raw } = served.node
   for (const key of ['a', 'b', 'd', 'n', 'x', 'z']) await raw.put(encodeBytes(bytes(key)), 'v')
   const request = { context: undefined, startKey: bytes('b'), endKey: bytes('x') }

@@ -5,7 +5,7 @@ import { systemLoopDelay } from '../src/loop-delay.ts'
 import { inspectionMs, SlowScore } from '../src/slow-score.ts'
 import { StoreHealth } from '../src/store-health.ts'
 
-/** Rounds of 30 inspections, each with so many late ones. Returns the score after each round. */
+/** Runs rounds of 30 inspections with the given numbers of timeouts. Returns the score after each round. */
 function scores(...lateCounts: number[]): number[] {
   const score = new SlowScore()
   return lateCounts.map((lateCount) => {
@@ -15,20 +15,20 @@ function scores(...lateCounts: number[]): number[] {
 }
 
 describe('slow score', () => {
-  it('doubles with a tenth of late inspections or more, grows less with fewer, and ends at 100', () => {
+  it('doubles with 10% timeouts or more, grows less with fewer, and is capped at 100', () => {
     expect(scores(3, 30, 30, 30)).toEqual([2, 4, 8, 16])
     expect(scores(1)[0]).toBeCloseTo(1 + 1 / 3)
     expect(scores(...new Array(9).fill(30)).at(-1)).toBe(100)
   })
 
-  it('falls from 100 to 1 in five minutes without a late inspection', () => {
+  it('falls from 100 to 1 in five minutes without timeouts', () => {
     const all = scores(...new Array(7).fill(30), ...new Array(20).fill(0))
     expect(all[7]).toBe(95)
     expect(all.at(-2)).toBeGreaterThan(1)
     expect(all.at(-1)).toBe(1)
   })
 
-  it('stays between 1 and 100 whatever comes', () => {
+  it('stays between 1 and 100 for any input', () => {
     const random = seededRandom(1)
     for (const value of scores(...Array.from({ length: 1000 }, () => below(random, 31)))) {
       expect(value).toBeGreaterThanOrEqual(1)
@@ -38,7 +38,7 @@ describe('slow score', () => {
 })
 
 describe('store health', () => {
-  it('tells of a disk that hangs, while it hangs, and starts no further inspection', async () => {
+  it('reports a hung disk while it hangs, and starts no further inspection', async () => {
     const clock = simulatedClock()
     let [startedCount, finish] = [0, () => {}]
     const store = {
@@ -64,7 +64,7 @@ describe('store health', () => {
     clock.assertIdle()
   })
 
-  it('passes on how long writes waited and how late the event loop is', () => {
+  it('reports the propose wait time and the event loop delay', () => {
     const clock = simulatedClock()
     const store = { awaitLogged: async () => {}, takeProposeWaitMs: () => 7 }
     let isClosed = false
@@ -81,7 +81,7 @@ describe('store health', () => {
   })
 })
 
-it('the delay of the event loop is measured, and from zero after each answer', async () => {
+it('event loop delay is measured, and reset after each reading', async () => {
   const delay = systemLoopDelay()
   let seen: ReturnType<typeof delay.take>
   while (seen === undefined) {

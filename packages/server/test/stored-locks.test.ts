@@ -58,7 +58,7 @@ it('keeps the oldest of very many locks', async () => {
   expect(locks.map(({ lock }) => Number(lock.startTs))).toEqual(Array.from({ length: 1000 }, (_, at) => at + 1))
 })
 
-it('an operator sees the lock that a dead client has left on disk', async () => {
+it('lists the lock that a crashed client left on disk', async () => {
   await using served = await serveTestNode()
   const startVersion = composeTimestamp(1_800_000_000_000, 0)
   await served.store.call(
@@ -72,7 +72,7 @@ it('an operator sees the lock that a dead client has left on disk', async () => 
     }),
   )
   const report = async () => (await (await fetch(`http://${served.endpoints.status}/locks`)).json()) as LocksReport
-  // A write is answered a moment before the engine has it.
+  // A write is acknowledged slightly before it is applied to the engine.
   await expect.poll(report).toMatchObject({ lock_count: 1, is_whole: true })
   expect((await report()).locks).toEqual([
     {

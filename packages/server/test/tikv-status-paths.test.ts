@@ -5,13 +5,13 @@ import { type LogLevel, silentLogger } from '@stratakv/server'
 import { expect, it } from 'vitest'
 import { anyPorts, rawPut, serveTestNode } from './support/test-node.ts'
 
-/** Sends a request to the status port, and gives status and text of the answer. */
+/** Sends a request to the status port, and returns the response's status and body. */
 async function ask(status: string | undefined, method: string, path: string, body?: string) {
   const answer = await fetch(`http://${status}${path}`, { method, ...(body === undefined ? {} : { body }) })
   return [answer.status, await answer.text()] as const
 }
 
-it('GET /region/{id} tells what the store knows of a region', async () => {
+it("GET /region/{id} returns the region's metadata and Raft status", async () => {
   await using served = await serveTestNode()
   await rawPut(served.store, served.route, 'k', 'v')
   const { regionId, peer } = served.route.context
@@ -41,7 +41,7 @@ it('GET /region/{id} tells what the store knows of a region', async () => {
   expect((await ask(status, 'GET', '/region/one'))[0]).toBe(404)
 })
 
-it('PUT /log-level changes what a store logs', async () => {
+it("PUT /log-level changes a store's log level", async () => {
   const levels: LogLevel[] = []
   const logger = { ...silentLogger(), setLevel: (level: LogLevel) => void levels.push(level) }
   await using served = await serveTestNode({}, { logger })
@@ -56,7 +56,7 @@ it('PUT /log-level changes what a store logs', async () => {
   expect((await ask(status, 'GET', '/log-level'))[0]).toBe(405)
 })
 
-it('PUT /config/reload takes what has changed in the file, as far as that is possible', async () => {
+it('PUT /config/reload applies the online keys that changed in the file', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-reload-'))
   const configFile = join(directory, 'stratakv.toml')
   await writeFile(configFile, '')

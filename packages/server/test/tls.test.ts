@@ -72,7 +72,7 @@ function get(address: string, path: string, own: object): Promise<{ status: numb
 }
 
 describe('a node with security.*', () => {
-  it('serves store and placement driver over mutual TLS, and says https where it is found', async () => {
+  it('serves the store and PD over mutual TLS, and advertises https URLs', async () => {
     const { caPath, certPath, keyPath } = client
     const rpc = grpcRpc({ clock, random }, { security: { caPath, certPath, keyPath } })
     const pd = new PdClient({ rpc, clock, random }, { endpoints: [`https://${endpoints.pd}`] })
@@ -91,19 +91,19 @@ describe('a node with security.*', () => {
     await rpc.close()
   })
 
-  it("serves the placement driver's HTTP and the status port likewise", async () => {
+  it("serves PD's HTTP API and the status port over TLS too", async () => {
     const { cert, key } = client
     const members = await get(endpoints.pd, '/pd/api/v1/members', { cert, key })
     expect(JSON.parse(members.text).leader.client_urls).toEqual([`https://${endpoints.pd}`])
     expect(await get(endpoints.status!, '/status', { cert, key })).toEqual({ status: 200, text: '' })
-    // As curl and browsers offer them.
+    // The protocols that curl and browsers offer.
     const both = { ALPNProtocols: ['h2', 'http/1.1'] }
     expect((await get(endpoints.status!, '/metrics', { cert, key, ...both })).text).toContain('tikv_')
     await expect(get(endpoints.pd, '/', {})).rejects.toThrow()
     await expect(fetch(`http://${endpoints.status}/status`)).rejects.toThrow()
   })
 
-  it('lets nobody in whose name is not on the list', async () => {
+  it('rejects clients whose common name is not allowed', async () => {
     const other = await authority.issue({ name: 'other' })
     await expect(get(endpoints.pd, '/pd/api/v1/members', other)).rejects.toThrow()
     const security = {
@@ -116,7 +116,7 @@ describe('a node with security.*', () => {
     await rpc.close()
   })
 
-  it('shows figures on the status port to every certificate, and keys only to names on the list, as TiKV does', async () => {
+  it('serves metrics on the status port to any certificate, but keys only to allowed names, as TiKV does', async () => {
     const { cert, key } = client
     const other = await authority.issue({ name: 'other' })
     const foreign = await (await createAuthority('another authority')).issue({ name: 'app' })
@@ -130,12 +130,12 @@ describe('a node with security.*', () => {
       const got = [{ cert, key }, other, foreign, {}].map((own) => statusOf(path, own))
       expect(await Promise.all(got), path).toEqual(expected)
     }
-    // Without a certificate there is the token, so that a browser needs none.
+    // The token works without a certificate, so browsers need none.
     const token = new URL(endpoints.dashboard!).searchParams.get('token')
     expect(await statusOf('/locks', { headers: { authorization: `Bearer ${token}` } })).toBe(200)
   })
 
-  it('does not serve with half a configuration or without its files', async () => {
+  it('does not serve with an incomplete configuration or missing files', async () => {
     const refused = [
       { config: { 'security.cert-path': server['security.cert-path'] }, error: ConfigValueError },
       { config: { 'security.ca-path': server['security.ca-path'] }, error: ConfigValueError },

@@ -9,12 +9,12 @@ import { bytes, type Route, serveTestNode } from './support/test-node.ts'
 
 type Cmd = NonNullable<BatchCommandsRequest_Request['cmd']>
 
-/** One command that the test sends in both ways: as a call of its own, and inside BatchCommands. */
+/** One command that the test sends both as a unary call and inside BatchCommands. */
 interface Step {
   readonly cmd: Cmd['case']
   readonly method: MethodDefinition<never, unknown>
   readonly request: (route: Route) => object
-  /** Fields that the answer must have. Without them two equal failures would pass. */
+  /** Fields that the response must have. Without them, two identical failures would pass. */
   readonly says: Record<string, unknown>
 }
 
@@ -216,11 +216,11 @@ const roads: Record<string, Road> = {
   },
 }
 
-describe('a command answers the same on either road', () => {
+describe('a command returns the same response', () => {
   it('unary and in BatchCommands, for every command', async () => {
     const answers: Record<string, unknown[]> = {}
     for (const [name, road] of Object.entries(roads)) {
-      // A node of its own for each road: the steps change the data. Both begin with the same ids.
+      // Each transport gets its own node, because the steps change the data. Both start with the same ids.
       await using served = await serveTestNode()
       answers[name] = []
       for (const one of steps) answers[name].push(await road(served.store, served.route, one))
@@ -231,7 +231,7 @@ describe('a command answers the same on either road', () => {
     }
   })
 
-  it('all in one message too: each answer under its id', async () => {
+  it('when all are batched in one message, each under its request id', async () => {
     await using served = await serveTestNode()
     const gets = Array.from({ length: 300 }, (_, index) => ({
       cmd: {
@@ -249,26 +249,26 @@ describe('a command answers the same on either road', () => {
   })
 })
 
-describe('a command of TiKV 6.1 that this version does not serve', () => {
+describe('an unsupported TiKV 6.1 command', () => {
   const unserved: [Cmd, MethodDefinition<never, unknown>, RegExp][] = [
     [
       { case: 'gc', value: kvrpcpb.GCRequest.create() },
       tikvMethods.kvGC as unknown as MethodDefinition<never, unknown>,
-      /KvGC is not served/,
+      /KvGC is not supported/,
     ],
     [
       { case: 'coprocessor', value: coprocessor.Request.create() },
       tikvMethods.coprocessor as unknown as MethodDefinition<never, unknown>,
-      /Coprocessor is not served/,
+      /Coprocessor is not supported/,
     ],
     [
       { case: 'rawCoprocessor', value: kvrpcpb.RawCoprocessorRequest.create() },
       tikvMethods.rawCoprocessor as unknown as MethodDefinition<never, unknown>,
-      /RawCoprocessor is not served/,
+      /RawCoprocessor is not supported/,
     ],
   ]
 
-  it('says so inside BatchCommands, and with UNIMPLEMENTED as a call', async () => {
+  it('returns an error inside BatchCommands, and UNIMPLEMENTED as a unary call', async () => {
     await using served = await serveTestNode()
     for (const [cmd, method, text] of unserved) {
       const [response] = await served.store.batch([{ cmd }])
@@ -284,7 +284,7 @@ describe('a command of TiKV 6.1 that this version does not serve', () => {
     }
   })
 
-  it('gets an empty answer under its id when nobody knows it', async () => {
+  it('gets an empty response under its id if it is unknown', async () => {
     await using served = await serveTestNode()
     const [unknown, known] = await served.store.batch([
       { cmd: undefined },

@@ -68,17 +68,17 @@ async function write(startTs: Timestamp, commitTs: Timestamp, pairs: Record<stri
   expect(await commit(startTs, commitTs, ...Object.keys(pairs))).toMatchObject({ error: undefined })
 }
 
-/** A timestamp as the placement driver makes it. */
+/** Composes a timestamp as PD does. */
 const ts = (ms: number): Timestamp => BigInt(ms) << 18n
 
 describe('two-phase commit', () => {
-  it('tells others that a transaction is large when its client sends the greatest size there is', async () => {
+  it('marks a transaction as large when its client sends the maximum size', async () => {
     await prewrite(ts(1), [put('a', '1')], { txnSize: 2n ** 64n - 1n })
     const { error } = await get('a', ts(2))
     expect(error?.locked?.txnSize).toBe(BigInt(Number.MAX_SAFE_INTEGER))
   })
 
-  it('shows all of a transaction from its commit timestamp on, and nothing before', async () => {
+  it('makes all of a transaction visible from its commit timestamp on, and nothing before', async () => {
     await write(10n, 20n, { a: '1', b: '2', c: '3' })
     expect(await scan(19n)).toEqual([])
     expect(await scan(20n)).toEqual(['a=1', 'b=2', 'c=3'])
@@ -98,7 +98,7 @@ describe('two-phase commit', () => {
     expect(await scan(20n, { reverse: true, startKey: bytes('d'), endKey: bytes('b') })).toEqual(['c=3', 'b=2'])
   })
 
-  it('may be repeated, each half, with the same outcome', async () => {
+  it('is idempotent in both phases', async () => {
     for (let time = 0; time < 2; time++) {
       expect(await prewrite(10n, [put('a', '1')])).toMatchObject({ errors: [] })
     }
@@ -106,7 +106,7 @@ describe('two-phase commit', () => {
     expect(await scan(20n)).toEqual(['a=1'])
   })
 
-  it('deletes, inserts only what is not there, and checks what must not be', async () => {
+  it('supports delete, insert and check-not-exists mutations', async () => {
     await write(10n, 20n, { a: '1' })
     const insert = (key: string) => put(key, 'x', { op: Op.Insert })
     expect((await prewrite(30n, [insert('a')])).errors[0]!.alreadyExist).toEqual({ key: bytes('a') })
@@ -120,7 +120,7 @@ describe('two-phase commit', () => {
     expect(await prewrite(50n, [insert('a')])).toMatchObject({ errors: [] })
   })
 
-  it('refuses what an assertion contradicts', async () => {
+  it('rejects a mutation whose assertion fails', async () => {
     await write(10n, 20n, { a: '1' })
     const asserted = put('a', '2', { assertion: Assertion.NotExist })
     const { errors } = await prewrite(30n, [asserted], { assertionLevel: AssertionLevel.Strict })
@@ -128,11 +128,11 @@ describe('two-phase commit', () => {
     expect(await prewrite(30n, [asserted])).toMatchObject({ errors: [] })
   })
 
-  it("falls back from a commit timestamp above the client's limit: zeros, and two phases work", async () => {
+  it("falls back to two phases, returning zero timestamps, above the client's max_commit_ts", async () => {
     const asked = { useAsyncCommit: true, tryOnePc: true, secondaries: [bytes('b')], maxCommitTs: 100n }
     const answer = await prewrite(10n, [put('a', '1'), put('b', '2')], asked)
     expect(answer).toMatchObject({ errors: [], regionError: undefined, minCommitTs: 0n, onePcCommitTs: 0n })
-    // The locks are ordinary ones, so whoever meets them resolves them by their primary.
+    // The locks are ordinary ones, so they are resolved through their primary.
     const { error } = await get('b', 11n)
     expect(error!.locked).toMatchObject({ useAsyncCommit: false, secondaries: [] })
     await commit(10n, 20n, 'a', 'b')
@@ -141,7 +141,7 @@ describe('two-phase commit', () => {
 })
 
 describe('conflicts', () => {
-  it('a writer meets a lock and is told whose', async () => {
+  it('a writer that hits a lock gets the lock info', async () => {
     await prewrite(10n, [put('a', '1')])
     const { errors } = await prewrite(11n, [put('a', '2'), put('b', '2')])
     expect(errors).toHaveLength(1)
@@ -151,18 +151,18 @@ describe('conflicts', () => {
       lockVersion: 10n,
       lockTtl: 3000,
     })
-    // Nothing of the refused transaction stays behind.
+    // The rejected transaction leaves nothing behind.
     expect(await get('b', 100n)).toMatchObject({ notFound: true, error: undefined })
   })
 
-  it('a writer that began before another committed is told of the conflict', async () => {
+  it('a writer that started before another committed gets a write conflict', async () => {
     await write(10n, 20n, { a: '1' })
     const { errors } = await prewrite(15n, [put('a', '2')])
     expect(errors[0]!.conflict).toMatchObject({ startTs: 15n, conflictTs: 10n, conflictCommitTs: 20n, key: bytes('a') })
     expect(errors[0]!.retryable).toContain('WriteConflict')
   })
 
-  it('a reader meets a lock below its timestamp only, and may be told to pass over it or to read through it', async () => {
+  it('a reader is blocked only by locks below its timestamp, and can bypass them or read through them', async () => {
     await prewrite(10n, [put('a', '1')])
     expect(await get('a', 9n)).toMatchObject({ notFound: true, error: undefined })
     expect((await get('a', 10n)).error!.locked!.lockVersion).toBe(10n)
@@ -187,8 +187,8 @@ describe('conflicts', () => {
   })
 })
 
-describe('what became of a transaction', () => {
-  it('alive: the time to live, and a reader pushes its commit timestamp', async () => {
+describe('transaction status', () => {
+  it('alive: returns the TTL, and a reader pushes min_commit_ts', async () => {
     await prewrite(ts(1000), [put('a', '1')], { minCommitTs: ts(1000) + 1n })
     const alive = await status('a', ts(1000), { callerStartTs: ts(2000), currentTs: ts(2000) })
     expect(alive).toMatchObject({ lockTtl: 3000, commitVersion: 0n, action: Action.MinCommitTSPushed })
@@ -210,7 +210,7 @@ describe('what became of a transaction', () => {
     expect(await status('a', ts(1000), { currentTs: ts(20_999) })).toMatchObject({ lockTtl: 20_000 })
   })
 
-  it('expired: it is rolled back for good', async () => {
+  it('expired: it is rolled back permanently', async () => {
     await prewrite(ts(1000), [put('a', '1')])
     expect(await status('a', ts(1000), { currentTs: ts(4001) })).toMatchObject({
       action: Action.TTLExpireRollback,
@@ -225,14 +225,14 @@ describe('what became of a transaction', () => {
     expect(await status('a', 10n)).toMatchObject({ commitVersion: 20n, lockTtl: 0 })
   })
 
-  it('never heard of: an error, or a rollback that keeps it away, as asked', async () => {
+  it('not found: an error or a protective rollback, as requested', async () => {
     expect((await status('a', 10n)).error!.txnNotFound).toEqual({ startTs: 10n, primaryKey: bytes('a') })
     expect(await status('a', 10n, { rollbackIfNotExist: true })).toMatchObject({ action: Action.LockNotExistRollback })
     expect((await prewrite(10n, [put('a', '1')])).errors[0]!.conflict).toBeDefined()
   })
 })
 
-describe('resolving what a client left behind', () => {
+describe('resolving abandoned locks', () => {
   const resolve = (fields: Partial<kvrpcpb.ResolveLockRequest>) =>
     served.store.call(tikvMethods.kvResolveLock, kvrpcpb.ResolveLockRequest.create({ context, ...fields }))
 
@@ -250,7 +250,7 @@ describe('resolving what a client left behind', () => {
     expect(await scan(20n)).toEqual(['a=1', 'b=2', 'c=3'])
   })
 
-  it('rolls back when it was not, key by key or as a whole', async () => {
+  it('rolls back when the primary was not committed, per key or for the whole transaction', async () => {
     await prewrite(10n, [put('a', '1'), put('b', '2'), put('c', '3')])
     await resolve({ startVersion: 10n, keys: [bytes('b')] })
     expect(await lockedKeys()).toEqual(['a', 'c'])
@@ -259,7 +259,7 @@ describe('resolving what a client left behind', () => {
     expect(await scan(100n)).toEqual([])
   })
 
-  it('takes several transactions at once, each its own way', async () => {
+  it('resolves several transactions in one request, each with its own outcome', async () => {
     await prewrite(10n, [put('a', '1')])
     await prewrite(11n, [put('b', '2')])
     await prewrite(12n, [put('c', '3')])
@@ -272,7 +272,7 @@ describe('resolving what a client left behind', () => {
     expect(await scan(20n, { endKey: bytes('c') })).toEqual(['a=1'])
   })
 
-  it('cleans up one key by asking its time to live', async () => {
+  it('cleans up one key according to its TTL', async () => {
     await prewrite(ts(1000), [put('a', '1')])
     const cleanup = (currentTs: Timestamp) =>
       served.store.call(
@@ -285,8 +285,8 @@ describe('resolving what a client left behind', () => {
   })
 })
 
-describe('what is stored', () => {
-  it('can be looked at, by key and by start timestamp', async () => {
+describe('MVCC data', () => {
+  it('can be inspected by key and by start timestamp', async () => {
     await write(10n, 20n, { a: '1' })
     await prewrite(30n, [put('a', '2')])
     const byKey = await served.store.call(

@@ -8,7 +8,7 @@ import { bytes, type ServedTestNode, serveTestNode } from './support/test-node.t
 const { V1, V2 } = kvrpcpb.APIVersion
 const city = keyspaceKey('raw', 0, bytes('city'))
 
-/** What the node says to a raw put; '' when it is done. */
+/** Returns the error of a raw put, or '' on success. */
 async function putting(
   { store, route }: ServedTestNode,
   apiVersion: kvrpcpb.APIVersion,
@@ -27,7 +27,7 @@ async function got({ store, route }: ServedTestNode, apiVersion: kvrpcpb.APIVers
   return error || new TextDecoder().decode(value)
 }
 
-/** What the node says to the prewrite of a transaction; '' when it is done. */
+/** Returns the error of a prewrite, or '' on success. */
 async function prewriting(
   { store, route }: ServedTestNode,
   apiVersion: kvrpcpb.APIVersion,
@@ -49,7 +49,7 @@ const withTtl: Partial<Config> = { 'storage.enable-ttl': true }
 const withV2: Partial<Config> = { 'storage.api-version': 2, 'storage.enable-ttl': true }
 
 describe('a node with API V1', () => {
-  it('refuses clients of V2 and values that expire, and keeps its data', async () => {
+  it('rejects V2 clients and TTLs, and keeps its data', async () => {
     await using node = await serveTestNode(withV1)
     expect(await putting(node, V1, { key: city })).toBe('')
     expect(await putting(node, V2, { key: city, value: bytes('Bonn') })).toBe(
@@ -64,7 +64,7 @@ describe('a node with API V1', () => {
 })
 
 describe('a node with API V1 and TTL', () => {
-  it('refuses transactions and clients of V2, and keeps its data', async () => {
+  it('rejects transactions and V2 clients, and keeps its data', async () => {
     await using node = await serveTestNode(withTtl)
     expect(await putting(node, V1, { key: city, ttl: 100 })).toBe('')
     expect(await putting(node, V2, { key: city, value: bytes('Bonn') })).toBe(
@@ -76,7 +76,7 @@ describe('a node with API V1 and TTL', () => {
 })
 
 describe('a node with API V2', () => {
-  it('refuses raw clients of V1 and keys of other applications, and keeps its data', async () => {
+  it('rejects raw V1 clients and keys of other modes, and keeps its data', async () => {
     await using node = await serveTestNode(withV2)
     expect(await putting(node, V2, { key: city, ttl: 100 })).toBe('')
     expect(await putting(node, V1, { key: city, value: bytes('Bonn') })).toBe(
@@ -89,7 +89,7 @@ describe('a node with API V2', () => {
     expect(await got(node, V2, city)).toBe('Ulm')
   })
 
-  it('lets transactions of V1 write TiDB’s keys only, and those of V2 theirs', async () => {
+  it('lets V1 transactions write only TiDB’s keys, and V2 transactions only their own', async () => {
     await using node = await serveTestNode(withV2)
     const refused = /^Error\(InvalidKeyMode/
     expect(await prewriting(node, V1, bytes('t_orders'))).toBe('')

@@ -22,7 +22,7 @@ export function changesBytes(changes: readonly Modify[]): number {
   return total
 }
 
-/** What the admission looks at in a command. */
+/** The fields of a command that admission control needs. */
 type Admitted = Pick<WriteCommand<unknown>, 'name' | 'writeBytes' | 'purpose'>
 
 type ChargeVerdict = Awaited<ReturnType<WriteAdmission['charge']>>
@@ -54,7 +54,7 @@ export class CommandAdmission {
     return this.#pendingCount
   }
 
-  /** Counts the command as in flight until `leave`, or returns the error to refuse it with. */
+  /** Counts the command as in flight until `leave`, or returns the error to reject it with. */
   enter(command: Admitted, priority: 'normal' | 'high'): ServerIsBusyError | undefined {
     const refusal = this.#refusalOf(command, priority)
     if (refusal !== undefined) return this.#tooBusy(command, refusal)
@@ -74,7 +74,10 @@ export class CommandAdmission {
     this.#metrics.writingBytes.set(this.#pendingBytes)
   }
 
-  /** Charges a write. If it may not take place, returns the error to end the command with. Nothing is charged then. */
+  /**
+   * Charges a write to flow control. If the write is not allowed, charges nothing and returns the error to fail the
+   * command with.
+   */
   charge(command: Admitted, writeBytes: number, deadline: Instant): MaybePromise<ServerIsBusyError | undefined> {
     const { admission, clock } = this.#deps
     const verdict = admission.charge(writeBytes, deadline, command.purpose)
@@ -82,7 +85,7 @@ export class CommandAdmission {
     const since = clock.now()
     return verdict.then((end) => {
       const waitMs = clock.now() - since
-      // No timer is shorter than 1 ms. So there was no wait, only a promise.
+      // Timers take at least 1 ms, so anything shorter was only a resolved promise, not throttling.
       if (waitMs >= 1) this.#metrics.throttleSeconds.observe(waitMs / 1000)
       return this.#errorOf(command, end)
     })

@@ -6,7 +6,7 @@ export type CommandCounter = (command: string) => void
 export function commandCounter(telemetry: Telemetry): CommandCounter {
   const calls = telemetry.counter({
     name: 'tikv_storage_command_total',
-    help: 'Calls of the storage by command',
+    help: 'Total number of storage commands by type',
     labels: ['type'],
   })
   return (command) => calls.add(1, command)

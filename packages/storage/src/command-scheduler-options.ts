@@ -17,9 +17,9 @@ export interface CommandSchedulerDeps extends Pick<CommandEnv, 'checkSafePoint'>
   readonly clock: Clock
   readonly concurrency: ConcurrencyManager
   readonly telemetry: Telemetry
-  /** Default: nobody waits for locks. */
+  /** Default: lock waiting is disabled. */
   readonly lockWaits?: LockWaits
-  /** Absent: nobody wants to know. */
+  /** If omitted, slow writes are not reported. */
   readonly slowWrites?: SlowWrites | undefined
 }
 
@@ -27,37 +27,43 @@ export interface CommandSchedulerOptions {
   /** `storage.scheduler-concurrency`: latch slots, rounded up to a power of two. */
   readonly latchSlotCount: number
   /**
-   * `storage.scheduler-pending-write-threshold`: while this many bytes are in flight, new commands are
-   * refused, unless they have high priority. The command that reaches the limit is still taken.
+   * `storage.scheduler-pending-write-threshold`: while this many bytes are in flight, new commands are rejected unless
+   * they have high priority. The command that reaches the limit is still admitted.
    */
   readonly pendingWriteThresholdBytes: number
-  /** Greatest number of commands in flight. Commands of high priority count too, and are refused at this limit. */
+  /** Maximum number of commands in flight. The limit also applies to high-priority commands. */
   readonly maxPendingCommandCount: number
   /** `storage.max-key-size`. */
   readonly maxKeyBytes: number
-  /** `raftstore.raft-entry-max-size`: a larger write is refused before it is charged. The Kv may refuse smaller ones as well. */
+  /**
+   * `raftstore.raft-entry-max-size`: a larger write is rejected before it is charged. The Kv may also reject smaller
+   * ones.
+   */
   readonly raftEntryMaxBytes: number
 }
 
 export interface ExecuteOptions {
   /**
-   * Moment at which the client gives up. If the write was not handed to the Kv by then, the command fails
-   * with ServerIsBusyError. Otherwise it fails with WriteOutcomeUnknownError, and keeps its latches until the
-   * Kv answers. Absent: no limit, but the wait for admission ends after 24 hours, as in TiKV.
+   * The client's deadline. If the write has not been submitted to the Kv by then, the command fails with
+   * ServerIsBusyError. Otherwise it fails with WriteOutcomeUnknownError and holds its latches until the Kv responds.
+   * Default: no deadline, but the wait for admission times out after 24 hours, as in TiKV.
    */
   readonly deadline?: Instant | undefined
-  /** Aborted when the client goes away. If the write was not handed to the Kv by then, the command fails with CommandCancelledError. */
+  /**
+   * Aborted when the client disconnects. If the write has not been submitted to the Kv by then, the command fails with
+   * CommandCancelledError.
+   */
   readonly signal?: AbortSignal | undefined
   /**
-   * The command is taken even when the engine is behind or too many bytes are in flight. Its write is charged like any other, and may have
-   * to wait. Absent: false.
+   * Admits the command even under flow control or when too many bytes are in flight. Its write is still charged and may
+   * be throttled. Default: false.
    */
   readonly isHighPriority?: boolean
 }
 
-/** For changes that were decided without a command. */
+/** Options for writing precomputed changes without a command. */
 export interface PlainWriteOptions extends ExecuteOptions {
-  /** Keys whose other commands must not run meanwhile. Absent: the write runs beside all others. */
+  /** Keys to latch for the duration of the write. If omitted, the write runs concurrently with all commands. */
   readonly latchKeys?: readonly Uint8Array[]
   /** See `WriteResult.writer`. */
   readonly writer?: Pick<Kv, 'write'>

@@ -41,15 +41,18 @@ import type { WriteWaits } from './slow-writes.ts'
 
 /** A command is rejected before it runs if its estimated size exceeds a Raft entry by more than this. */
 const estimateMarginBytes = MiB(64)
-/** Heap that a running command needs for each key, however short. Measured with rollbacks. */
+/** Heap usage of a running command per key, regardless of key length. Measured with rollbacks. */
 const heapBytesPerKey = 1024
-/** Heap for all running commands, whatever their priority: about 500,000 keys. Small commands are limited by their number instead. */
+/**
+ * Heap budget for all running commands of any priority: about 500,000 keys. Small commands are limited by count
+ * instead.
+ */
 const maxHeapBytes = MiB(512)
 const maxSmallHeapBytes = 64 * heapBytesPerKey
 
 const defaultDeadlineMs = 24 * 60 * 60 * 1000
 
-/** A command, or changes that were given to {@link CommandScheduler.write}. */
+/** A command, or changes passed to {@link CommandScheduler.write}. */
 type Work<R> = Omit<WriteCommand<R>, 'process'> &
   (Pick<WriteCommand<R>, 'process'> | { readonly decided: WriteResult<R> })
 
@@ -58,37 +61,43 @@ interface Wait {
   readonly since: Instant
   readonly timer: Timer | undefined
   readonly onAbort: (() => void) | undefined
-  /** Ends the whole task with an error. */
+  /** Fails the whole task. */
   readonly fail: (error: unknown) => void
 }
 
-/** One command in flight. `#finish` ends it, exactly once. */
+/** A command in flight. `#finish` completes it exactly once. */
 interface Task<R> {
-  /** Counts up in the order of submission. */
+  /** Increases in submission order. */
   readonly sequence: number
   readonly work: Work<R>
   readonly options: ExecuteOptions
   readonly heapBytes: number
   readonly startedAt: Instant
-  /** Where the command has waited so far. */
+  /** Time spent waiting so far, by stage. */
   readonly waits: { -readonly [Part in keyof WriteWaits]: number }
   readonly resolve: (response: R) => void
   readonly reject: (error: unknown) => void
-  /** The region to write to. After the snapshot, this includes its epoch and term, so that the write is refused if they have changed. */
+  /**
+   * The region to write to. After the snapshot, this includes its epoch and term, so that the write is rejected if they
+   * have changed.
+   */
   target: KvContext
   latchKeys: readonly Uint8Array[]
   ticket: LatchTicket | undefined
   wait: Wait | undefined
-  /** Bytes that were charged, and that `#finish` refunds. 0 when the Kv has the write, unless it was certainly not applied. */
+  /**
+   * Charged bytes that `#finish` refunds. 0 once the write is submitted to the Kv, unless it definitely was not
+   * applied.
+   */
   refundableBytes: number
   guards: readonly KeyGuard[]
-  /** The region's locks in memory, as of the last snapshot. `undefined` before it. */
+  /** The region's in-memory pessimistic locks as of the last snapshot; `undefined` before the first snapshot. */
   locks: MemoryLocks | undefined
-  /** The locks in memory that the running write removes. */
+  /** The in-memory locks that the in-flight write removes. */
   removal: LockRemoval | undefined
-  /** True when a write of this command was handed to the Kv. */
+  /** True once a write of this command has been submitted to the Kv. */
   hasWritten: boolean
-  /** True when the caller has its answer, but the Kv has not answered yet. Mostly the caller was told that the outcome is unknown. */
+  /** True if the caller already has a response (usually "outcome unknown") while the Kv write is still in flight. */
   isAnswered: boolean
   done: boolean
 }
@@ -101,11 +110,12 @@ function unknownOutcome<R>({ work }: Task<R>, error: unknown): WriteOutcomeUnkno
 export const commandSchedulerCheck = is.implementing('CommandScheduler', 'execute', 'write')
 
 /**
- * Runs write commands. Commands that share a key run one after the other, all others side by side (TiKV `src/storage/txn/scheduler.rs`).
+ * Runs write commands. Commands that share a key are serialized; all others run concurrently (TiKV
+ * `src/storage/txn/scheduler.rs`).
  */
 export class CommandScheduler {
-  // A step of a command runs at once if its input is there, or else when the promise for it resolves. Before each step, `#refused` checks
-  // again whether the deadline has passed, the client has gone or the scheduler is closed.
+  // Each step of a command runs synchronously if its input is available, otherwise when the promise for it resolves.
+  // Before each step, `#failIfCancelled` checks the deadline, the abort signal and whether the scheduler is closed.
 
   readonly #deps: CommandSchedulerDeps
   readonly #options: CommandSchedulerOptions
@@ -117,12 +127,12 @@ export class CommandScheduler {
   readonly #lockWaits: LockWaits
   readonly #waits = new Set<Wait>()
   /**
-   * Tasks whose next round can start. Without this queue, a thousand commands that wake one another would
-   * nest their calls a thousand levels deep.
+   * Tasks whose next round can start. Without this queue, a long chain of commands waking each other would overflow the
+   * stack.
    */
   readonly #ready: (() => void)[] = []
   #draining = false
-  /** Number of commands in flight whose callers already have their answer: see `Task.isAnswered`. */
+  /** Number of commands in flight whose callers already have a response: see `Task.hasResponded`. */
   #answeredCount = 0
   #writtenBytes = 0
   #submittedCount = 0
@@ -148,12 +158,12 @@ export class CommandScheduler {
   }
 
   /**
-   * Runs a command, and resolves with its response when its changes are applied, or earlier if `WriteResult.respondAt` says so. If there
-   * is nothing to wait for, `Kv.write` is called before `execute` returns.
+   * Runs a command and resolves with its response once its changes are applied, or earlier if `WriteResult.respondAt`
+   * is set. If there is nothing to wait for, `Kv.write` is called before `execute` returns.
    *
-   * Rejects with WriteOutcomeUnknownError if the changes may be applied, now or later. After any other error they
-   * are not applied and never will be: ServerIsBusyError or another RegionError, CommandCancelledError,
-   * ClosedError, or what the command threw. If the command has several rounds, the changes of earlier rounds stay.
+   * Rejects with WriteOutcomeUnknownError if the changes may be applied, now or later. After any other error they are
+   * not applied and never will be: ServerIsBusyError or another RegionError, CommandCancelledError, ClosedError, or an
+   * error thrown by the command. The changes of earlier rounds of a multi-round command remain.
    */
   execute<R>(command: WriteCommand<R>, options: ExecuteOptions = {}): Promise<R> {
     return this.#submit(command, options)
@@ -187,7 +197,10 @@ export class CommandScheduler {
     return this.#admission.pendingBytes
   }
 
-  /** Bytes that were written since the start, or may have been. When no command is in flight, the admission was charged as much. */
+  /**
+   * Total bytes written, or possibly written, since startup. When no command is in flight, this equals the amount
+   * charged to flow control.
+   */
   writtenBytes(): number {
     return this.#writtenBytes
   }
@@ -197,18 +210,19 @@ export class CommandScheduler {
   }
 
   /**
-   * Refuses new commands, ends those that were not handed to the Kv with ClosedError, and resolves when every
-   * caller has its answer. Then close the Kv, which may still have writes whose deadline has passed. Idempotent.
+   * Rejects new commands, fails those not yet submitted to the Kv with ClosedError, and resolves when every caller has
+   * a response. Close the Kv afterwards; it may still have writes whose deadline has passed. Idempotent.
    */
   close(): Promise<void> {
     this.#closed = true
-    // Loop over the set itself, not a copy: when a waiting command ends, the next may get its latches, end as well and leave the set.
+    // Iterate over the set itself, not a copy: when a waiting command fails, the next may acquire its latches, fail
+    // too and leave the set.
     for (const wait of this.#waits) wait.fail(new ClosedError('scheduler'))
     if (this.#isIdle) return Promise.resolve()
     return new Promise((resolve) => this.#onIdle.push(resolve))
   }
 
-  /** True when every caller has its answer. */
+  /** True when every caller has a response. */
   get #isIdle(): boolean {
     return this.#admission.pendingCount === this.#answeredCount
   }
@@ -280,7 +294,7 @@ export class CommandScheduler {
     const fail = (error: unknown) => this.#guard(task, () => this.#fail(task, error))
     const onAbort = signal && (() => fail(new CommandCancelledError(task.work.name)))
     if (onAbort) signal.addEventListener('abort', onAbort, { once: true })
-    // Without this timer, a command that waits for a stuck one would learn of its own deadline only when the other ends.
+    // Without this timer, a command queued behind a stuck one would not time out until the other finishes.
     const timer =
       deadline === undefined
         ? undefined
@@ -289,7 +303,7 @@ export class CommandScheduler {
           )
     task.wait = { since, timer, onAbort, fail }
     this.#waits.add(task.wait)
-    // A region whose max_ts is synced is led by this store, so waiting commands of a leader pay nothing for the check.
+    // If max_ts is synced, this store is the region's leader, so the check can be skipped.
     if (!this.#deps.concurrency.isMaxTsSynced(task.work.kv.regionId)) void this.#checkLeader(task.work.kv, task.wait)
   }
 
@@ -308,7 +322,7 @@ export class CommandScheduler {
 
   #wake<R>(task: Task<R>): void {
     const { wait } = task
-    assert(wait !== undefined, 'a command that does not wait is woken')
+    assert(wait !== undefined, 'woke a command that is not waiting')
     const waitedMs = this.#deps.clock.now() - wait.since
     task.waits.latchesMs += waitedMs
     this.#metrics.latchWaitSeconds.observe(waitedMs / 1000, task.work.name)
@@ -325,7 +339,10 @@ export class CommandScheduler {
     task.wait = undefined
   }
 
-  /** Starts the task's next round: now, or after the rounds that are already running, but still before anything else on the event loop. */
+  /**
+   * Starts the task's next round: immediately, or after the rounds already running, but before yielding to the event
+   * loop.
+   */
   #schedule<R>(task: Task<R>): void {
     this.#ready.push(() => this.#guard(task, () => this.#run(task)))
     if (this.#draining) return
@@ -363,9 +380,10 @@ export class CommandScheduler {
       return
     }
     this.#count(task.work, 'process')
-    // Leadership may go to another store and come back while this command reads. The snapshot does not have what was written meanwhile,
-    // so the write must be refused if the term has changed (TiKV src/storage/txn/scheduler.rs sets the term in the same way). The epoch
-    // guards commands whose clients sent none. A Kv that never splits its region may leave the region out of its snapshots.
+    // Leadership may move to another store and back while this command reads. The snapshot lacks the writes made in
+    // between, so the write must be rejected if the term has changed (TiKV src/storage/txn/scheduler.rs sets the term
+    // in the same way). The epoch protects commands whose clients sent none. A Kv that never splits its region may
+    // omit the region from its snapshots.
     task.target = { ...task.work.kv, epoch: snapshot.region?.epoch, term: snapshot.term }
     task.locks = snapshot.locks
     this.#step(
@@ -452,11 +470,11 @@ export class CommandScheduler {
         task.waits.logMs += timer.end(thrown)
         overdue?.cancel()
         const error = thrown instanceof RegionError ? thrown : unknownOutcome(task, thrown)
-        // With an unknown outcome, the engine may still have to store the write, so it stays charged. TiKV refunds it.
+        // If the outcome is unknown, the engine may still store the write, so it stays charged. TiKV refunds it.
         if (error instanceof RegionError) task.refundableBytes = chargedBytes
         else this.#writtenBytes += chargedBytes
         this.#endRemoval(task, error instanceof RegionError ? 'undo' : 'finish')
-        // After this kind of error, the store may go on to serve reads without the write, although the write was committed.
+        // After such an error, the store may keep serving reads without the write even though it was committed.
         if (error instanceof WriteOutcomeUnknownError && error.reason === 'failure') this.#keepGuards(task)
         this.#fail(task, error)
       },
@@ -464,8 +482,8 @@ export class CommandScheduler {
   }
 
   /**
-   * Tells the client at its deadline that the outcome is unknown. The task goes on, and keeps its latches, until the Kv answers.
-   * Otherwise another command could read the keys without this write and base its decision on them, while the write may still be applied.
+   * Reports an unknown outcome to the client at its deadline. The task keeps running, and holds its latches, until the
+   * Kv responds. Otherwise another command could act on a snapshot without this write, which may still be applied.
    */
   #answerWhenOverdue<R>(task: Task<R>): Timer | undefined {
     const { clock } = this.#deps
@@ -477,7 +495,7 @@ export class CommandScheduler {
     })
   }
 
-  /** Called when the caller has its answer before the Kv has answered. */
+  /** Records that the caller received its response before the Kv write completed. */
   #answered<R>(task: Task<R>): void {
     if (task.isAnswered) return
     task.isAnswered = true
@@ -491,7 +509,7 @@ export class CommandScheduler {
     removal?.[end]()
   }
 
-  /** Ends a round whose changes are applied. */
+  /** Completes a round whose changes are applied. */
   #settled<R>(task: Task<R>, result: WriteResult<R>): void {
     this.#releaseGuards(task)
     if (!result.continue) {
@@ -514,10 +532,11 @@ export class CommandScheduler {
   }
 
   /**
-   * Releases everything that the task holds. Guards go before latches, so that the next command does not find this one's locks in memory.
+   * Releases everything the task holds. Key guards are released before latches, so that the next command does not see
+   * this one's memory locks.
    */
   #finish<R>(task: Task<R>): void {
-    assert(!task.done, 'a command finishes twice')
+    assert(!task.done, 'command finished twice')
     task.done = true
     if (this.#barriers.size > 0) for (const barrier of this.#barriers) barrier(task.sequence)
     this.#admission.leave(task.work)
@@ -525,7 +544,7 @@ export class CommandScheduler {
     if (task.isAnswered) this.#answeredCount--
     try {
       this.#endWait(task)
-      // Only after a bug is there still a removal here. The outcome of the write is unknown then.
+      // A removal is still pending here only after a bug, in which case the outcome of the write is unknown.
       this.#endRemoval(task, 'finish')
       this.#releaseGuards(task)
       if (task.refundableBytes > 0) this.#deps.admission.refund(task.refundableBytes)
@@ -534,7 +553,7 @@ export class CommandScheduler {
       this.#metrics.commandSeconds.observe(durationMs / 1000, task.work.name)
       this.#tellIfSlow(task, durationMs)
     } finally {
-      // Also after an error, because other commands may wait for these latches.
+      // Release even after an error, because other commands may be waiting for these latches.
       task.ticket?.release()
       this.#tellIfIdle()
     }
@@ -542,14 +561,14 @@ export class CommandScheduler {
 
   #tellIfSlow<R>({ work, startedAt, waits, isAnswered }: Task<R>, durationMs: number): void {
     const { slowWrites } = this.#deps
-    // Whoever has the answer already does not wait for the rest.
+    // A caller that already has its response did not wait for the rest of the write.
     if (slowWrites === undefined || isAnswered || durationMs < slowWrites.thresholdMs) return
     slowWrites.add({ name: work.name, regionId: work.kv.regionId, startedAt, durationMs, waits })
   }
 
   /**
-   * Runs a part of a task. An error in it is a bug, either here or in what the scheduler was given. It ends
-   * this task only: other commands and the process must go on.
+   * Runs one step of a task. An exception is a bug in the scheduler or its dependencies. It fails only this task, not
+   * other commands or the process.
    */
   #guard<R>(task: Task<R>, part: () => void): void {
     try {
@@ -560,17 +579,17 @@ export class CommandScheduler {
   }
 
   #broken<R>(task: Task<R>, error: unknown): void {
-    // This has no effect if the client already has its answer.
+    // No-op if the client already has a response.
     task.reject(task.hasWritten ? unknownOutcome(task, error) : error)
     if (task.done) return
     try {
       this.#finish(task)
     } catch {
-      // `#finish` has let the latches go even so, and the client has the first error.
+      // `#finish` has released the latches regardless, and the client has received the first error.
     }
   }
 
-  /** Leaves the locks in memory, because the outcome of the write is unknown. */
+  /** Keeps the memory locks, because the outcome of the write is unknown. */
   #keepGuards<R>(task: Task<R>): void {
     this.#deps.concurrency.keepLocked(task.guards)
     task.guards = []
@@ -581,7 +600,10 @@ export class CommandScheduler {
     task.guards = []
   }
 
-  /** Ends the task if its deadline has passed, its client has gone or the scheduler is closed. Returns whether it did. */
+  /**
+   * Fails the task if its deadline has passed, its client has cancelled or the scheduler is closed. Returns true if it
+   * did.
+   */
   #refused<R>(task: Task<R>): boolean {
     const { deadline, signal } = task.options
     if (this.#closed) this.#fail(task, new ClosedError('scheduler'))
@@ -593,8 +615,8 @@ export class CommandScheduler {
   }
 
   /**
-   * Calls `attempt`, and then `next` with its value: at once, or when the promise for it resolves. If
-   * `attempt` throws or rejects, calls `failed`. The time until the promise resolves counts as `part` of the waits, if one is given.
+   * Calls `attempt` and passes its result to `next`, synchronously or when the promise resolves. If `attempt` throws or
+   * rejects, calls `failed`. The time spent waiting is added to `task.waits[part]`, if `part` is set.
    */
   #step<R, T>(
     task: Task<R>,

@@ -16,11 +16,17 @@ import type { ConcurrencyManager, KeyGuard } from './concurrency-manager.ts'
 export interface CommandEnv {
   readonly clock: Clock
   readonly concurrency: ConcurrencyManager
-  /** Transactions that wait for locks. A command must begin a wait while it has its latches, or it could miss the release of the lock. */
+  /**
+   * The lock waiter manager. A command must register a wait while it holds its latches, or it could miss the release of
+   * the lock.
+   */
   readonly lockWaits: LockWaits
   /** `storage.max-key-size`, which limits the encoded key. */
   readonly maxKeyBytes: number
-  /** Throws if GC may have removed versions that a transaction with this start timestamp needs. Absent: there is no GC. */
+  /**
+   * Throws if GC may have removed versions that a transaction with this start timestamp needs. If omitted, GC is
+   * assumed to be off.
+   */
   readonly checkSafePoint?: ((startTs: Timestamp) => void) | undefined
 }
 
@@ -29,40 +35,41 @@ export interface ReleasedLocks {
   readonly startTs: Timestamp
   /** 0: the transaction was rolled back. */
   readonly commitTs: Timestamp
-  /** Each delete in the column family `lock` releases a lock. Other changes do not count. */
+  /** Each delete in the `lock` column family releases a lock. Other changes are ignored. */
   readonly changes: readonly KeyChange[]
 }
 
-/** The changes that a command has decided on, and its response. The command writes nothing itself: the scheduler does. */
+/** The changes that a command produced, and its response. The scheduler, not the command, writes the changes. */
 export interface WriteResult<R> {
-  /** Empty: nothing is written, and the response is returned at once. Do not modify the buffers afterwards. */
+  /** If empty, nothing is written and the response is returned immediately. Do not modify the buffers afterwards. */
   readonly changes: readonly Modify[]
   readonly response: R
   /**
-   * Guards of the locks that readers must see in memory until the write is applied. The scheduler releases them, unless the store
-   * fails and the outcome of the write is unknown: then the locks stay. A command that throws has to release its guards first.
+   * Guards of the memory locks that readers must see until the write is applied. The scheduler releases them, unless
+   * the store fails and the outcome of the write is unknown. A command that throws must release its guards first.
    */
   readonly keyGuards?: readonly KeyGuard[]
-  /** Locks for which other transactions may wait. They hear of it when the changes are handed to the Kv. */
+  /** Locks that other transactions may be waiting for. Waiters are woken when the changes are submitted to the Kv. */
   readonly released?: readonly ReleasedLocks[]
   /**
-   * When the caller gets the response. Absent: when the changes are applied. `proposed`: already when they are in the leader's log, and the
-   * caller never learns whether they were applied. Latches are kept until they are, in both cases.
+   * When the caller gets the response. Default: when the changes are applied. `proposed`: as soon as they are in the
+   * leader's log; the caller never learns whether they were applied. In both cases, latches are held until they are
+   * applied.
    */
   readonly respondAt?: 'proposed'
   /** Passed to the `Kv` as `KvContext.addsData`. */
   readonly addsData?: boolean
-  /** Writes the changes in place of the `Kv`, under the same rules: it gives raw versions their timestamps. */
+  /** Writes the changes instead of the `Kv`, with the same contract. Used to assign timestamps to raw versions. */
   readonly writer?: Pick<Kv, 'write'>
   /**
-   * True when the command needs another round: after `changes` are applied, `process` is called again with a new
-   * snapshot. Only the `response` of the last round counts. The command object remembers how far it has come.
+   * True if the command needs another round: after `changes` are applied, `process` is called again with a new
+   * snapshot. Only the last round's `response` is returned. The command object tracks its own progress.
    *
-   * `latchKeys` is read again before each round. If it is the same array, the latches are kept. Otherwise
-   * they are released and new ones are taken, so the command must read its data again. ResolveLock works like
-   * this: a round without latches finds keys, and the next rounds latch and resolve them.
+   * `latchKeys` is read again before each round. If it is the same array, the latches are kept. Otherwise they are
+   * released and new ones are acquired, so the command must read its data again. ResolveLock works like this: a round
+   * without latches finds keys, and the next rounds latch and resolve them.
    *
-   * Each round is a separate write. After a crash or an error, the writes of earlier rounds stay.
+   * Each round is a separate write. After a crash or an error, the writes of earlier rounds remain.
    */
   readonly continue?: boolean
 }
@@ -73,20 +80,20 @@ export interface WriteCommand<R> {
   readonly name: string
   readonly kv: KvContext
   /**
-   * Encoded keys, in any order; duplicates are allowed. Commands that share a key run one after the other:
-   * each takes its snapshot when the write of the one before is applied. Empty: the command runs beside all
-   * others. The array may change between rounds: see `WriteResult.continue`.
+   * Encoded keys, in any order; duplicates are allowed. Commands that share a key are serialized: each takes its
+   * snapshot after the previous one's write is applied. If empty, the command runs concurrently with all others. The
+   * array may change between rounds: see `WriteResult.continue`.
    */
   readonly latchKeys: readonly Uint8Array[]
   /** Estimated size of the write. It counts against `storage.scheduler-pending-write-threshold` while the command is in flight. */
   readonly writeBytes: number
   /**
-   * `release`: the command commits, rolls back, checks or prolongs locks that exist already. It runs although the engine is behind, and its
-   * write never waits. Otherwise the keys would stay locked all the longer. It still counts against `scheduler-pending-write-threshold`.
+   * `release`: the command commits, rolls back, checks or extends existing locks. It is exempt from throttling, which
+   * would only keep the keys locked longer. It still counts against `scheduler-pending-write-threshold`.
    */
   readonly purpose: WritePurpose
   /**
-   * True for commands that always have TiKV's high priority, as ResolveLock has. Clients can ask for it too: see
+   * True for commands that always have high priority in TiKV, such as ResolveLock. Clients can also request it: see
    * `ExecuteOptions.isHighPriority`.
    */
   readonly isHighPriority: boolean

@@ -2,13 +2,13 @@ import { assert, checkArgument, compareBytes, is, type RegionId, type Timestamp 
 import type { Lock } from '@stratakv/mvcc'
 import { MaxTs, type MaxTsDeps, maxTsDepsCheck } from './max-ts.ts'
 
-/** The exclusive right to one key of the memory lock table. */
+/** Exclusive ownership of one key in the memory lock table. */
 export interface KeyGuard {
   /** The encoded key. */
   readonly key: Uint8Array
-  /** Shows `lock` to readers from now on, in place of an earlier one. `undefined` takes it away. */
+  /** Makes `lock` visible to readers, replacing any earlier one. `undefined` removes it. */
   setLock(lock: Lock | undefined): void
-  /** Takes the lock away and gives the key back. Idempotent. */
+  /** Removes the lock and releases the key. Idempotent. */
   release(): void
 }
 
@@ -16,28 +16,29 @@ export interface KeyGuard {
 export type LockCheck = (lock: Lock, key: Uint8Array) => void
 
 /**
- * Coordinates the readers and the async-commit writers of one store (TiKV `components/concurrency_manager`). It
- * holds the highest timestamp that anybody has read at, `max_ts`, and the locks whose writes are not applied yet.
+ * Coordinates the readers and async-commit writers of one store (TiKV `components/concurrency_manager`). It holds
+ * `max_ts`, the highest read timestamp so far, and the locks whose writes are not applied yet.
  *
- * A reader raises max_ts, then checks the locks, then takes its snapshot. A writer, in one synchronous step, computes min_commit_ts above
- * max_ts and sets its lock, and only then writes. So either the reader came first and the commit lands above its timestamp, or it meets the
- * lock. That step must not contain an await: each method here is synchronous, and between two of them on one event loop nobody else runs.
+ * A reader raises max_ts, then checks the locks, then takes its snapshot. A writer computes min_commit_ts above max_ts
+ * and sets its lock in one synchronous step, and only then writes. So either the reader came first and the commit
+ * timestamp is above its own, or it sees the lock. That step must not contain an await: every method here is
+ * synchronous, so consecutive calls are atomic on the event loop.
  */
 export interface ConcurrencyManager {
-  /** Keeps reads in the future from moving commits there. */
+  /** Prevents reads at future timestamps from pushing commit timestamps into the future. */
   readonly bound: Omit<MaxTs, 'value' | 'update'>
   maxTs(): Timestamp
   /** Raises `max_ts` to `timestamp`. `maxTimestamp` means "read the newest" and is ignored. */
   updateMaxTs(timestamp: Timestamp): void
   /**
-   * False when the region may have been read at timestamps that `max_ts` does not cover, before this store
-   * led it. No commit timestamp may be calculated then. Every region starts like this: see MaxTsSync.
+   * False if a previous leader may have served reads of the region at timestamps above `max_ts`. No commit timestamp
+   * may be calculated then. Every region starts unsynced: see MaxTsSync.
    */
   isMaxTsSynced(regionId: RegionId): boolean
   setMaxTsSynced(regionId: RegionId, isSynced: boolean): void
   /**
-   * Takes the key. The latches already keep two commands off one key, so a key that is taken is a bug of the caller.
-   * @param key encoded; belongs to the table until the release
+   * Acquires the key. Latches already serialize commands per key, so finding the key held is a bug in the caller.
+   * @param key encoded; owned by the table until released
    */
   lockKey(key: Uint8Array): KeyGuard
   /** Calls `check` with the lock on `key`, if one is set. */
@@ -45,12 +46,12 @@ export interface ConcurrencyManager {
   /** Calls `check` with every lock in `[start, end)`, in key order. An empty end is unbounded. */
   checkRange(start: Uint8Array, end: Uint8Array, check: LockCheck): void
   /**
-   * Keeps the locks of a write whose outcome is unknown, so that readers meet them for as long as the store is open:
-   * the write may turn out to be committed when the store is opened again. From then on no region counts as synced,
-   * so new commands set no locks here. That limits the number of kept locks, and no guard finds its key taken.
+   * Retains the locks of a write whose outcome is unknown, so that readers see them until the store closes: the write
+   * may turn out to be committed after a restart. From then on no region counts as synced, so new commands set no
+   * memory locks. That bounds the number of retained locks and ensures that no guard finds its key held.
    */
   keepLocked(guards: readonly KeyGuard[]): void
-  /** Number of keys that are taken at the moment. */
+  /** Number of keys currently held. */
   lockedKeyCount(): number
 }
 
@@ -61,14 +62,17 @@ interface Entry {
 
 export const concurrencyManagerCheck = is.implementing('ConcurrencyManager', 'maxTs', 'updateMaxTs')
 
-/** Creates an empty table with max_ts 0. Make one per store: readers and writers of a store must share it. Without `deps`, timestamps are not checked against PD. */
+/**
+ * Creates an empty table with max_ts 0. All readers and writers of a store must share one instance. Without `deps`,
+ * timestamps are not checked against PD.
+ */
 export function createConcurrencyManager(deps?: MaxTsDeps): ConcurrencyManager {
   if (deps !== undefined) checkArgument('deps', deps, maxTsDepsCheck)
   const maxTs = new MaxTs(deps)
   const syncedRegions = new Set<RegionId>()
   let hasUnknownWrites = false
-  // Sorted by key. It holds the keys of the writes in flight only, which the scheduler bounds by their bytes: moving
-  // some thousand pointers at an insert is cheaper than the nodes of a tree.
+  // Sorted by key. It holds only the keys of in-flight writes, whose size the scheduler bounds, so shifting a few
+  // thousand pointers per insert is cheaper than maintaining a tree.
   const entries: Entry[] = []
 
   /** Index of the first entry >= `key`. */
@@ -102,21 +106,21 @@ export function createConcurrencyManager(deps?: MaxTsDeps): ConcurrencyManager {
     lockKey(key) {
       const index = lowerBound(key)
       const present = entries[index]
-      assert(present === undefined || compareBytes(present.key, key) !== 0, 'a memory lock key is taken twice')
+      assert(present === undefined || compareBytes(present.key, key) !== 0, 'memory lock key acquired twice')
       const entry: Entry = { key, lock: undefined }
       entries.splice(index, 0, entry)
       let held = true
       return {
         key,
         setLock(lock) {
-          assert(held, 'a lock is set through a guard that was released')
+          assert(held, 'lock set through a released guard')
           entry.lock = lock
         },
         release() {
           if (!held) return
           held = false
           const at = lowerBound(key)
-          assert(entries[at] === entry, 'a memory lock table has lost a key')
+          assert(entries[at] === entry, 'key missing from the memory lock table')
           entries.splice(at, 1)
         },
       }

@@ -18,7 +18,7 @@ export function withCursor<T>(
   return answer
 }
 
-/** How many entries a walk visits between two looks at the clock. */
+/** Number of entries visited between clock checks. */
 const entriesPerLook = 64
 
 /** Visits all entries within the cursor's bounds, in the given order, until `visit` returns false. Pauses between slices. */

@@ -42,11 +42,11 @@ export class InvalidKeyRangesError extends StrataError {
 export class UnboundedDestroyRangeError extends StrataError {
   readonly code = 'STORAGE_UNBOUNDED_DESTROY_RANGE'
   constructor() {
-    super('unsafe destroy range needs a start key and an end key')
+    super('unsafe destroy range requires a start key and an end key')
   }
 }
 
-/** The number of times to live in a batch put is wrong: there must be none, one for all pairs, or one for each pair. */
+/** A batch put has the wrong number of TTLs: there must be none, one for all pairs, or one per pair. */
 export class TtlCountMismatchError extends StrataError {
   readonly code = 'KV:Storage:TtlLenNotEqualsToPairs'
   readonly ttlCount: number
@@ -59,19 +59,19 @@ export class TtlCountMismatchError extends StrataError {
 }
 
 /**
- * The result of a scan or batch get would be larger than `maxReplyBytes`. It is not cut short, because
- * clients take a short list for the end of the range.
+ * The result of a scan or batch get would exceed `maxReplyBytes`. It is not truncated, because clients treat a short
+ * result as the end of the range.
  */
 export class ReplyTooLargeError extends StrataError {
   readonly code = 'STORAGE_REPLY_TOO_LARGE'
   readonly limitBytes: number
   constructor(limitBytes: number) {
-    super(`the answer is larger than ${limitBytes} bytes: ask for fewer pairs at a time`)
+    super(`the response exceeds ${limitBytes} bytes: request fewer pairs at a time`)
     this.limitBytes = limitBytes
   }
 }
 
-/** The client went away before its command was handed to the Kv: nothing was written. */
+/** The client cancelled before its command was submitted to the Kv. Nothing was written. */
 export class CommandCancelledError extends StrataError {
   readonly code = 'STORAGE_COMMAND_CANCELLED'
   readonly command: string

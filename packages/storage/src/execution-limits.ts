@@ -5,7 +5,7 @@ import type { RequestContext } from './request.ts'
 /** The parts of a request's context that can end it early. */
 export type ExecutionLimits = Pick<RequestContext, 'maxExecutionDurationMs' | 'signal'>
 
-/** The moment at which the client gives up, counted from now; `undefined` when the request has no time limit. */
+/** The request's deadline, counted from now; `undefined` if it has no time limit. */
 export function deadlineOf({ maxExecutionDurationMs = 0 }: ExecutionLimits, clock: Clock): Instant | undefined {
   return maxExecutionDurationMs > 0 ? clock.now() + maxExecutionDurationMs : undefined
 }

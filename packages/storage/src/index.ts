@@ -1,6 +1,6 @@
 /**
- * The key-value API of one store, with and without transactions. {@link Storage} runs TiKV's commands on any
- * `Kv`, and lets writes that touch the same keys run one after the other.
+ * The transactional and raw key-value API of one store. {@link Storage} runs TiKV's commands on any `Kv` and serializes
+ * writes that touch the same keys.
  *
  * @packageDocumentation
  */

@@ -1,18 +1,18 @@
 import { assert } from '@stratakv/core'
 import { hashKey } from '@stratakv/mvcc'
 
-/** The claim of one command on its keys. */
+/** One command's request for the latches of its keys. */
 export interface LatchTicket {
   /** True when all keys are held. */
   readonly held: boolean
-  /** Releases the keys that are held and stops waiting for the others. Those next in line are told within the call. Idempotent. */
+  /** Releases the held keys and stops waiting for the others. The next waiters are woken synchronously. Idempotent. */
   release(): void
 }
 
-/** Locks that make commands with common keys run one after the other. Nothing here waits: the latches only remember who does. */
+/** Locks that serialize commands with overlapping keys. No method blocks: the latches only queue the waiters. */
 export interface Latches {
   /**
-   * Claims all keys, in any order; duplicates are allowed. If they are free, the ticket is `held` on return.
+   * Acquires all keys, in any order; duplicates are allowed. If they are free, the ticket is `held` on return.
    * Otherwise `onHeld` is called once, by the `release` that frees the last of them. `onHeld` must not throw.
    */
   acquire(keys: readonly Uint8Array[], onHeld: () => void): LatchTicket
@@ -20,7 +20,7 @@ export interface Latches {
   heldSlotCount(): number
 }
 
-/** The ticket that holds a slot. Those that wait for the slot form a line, linked by `Ticket.next`: first come, first served. */
+/** The ticket that holds a slot, and the FIFO queue of waiters, linked by `Ticket.next`. */
 interface Slot {
   holder: Ticket
   first: Ticket | undefined
@@ -32,24 +32,23 @@ interface Ticket extends LatchTicket {
   released: boolean
   /** Ascending, without duplicates. */
   readonly slots: readonly number[]
-  /** Slots `[0, takenCount)` are held. The ticket waits in line for `slots[takenCount]`. */
+  /** Slots `[0, takenCount)` are held. The ticket is queued for `slots[takenCount]`. */
   takenCount: number
-  /** The next ticket in the line that this one waits in. A ticket waits in one line at a time. */
+  /** The next ticket in this one's wait queue. A ticket is in at most one queue. */
   next: Ticket | undefined
   readonly onHeld: () => void
 }
 
 /**
- * Creates latches. Keys share a slot when the low bits of their hashes agree, so two commands on different
- * keys may wait for each other. This is rare, because there are far more slots than commands in flight.
+ * Creates latches. Keys share a slot if the low bits of their hashes match, so commands on different keys may wait for
+ * each other. This is rare, because there are far more slots than commands in flight.
  *
- * All tickets claim their slots in ascending order, and hold only lower slots while they wait. So no circle
- * of tickets can wait for one another.
+ * Tickets acquire their slots in ascending order and hold only lower slots while they wait, so they cannot deadlock.
  *
- * @param slotCount `storage.scheduler-concurrency`, rounded up to a power of two. Slots that nobody holds cost nothing.
+ * @param slotCount `storage.scheduler-concurrency`, rounded up to a power of two. Free slots use no memory.
  */
 export function createLatches(slotCount: number): Latches {
-  assert(Number.isInteger(slotCount) && slotCount >= 1 && slotCount <= 2 ** 30, 'latch slots are out of [1, 2^30]')
+  assert(Number.isInteger(slotCount) && slotCount >= 1 && slotCount <= 2 ** 30, 'latch slot count must be in [1, 2^30]')
   const mask = 2 ** Math.ceil(Math.log2(slotCount)) - 1
   const slots = new Map<number, Slot>()
 
@@ -60,7 +59,7 @@ export function createLatches(slotCount: number): Latches {
     return [...claimed].sort((left, right) => left - right)
   }
 
-  /** Takes free slots until all are held or one is not free, where the ticket gets in line. */
+  /** Acquires slots in order. At the first one that is not free, enqueues the ticket. */
   function advance(ticket: Ticket): void {
     for (; ticket.takenCount < ticket.slots.length; ticket.takenCount++) {
       const index = ticket.slots[ticket.takenCount]!
@@ -79,10 +78,10 @@ export function createLatches(slotCount: number): Latches {
 
   function leaveLine(ticket: Ticket): void {
     const slot = slots.get(ticket.slots[ticket.takenCount]!)
-    assert(slot !== undefined, 'a command waits for a latch that nobody holds')
+    assert(slot !== undefined, 'waiting for a latch that is not held')
     let before: Ticket | undefined
     for (let waiting = slot.first; waiting !== ticket; waiting = waiting.next) {
-      assert(waiting !== undefined, 'a latch waiter is not in its line')
+      assert(waiting !== undefined, 'latch waiter is not in its queue')
       before = waiting
     }
     if (before === undefined) slot.first = ticket.next
@@ -96,12 +95,12 @@ export function createLatches(slotCount: number): Latches {
     ticket.released = true
     if (!ticket.held) leaveLine(ticket)
     ticket.held = false
-    // Hand over every slot before telling anybody, so that those who are told find the table complete.
+    // Transfer every slot before waking any waiter, so that callbacks see a consistent table.
     const heirs: Ticket[] = []
     for (let at = 0; at < ticket.takenCount; at++) {
       const index = ticket.slots[at]!
       const slot = slots.get(index)
-      assert(slot?.holder === ticket, 'a latch is released by somebody who does not hold it')
+      assert(slot?.holder === ticket, 'latch released by a ticket that does not hold it')
       const heir = slot.first
       if (heir === undefined) {
         slots.delete(index)
@@ -115,7 +114,7 @@ export function createLatches(slotCount: number): Latches {
       heirs.push(heir)
     }
     for (const heir of heirs) advance(heir)
-    // Choose the tickets to tell before telling the first: it may finish at once, and so free and tell others.
+    // Select the tickets to wake before waking the first, which may finish synchronously and wake others.
     const complete = heirs.filter((heir) => heir.held)
     for (const heir of complete) if (!heir.released) heir.onHeld()
   }

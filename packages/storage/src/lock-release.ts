@@ -2,7 +2,7 @@ import type { LockRemoval, LockWaits, MemoryLocks, Modify } from '@stratakv/core
 import { decodeKey } from '@stratakv/mvcc'
 import type { ReleasedLocks } from './command.ts'
 
-/** Tells the transactions that wait for these locks. */
+/** Wakes the transactions that are waiting for these locks. */
 export function tellWaiting(lockWaits: LockWaits, released: readonly ReleasedLocks[]): void {
   if (!lockWaits.supports.waits) return
   for (const { startTs, commitTs, changes } of released) {
@@ -13,7 +13,8 @@ export function tellWaiting(lockWaits: LockWaits, released: readonly ReleasedLoc
 }
 
 /**
- * Begins to remove the locks in memory that `changes` replace or remove. To be called just before these are handed to the Kv.
+ * Starts removing the in-memory locks that `changes` replace or delete. Call just before submitting the changes to the
+ * Kv.
  * @throws StaleCommandError, EpochNotMatchError when a range is deleted and the region has changed
  */
 export function beginLockRemoval(locks: MemoryLocks | undefined, changes: readonly Modify[]): LockRemoval | undefined {

@@ -15,27 +15,27 @@ export interface MaxTsSyncDeps {
   readonly clock: Clock
   readonly placementDriver: Pick<PlacementDriver, 'timestamps'>
   readonly concurrency: ConcurrencyManager
-  /** Is given each new timestamp before the regions that have waited for it count as synced. Must not throw. */
+  /** Called with each new timestamp before the regions waiting for it are marked as synced. Must not throw. */
   readonly onTimestamp?: (timestamp: Timestamp) => void
 }
 
-/** Time between two tries: about as long as a placement driver needs to elect a new leader. */
+/** Retry interval: about the time PD needs to elect a new leader. */
 const retryMs = 500
 
 /**
- * Raises `max_ts` above all earlier reads of a region when this store begins to lead it. Such reads were served by
- * another store, or by this one before a restart. They had older timestamps from the placement driver, so a new timestamp
- * is above them all (TiKV `worker/pd.rs`, UpdateMaxTimestamp). Until it arrives, the region does not count as synced.
+ * Raises `max_ts` above all earlier reads of a region when this store becomes its leader. Those reads were served by
+ * another store, or by this one before a restart. They used older timestamps from PD, so a new timestamp is above them
+ * all (TiKV `worker/pd.rs`, UpdateMaxTimestamp). Until it arrives, the region is not synced.
  */
 export class MaxTsSync implements RegionObserver {
   readonly #deps: MaxTsSyncDeps
   /** Regions that this store leads, and since which term. */
   readonly #led = new Map<RegionId, Term>()
-  /** Regions that are not synced yet. The symbol stands for the call of `#begin` that added the region. */
+  /** Regions that are not synced yet. The symbol identifies the call of `#begin` that added the region. */
   readonly #pending = new Map<RegionId, symbol>()
-  /** Regions that were split off from a synced one that this store leads. Nobody has led them yet. */
+  /** Regions split from a synced region that this store leads, and that have not had a leader yet. */
   readonly #heirs = new Set<RegionId>()
-  /** The newest try, which is for all pending regions. */
+  /** The latest attempt, which covers all pending regions. */
   #try: Promise<void> = Promise.resolve()
   #isTryDue = false
   #timer: Timer | undefined
@@ -47,7 +47,7 @@ export class MaxTsSync implements RegionObserver {
 
   onBeginLeading({ id }: Region, term: Term, isFirst: boolean): void {
     this.#led.set(id, term)
-    // All earlier reads of an heir were reads of the region that it was split off from.
+    // All earlier reads of a newly split region were served by its parent.
     if (this.#heirs.delete(id) && isFirst) this.#deps.concurrency.setMaxTsSynced(id, true)
     else this.#begin(id)
   }
@@ -55,7 +55,7 @@ export class MaxTsSync implements RegionObserver {
   onEndLeading({ id }: Region): void {
     this.#led.delete(id)
     this.#pending.delete(id)
-    // This may forget heirs of other regions, which are then synced like any region.
+    // This may also drop the split children of other regions, which are then synced normally.
     this.#heirs.clear()
     this.#deps.concurrency.setMaxTsSynced(id, false)
   }
@@ -75,8 +75,8 @@ export class MaxTsSync implements RegionObserver {
   }
 
   /**
-   * Resolves when the placement driver has answered for all regions that this store has begun to lead before the call, or when it has
-   * failed to. After a failure, more tries follow until one succeeds.
+   * Resolves when the PD request for all regions whose leadership this store gained before the call has succeeded or
+   * failed. Failed requests are retried until one succeeds.
    */
   tried(): Promise<void> {
     return this.#try
@@ -94,7 +94,7 @@ export class MaxTsSync implements RegionObserver {
     this.#pending.set(id, Symbol())
     if (this.#isTryDue) return
     this.#isTryDue = true
-    // A store often begins to lead many regions in one go. One timestamp is enough for all of them.
+    // A store often becomes leader of many regions at the same time. One timestamp covers them all.
     this.#try = Promise.resolve().then(() => {
       this.#isTryDue = false
       return this.#sync()
@@ -110,7 +110,7 @@ export class MaxTsSync implements RegionObserver {
       concurrency.bound.updateIssued(timestamp)
       onTimestamp?.(timestamp)
     } catch {
-      // This error is not reported here: other parts of the node need the placement driver more often and report its failures.
+      // Not reported here: other components call PD more often and report its failures.
       if (this.#pending.size === 0) return
       this.#timer?.cancel()
       this.#timer = clock.after(retryMs, () => void this.#sync())

@@ -34,11 +34,11 @@ const maxCommitWaitMs = 2000
 export class MaxTs {
   readonly #deps: MaxTsDeps | undefined
   #value: Timestamp = 0n
-  /** The highest read since the last request to PD was sent. */
+  /** The highest read timestamp since the last request to PD was sent. */
   #sinceRequest: Timestamp = 0n
   #issued: Timestamp = 0n
   #limit: Timestamp
-  /** Half-way to the limit, so that the limit stays ahead of valid reads at four requests to PD a second. */
+  /** Halfway to the limit, so that four PD requests per second keep the limit ahead of valid reads. */
   #refreshAbove: Timestamp = maxDrift / 2n
   #request: Promise<void> | undefined
   #abandonRequest: (() => void) | undefined

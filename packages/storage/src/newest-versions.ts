@@ -14,14 +14,18 @@ import { isVersionOf, keyOf, timestampBytes, versionsEnd } from '@stratakv/mvcc'
 import { withCursor } from './cursor-walk.ts'
 import type { VersionDensity } from './version-density.ts'
 
-/** What the engine has for raw keys, as they come from `ApiVersion.encodeRawKey`: one value for each, with versions or without. */
+/**
+ * A reader of raw keys as encoded by `ApiVersion.encodeRawKey`. It returns one value per key, whether or not keys are
+ * versioned.
+ */
 export function rawRecords(apiVersion: ApiVersion, source: EngineReader, density: VersionDensity): EngineReader {
   return apiVersion.rawVersions === undefined ? source : new NewestVersions(source, density)
 }
 
 /**
- * A view of an engine that holds versions of raw keys (`ApiVersion.rawVersions`). Each key seems to have one value only: that of its newest
- * version. Keys have no timestamps here. Tombstones and expired values are there, because only the caller knows the time.
+ * A view of an engine with versioned raw keys (`ApiVersion.rawVersions`) that exposes only the newest version of each
+ * key, without its timestamp. Tombstones and expired values are included, because only the caller knows the current
+ * time.
  */
 export class NewestVersions implements EngineReader {
   readonly #source: EngineReader
@@ -63,7 +67,7 @@ export class NewestVersions implements EngineReader {
   }
 }
 
-/** The place of the newest version that a key can have. */
+/** The seek key for the newest possible version of a key. */
 function newestKey(key: Uint8Array): Uint8Array {
   const newest = new Uint8Array(key.length + timestampBytes)
   newest.set(key)
@@ -76,8 +80,8 @@ function versionValue(cursor: EngineIterator, key: Uint8Array): Uint8Array | und
 }
 
 /**
- * A cursor takes this many steps over older versions before it seeks. A step to an entry that the engine has already read costs next to
- * nothing, while a seek may have to read again.
+ * Number of `next` calls over older versions before a cursor seeks. Stepping to an entry that the engine has already
+ * read is nearly free, while a seek may have to read again.
  */
 const stepsBeforeSeek = 32
 
@@ -87,21 +91,21 @@ type ValueReader = (versionKey: Uint8Array) => MaybePromise<Uint8Array | undefin
 /**
  * Visits each key once. Bounds are those of the inner cursor, which must not separate the versions of a key.
  *
- * Going up, the inner cursor stands on the newest version of the current key. Going down, it has to pass all versions of a key before the
- * newest one is known, so it then stands on the key before, and the current entry is kept here.
+ * Iterating forward, the inner cursor is on the newest version of the current key. Iterating backward, it must pass all
+ * versions of a key to find the newest, so it is on the previous key and the current entry is cached here.
  */
 class NewestVersionsCursor implements EngineIterator {
   readonly #inner: EngineIterator
   readonly #density: VersionDensity
   /** Present when the inner cursor has keys only. Older versions then cost no more than their keys. */
   readonly #readValue: ValueReader | undefined
-  /** Versions that were passed, and keys that they belong to. */
+  /** Number of versions and of keys passed. */
   #versionCount = 0
   #keyCount = 0
   /** The current key, without its timestamp. */
   #key: Uint8Array | undefined
   #value: Uint8Array = emptyBytes
-  /** True when the inner cursor stands before the current key, or nowhere because there is none. */
+  /** True if the inner cursor is before the current key, or invalid because there is no earlier key. */
   #isAhead = false
 
   constructor(inner: EngineIterator, density: VersionDensity, readValue?: ValueReader) {
@@ -165,13 +169,13 @@ class NewestVersionsCursor implements EngineIterator {
     this.#inner.close()
   }
 
-  /** Leaves the versions of `key` upwards, if the inner cursor is still among them. */
+  /** Skips forward past the versions of `key`, if the inner cursor is still on one. */
   #pass(key: Uint8Array): MaybePromise<boolean> {
     const { valid } = this.#inner
     return this.#up(valid && isVersionOf(this.#inner.key, key) ? this.#inner.seek(versionsEnd(key)) : valid)
   }
 
-  /** Takes the entry on which the inner cursor has arrived from below: the newest version of its key. */
+  /** Loads the entry that the inner cursor reached moving forward: the newest version of its key. */
   #up(moved: MaybePromise<boolean>): MaybePromise<boolean> {
     if (isPromise(moved)) return moved.then((found) => this.#up(found))
     this.#isAhead = false
@@ -189,7 +193,7 @@ class NewestVersionsCursor implements EngineIterator {
     })
   }
 
-  /** Takes the key on which the inner cursor has arrived from above, at its oldest version, and moves on to the key before. */
+  /** Loads the key whose oldest version the inner cursor reached moving backward, and moves on to the previous key. */
   #down(moved: MaybePromise<boolean>): MaybePromise<boolean> {
     if (isPromise(moved)) return moved.then((found) => this.#down(found))
     this.#isAhead = true

@@ -20,7 +20,10 @@ interface RaftTimesDeps {
   readonly telemetry: Telemetry
 }
 
-/** What Raft takes of each command. The names are TiKV's (components/raftstore/src/store/metrics.rs, src/storage/metrics.rs). */
+/**
+ * Raft latency metrics of commands. The names are TiKV's (components/raftstore/src/store/metrics.rs,
+ * src/storage/metrics.rs).
+ */
 interface RaftMetrics {
   readonly seconds: Histogram
   readonly refusals: Counter
@@ -32,7 +35,7 @@ function raftMetrics(telemetry: Telemetry): RaftMetrics {
   return {
     seconds: telemetry.histogram({
       name: 'tikv_storage_engine_async_request_duration_seconds',
-      help: 'Time that Raft takes for a write, or until a read has its snapshot',
+      help: 'Duration of Raft writes and snapshot requests',
       labels: ['type'],
     }),
     refusals: telemetry.counter({
@@ -43,28 +46,28 @@ function raftMetrics(telemetry: Telemetry): RaftMetrics {
     stageSeconds: {
       proposed: telemetry.histogram({
         name: 'tikv_raftstore_request_wait_time_duration_secs',
-        help: 'Wait of a write until it is in the log of the leader',
+        help: 'Time until a write is appended to the leader log',
       }),
       committed: telemetry.histogram({
         name: 'tikv_raftstore_commit_log_duration_seconds',
-        help: 'From there until most replicas have the write on disk',
+        help: 'Time from proposal until a quorum has persisted the write',
       }),
       applied: telemetry.histogram({
         name: 'tikv_raftstore_apply_log_duration_seconds',
-        help: 'From there until the engine of the leader has the write',
+        help: 'Time from commit until the leader has applied the write',
       }),
     },
   }
 }
 
-/** Measures one write, from the call of `Kv.write` to its answer. */
+/** Times one `Kv.write` call. */
 export interface WriteTimer {
   reached(stage: WriteStage): void
-  /** The write has ended, with an error or without. Returns how long it took, in ms. */
+  /** Records the end of the write, successful or not, and returns its duration in ms. */
   end(error?: unknown): number
 }
 
-/** Returns a function that begins to measure a write. */
+/** Returns a function that starts timing a write. */
 export function writeTimers({ clock, telemetry }: RaftTimesDeps): () => WriteTimer {
   const { seconds, refusals, stageSeconds } = raftMetrics(telemetry)
   return () => {
@@ -86,7 +89,7 @@ export function writeTimers({ clock, telemetry }: RaftTimesDeps): () => WriteTim
   }
 }
 
-/** The same Kv. It also measures how long reads wait for their snapshots. */
+/** Wraps a Kv to measure how long reads wait for their snapshots. */
 export function timedSnapshots(kv: Kv, { clock, telemetry }: RaftTimesDeps): Kv {
   const { seconds, refusals } = raftMetrics(telemetry)
   const refused = (error: unknown) => {
@@ -111,7 +114,7 @@ export function timedSnapshots(kv: Kv, { clock, telemetry }: RaftTimesDeps): Kv 
       } catch (error) {
         throw refused(error)
       }
-      // Nearly every read has its snapshot at once, and then nobody has to look at the clock.
+      // Nearly every snapshot is available synchronously, which saves reading the clock.
       if (isPromise(snapshot)) return awaited(snapshot)
       seconds.observe(0, 'snapshot')
       return snapshot

@@ -24,7 +24,7 @@ export interface RangeDeletesDeps {
   destroyRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<void>
 }
 
-/** Deletes whole ranges at once, without transactions. This is mostly used for dropped tables. */
+/** Deletes whole ranges, bypassing transactions. Mostly used for dropped tables. */
 export class RangeDeletes {
   readonly #deps: RangeDeletesDeps
 
@@ -32,7 +32,7 @@ export class RangeDeletes {
     this.#deps = deps
   }
 
-  /** A command, so that the region's locks in memory go with those on disk. */
+  /** Runs as a command, so that the region's in-memory locks are deleted along with the persisted ones. */
   async deleteRange({ context, startKey, endKey, notifyOnly }: DeleteRangeRequest): Promise<void> {
     const { apiVersion, clock, commandCounter, scheduler } = this.#deps
     commandCounter('delete_range')
@@ -62,14 +62,14 @@ export class RangeDeletes {
     const order = compareBytes(start, end)
     if (order > 0) throw new InvalidRequestRangeError(start, end, emptyBytes, emptyBytes)
     if (order === 0) return
-    // Locks go first, as in TiKV: a crash in between then leaves no lock without its data.
+    // Delete locks first, as in TiKV, so that a crash in between leaves no lock without its data.
     for (const cf of ['lock', 'default', 'write'] as const) await this.#deps.destroyRange(cf, start, end)
   }
 }
 
 const deletedFamilies = ['default', 'lock', 'write'] as const
 
-/** An open end stands for the region's end. @throws KeyNotInRegionError, InvalidRequestRangeError */
+/** An empty end means the region's end. @throws KeyNotInRegionError, InvalidRequestRangeError */
 function deletionsIn(region: Region, start: Uint8Array, givenEnd: Uint8Array): readonly Modify[] {
   const end = givenEnd.length === 0 ? region.endKey : givenEnd
   checkBoundInRegion(start, region)

@@ -16,7 +16,7 @@ export interface CompareAndSwapInput {
   decode(stored: Uint8Array): Uint8Array | undefined
 }
 
-/** Applies `change` if the present value equals `previousValue`. The latch keeps other atomic writes away in between. */
+/** Applies `change` if the current value equals `previousValue`. The latch excludes other atomic writes in between. */
 export function compareAndSwapCommand(input: CompareAndSwapInput): WriteCommand<RawCompareAndSwapResponse> {
   const { kv, change, writer } = input
   const { cf, key } = change

@@ -21,13 +21,13 @@ export interface RawPutRequest extends RawRequest {
   readonly value: Uint8Array
   /** Time to live in seconds; 0 or absent: the value does not expire. */
   readonly ttlSeconds?: number
-  /** True: the write cannot take place in the middle of a compare-and-swap. */
+  /** If true, the write is serialized with compare-and-swap operations. */
   readonly forCas?: boolean
 }
 
 export interface RawBatchPutRequest extends RawRequest {
   readonly pairs: readonly RawPair[]
-  /** Times to live in seconds: none, one for all pairs, or one for each pair. */
+  /** TTLs in seconds: none, one for all pairs, or one for each pair. */
   readonly ttlsSeconds?: readonly number[]
   readonly forCas?: boolean
 }
@@ -55,7 +55,7 @@ export interface RawScanRequest extends RawRequest {
   readonly reverse?: boolean
 }
 
-/** Several scans over one snapshot. A range with an empty end reaches to the next range's start. */
+/** Several scans over one snapshot. A range with an empty end extends to the next range's start. */
 export interface RawBatchScanRequest extends RawRequest {
   readonly ranges: readonly RequestRange[]
   /** Greatest number of pairs from each range. */
@@ -64,7 +64,7 @@ export interface RawBatchScanRequest extends RawRequest {
   readonly reverse?: boolean
 }
 
-/** Deletes `[startKey, endKey)`. An empty end stands for the end of the region. */
+/** Deletes `[startKey, endKey)`. An empty end means the end of the region. */
 export interface RawDeleteRangeRequest extends RawRequest {
   readonly startKey: Uint8Array
   readonly endKey: Uint8Array
@@ -72,7 +72,7 @@ export interface RawDeleteRangeRequest extends RawRequest {
 
 export interface RawCompareAndSwapRequest extends RawRequest {
   readonly key: Uint8Array
-  /** Written if the present value equals `previousValue`. */
+  /** Written if the current value equals `previousValue`. */
   readonly value: Uint8Array
   /** Delete the key instead of writing `value`. Absent: false. */
   readonly deletes?: boolean
@@ -83,11 +83,11 @@ export interface RawCompareAndSwapRequest extends RawRequest {
 
 export interface RawCompareAndSwapResponse {
   readonly succeeded: boolean
-  /** The value before; `undefined` when the key did not exist. */
+  /** The previous value; `undefined` when the key did not exist. */
   readonly previousValue: Uint8Array | undefined
 }
 
-/** Asks for a checksum of data in column family `default`. */
+/** Requests a checksum of data in column family `default`. */
 export interface RawChecksumRequest {
   readonly context: RequestContext
   readonly ranges: readonly RequestRange[]

@@ -1,4 +1,6 @@
 import type { RawStore } from './raw.ts'
 
-/** The raw commands that clients can send. {@link RawStore} serves them. Others may stand in front of it, and pass requests on. */
+/**
+ * The raw commands that clients can send. {@link RawStore} implements them; proxies may wrap it and forward requests.
+ */
 export type RawRequests = Omit<{ readonly [Name in keyof RawStore]: RawStore[Name] }, 'batchGetCommand'>

@@ -57,7 +57,7 @@ export function scanRawRange(
     lowerBound,
     upperBound,
     expectedCount: limit,
-    // The time at which a value expires is stored in the value, so values must be read to find out.
+    // The expiry time is stored in the value, so values must be read.
     keysOnly: keyOnly && !apiVersion.hasTtl,
   })
   return withCursor(cursor, () =>

@@ -15,17 +15,18 @@ export interface RawVersionWriterDeps {
   readonly kv: Kv
   readonly format: RawVersionFormat
   readonly inFlight: VersionsInFlight
-  /** Has to call `startAbove` of `inFlight` before a region counts as synced. */
+  /** Must call `inFlight.startAbove` before a region is marked as synced. */
   readonly maxTsSync: MaxTsSync
 }
 
 /**
- * Writes raw data as versions. Each write gets a timestamp when it is handed to the Kv, not before: it may have to wait for admission, and a
- * resolved timestamp must stay below all writes that have one.
+ * Writes raw data as versions. A write gets its timestamp only when it is submitted to the Kv: it may wait for
+ * admission first, and the resolved timestamp must stay below every write that has one.
  *
- * If one write of a key ends before another begins, the second has the greater timestamp, although another store may lead the region by
- * then. For this, a new leader takes only timestamps that the placement driver gave out after it was elected: see {@link MaxTsSync}. And
- * a write goes to the term for which its timestamp was taken. (TiKV 6.5 `src/storage/mod.rs`, raw_put.)
+ * If one write of a key finishes before another starts, the second has the higher timestamp, even across a leader
+ * change. To ensure this, a new leader uses only timestamps that PD allocated after its election (see
+ * {@link MaxTsSync}), and a write is bound to the term in which its timestamp was taken (TiKV 6.5 `src/storage/mod.rs`,
+ * raw_put).
  */
 export class RawVersionWriter implements Pick<Kv, 'write'> {
   readonly #deps: RawVersionWriterDeps
@@ -46,14 +47,14 @@ export class RawVersionWriter implements Pick<Kv, 'write'> {
     const timestamp = inFlight.begin(regionId)
     if (timestamp === undefined) {
       await inFlight.refill()
-      // Check everything again, because the region may have gone to another store meanwhile.
+      // Check everything again, because leadership may have moved meanwhile.
       return this.write(context, changes, onStage)
     }
     const versions = changes.map((change) =>
       change.type === 'put' ? { ...change, key: format.versionKey(change.key, timestamp) } : change,
     )
     try {
-      // A command that has read something wants the term of its snapshot, which may be older.
+      // A command that has read data requires the term of its snapshot, which may be older.
       await kv.write({ ...context, term: Math.min(context.term || term, term) }, versions, (stage) => {
         if (stage === 'applied') inFlight.end(regionId, timestamp)
         onStage?.(stage)
@@ -64,7 +65,7 @@ export class RawVersionWriter implements Pick<Kv, 'write'> {
     }
   }
 
-  /** What is wrong with a write to a region that is not synced: mostly this store does not lead it. */
+  /** The error for a write to a region that is not synced. Usually this store is not the leader. */
   async #refusal(context: KvContext): Promise<Error> {
     const snapshot = await this.#deps.kv.snapshot({ ...context, replicaRead: false })
     snapshot.release()
@@ -73,8 +74,8 @@ export class RawVersionWriter implements Pick<Kv, 'write'> {
 }
 
 /**
- * False when the write may still take effect on this store. After a failure the store is useless, so its writes may stay in flight for
- * ever. A replica that is gone comes back with a snapshot that has the write, or without it.
+ * False if the write may still take effect on this store. After a failure the store is unusable, so its writes may stay
+ * in flight forever. A destroyed replica is recreated from a snapshot that either includes the write or does not.
  */
 function isDecided(error: unknown): boolean {
   return error instanceof RegionError || (error instanceof WriteOutcomeUnknownError && error.reason === 'replica-gone')

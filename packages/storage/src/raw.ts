@@ -63,7 +63,7 @@ import { repeatTimes, startTimeSlice, type TimeSlice } from './time-slice.ts'
 import { unixSeconds } from './unix-seconds.ts'
 import { VersionDensity } from './version-density.ts'
 
-/** Keys that a batch get reads before it checks its reply budget and its time slice. */
+/** Number of keys that a batch get reads between checks of its reply budget and time slice. */
 const pageKeyCount = 256
 
 export interface RawStoreDeps {
@@ -81,7 +81,7 @@ export interface RawStoreDeps {
 export interface RawStoreOptions extends ReplyLimits {
   /** `storage.max-key-size`. */
   readonly maxKeyBytes: number
-  /** How long a read may run on the event loop before it pauses for others. */
+  /** How long a read may run before it yields to the event loop. */
   readonly readSliceMs: number
 }
 
@@ -104,12 +104,12 @@ const rawStoreOptionsCheck = is.having<RawStoreOptions>({
 const requestsCheck = is.arrayOf(rawGetRequestCheck)
 
 /**
- * The part of the API without transactions: plain keys and values. Each write is atomic. But only writes with
- * `forCas` take latches; others may take place between the read and the write of a compare-and-swap. Unlike in
- * TiKV 6.1, raw writes also pass the write admission, because an engine that is behind is behind for everybody.
+ * The raw (non-transactional) key-value API. Each write is atomic, but only writes with `forCas` acquire latches;
+ * others may land between the read and the write of a compare-and-swap. Unlike in TiKV 6.1, raw writes are also subject
+ * to flow control, because a compaction backlog affects all writes.
  *
- * Calls throw, or reject with, ApiVersionNotMatchedError, InvalidColumnFamilyError, RawKeyTooLargeError, a
- * RegionError, or an engine's error.
+ * Calls throw, or reject with, ApiVersionNotMatchedError, InvalidColumnFamilyError, RawKeyTooLargeError, a RegionError,
+ * or an engine error.
  */
 export class RawStore {
   readonly #deps: RawStoreDeps
@@ -137,7 +137,7 @@ export class RawStore {
 
   /**
    * Returns the pairs that were found, in the order of `keys`.
-   * @throws ReplyTooLargeError, ServerIsBusyError when the results of all reads have used up their memory
+   * @throws ReplyTooLargeError, ServerIsBusyError when the memory quota for responses is exhausted
    */
   batchGet(request: RawBatchGetRequest): MaybePromise<readonly RawPair[]> {
     checkArgument('request', request, rawBatchGetRequestCheck)
@@ -165,8 +165,9 @@ export class RawStore {
   }
 
   /**
-   * Serves the single gets of one BatchCommands message together. Those of the same region and column family share a
-   * snapshot. Outcomes are in the order of `requests`. A request of the wrong API version fails all of them, as in TiKV.
+   * Serves the point gets of one BatchCommands message together. Gets for the same region and column family share a
+   * snapshot. Outcomes are in the order of `requests`. A request with the wrong API version fails all of them, as in
+   * TiKV.
    */
   batchGetCommand(requests: readonly RawGetRequest[]): MaybePromise<readonly RawGetOutcome[]> {
     checkArgument('requests', requests, requestsCheck)
@@ -265,8 +266,8 @@ export class RawStore {
     const limits = executeOptions(context, clock)
     const first = apiVersion.encodeRawKey(start)
     const region = await readSnapshot(this.#deps, context, (snapshot) => snapshot.region)
-    // An open end becomes the region's end as it is now. The write carries the region's epoch, so it is
-    // refused if the region has changed since.
+    // An empty end is replaced by the region's current end. The write carries the region's epoch, so it is rejected if
+    // the region has changed since.
     const last = end.length === 0 ? region.endKey : apiVersion.encodeRawKey(end)
     checkBoundInRegion(first, region)
     if (last.length !== 0) {
@@ -280,7 +281,7 @@ export class RawStore {
   }
 
   /**
-   * Writes a value if the present one is as expected. Other compare-and-swaps, and writes with `forCas`, cannot take place in between.
+   * Writes a value if the current one matches. Atomic with respect to other compare-and-swaps and writes with `forCas`.
    * @throws TtlNotEnabledError
    */
   async compareAndSwap(request: RawCompareAndSwapRequest): Promise<RawCompareAndSwapResponse> {
@@ -430,7 +431,7 @@ export class RawStore {
     }
   }
 
-  /** Checks the request, and writes the changes that `decide` returns. With `forCas` the write takes latches. */
+  /** Checks the request, and writes the changes that `decide` returns. With `forCas` the write acquires latches. */
   #store(
     command: string,
     request: RawRequest,
@@ -514,7 +515,7 @@ export class RawStore {
   }
 }
 
-/** Returns the same name for gets that can share a snapshot. */
+/** Returns a grouping key that is equal for gets that can share a snapshot. */
 function groupName({ regionId, epoch, peer, term = 0, replicaRead = false }: KvContext, cf: ColumnFamily): string {
   return `${regionId} ${epoch?.version} ${epoch?.confVer} ${peer?.id} ${peer?.storeId} ${term} ${replicaRead} ${cf}`
 }

@@ -1,15 +1,15 @@
 import { type Clock, checkArgument, is, sleep } from '@stratakv/core'
 
-/** A read that has run for longer than this, without its pauses, counts as long. */
+/** A read whose run time, excluding pauses, exceeds this counts as long. */
 const longMs = 50
-/** One turn in this many goes to the oldest read, even if shorter ones are waiting. */
+/** Every n-th slice goes to the oldest read, even if shorter ones are waiting, to prevent starvation. */
 const oldestEvery = 4
 
-/** A read that was not done after its first slice. */
+/** A read that did not finish within its first time slice. */
 export interface LongRead {
-  /** Resolves when the read may go on. Call `rest` when it pauses again. */
+  /** Resolves when the read may run its next slice. Call `release` when it pauses again. */
   turn(usedMs: number): Promise<void>
-  /** Ends the turn, so that the next read can have its own. Idempotent. */
+  /** Ends the slice, so that the next read can run. Idempotent. */
   rest(): void
 }
 
@@ -22,15 +22,15 @@ interface Waiting {
 export const readTurnsCheck = is.implementing('ReadTurns', 'enter')
 
 /**
- * Decides which read may go on when several are not done after their first slice. Only one runs at a time, and everything
- * else on the event loop runs between two turns. So a short request waits for one slice at most, however many clients scan.
+ * Schedules reads that need more than one time slice. Only one runs at a time, and the event loop runs between slices,
+ * so a short request waits for at most one slice regardless of how many clients scan.
  *
- * Reads that have run for a short time go first, as in TiKV's read pool (yatp's multilevel queue). Long ones
- * are done one after the other. Otherwise the half-finished results of all of them would be in memory at once.
+ * Reads with little run time go first, as in TiKV's read pool (yatp's multilevel queue). Long reads run to completion
+ * one at a time, so that their partial results are not all in memory together.
  */
 export class ReadTurns {
   readonly #clock: Clock
-  /** Reads that wait for their turn, in no particular order. */
+  /** Reads waiting for a slice, in no particular order. */
   #waiting: Waiting[] = []
   #arrivalCount = 0
   #turnCount = 0

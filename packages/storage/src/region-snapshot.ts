@@ -15,9 +15,9 @@ import {
 import type { RequestContext } from './request.ts'
 
 /**
- * Runs `read` with a snapshot, and releases the snapshot afterwards, also when `read` fails. `replicaRead`: what a transaction reads, if a
- * follower may serve it.
- * @throws ServerIsBusyError when the request's time limit passes before the snapshot is ready
+ * Runs `read` with a snapshot and releases it afterwards, even if `read` fails. `replicaRead` describes a transactional
+ * read that a follower may serve.
+ * @throws ServerIsBusyError if the request times out before the snapshot is ready
  */
 export function readSnapshot<T>(
   { kv, clock }: { readonly kv: Kv; readonly clock: Clock },
@@ -54,7 +54,7 @@ function withTimeout(snapshot: Promise<KvSnapshot>, clock: Clock, timeoutMs: num
   })
 }
 
-/** Visits the items in order, each when the one before it is done. */
+/** Visits the items sequentially. */
 export function inOrder<T>(items: readonly T[], visit: (item: T) => MaybePromise<void>): MaybePromise<void> {
   for (const [index, item] of items.entries()) {
     const done = visit(item)

@@ -3,10 +3,10 @@ import { decodeLock, encodeLock, judgeMemoryLock, KeyIsLockedError, lockInfo } f
 import type { ConcurrencyManager } from './concurrency-manager.ts'
 
 /**
- * Does for a read at a follower what the leader's store does for its own reads: raises `max_ts`, then looks for locks in memory that are in the
- * way. (TiKV `src/server/raftkv.rs`, ReplicaReadLockChecker.)
+ * Runs on the leader for a follower read, and does what it does for its own reads: raises `max_ts`, then checks for
+ * conflicting memory locks (TiKV `src/server/raftkv.rs`, ReplicaReadLockChecker).
  *
- * A refusal is the lock: the length of the key in 4 bytes, the encoded key, and the lock's record as on disk.
+ * A rejection encodes the lock: the key length in 4 bytes, the encoded key, and the lock record in its on-disk format.
  */
 export function replicaReadGuard(concurrency: ConcurrencyManager): ReplicaReadGuard {
   return {
@@ -29,7 +29,7 @@ export function replicaReadGuard(concurrency: ConcurrencyManager): ReplicaReadGu
         const keyEnd = 4 + new DataView(refusal.buffer, refusal.byteOffset, refusal.length).getUint32(0)
         return new KeyIsLockedError(lockInfo(refusal.subarray(4, keyEnd), decodeLock(refusal.subarray(keyEnd))))
       } catch (error) {
-        // The message was damaged on its way. This must not throw, and the reader gets an error in any case.
+        // The message was corrupted in transit. This must not throw, and the reader gets an error either way.
         return error as Error
       }
     },

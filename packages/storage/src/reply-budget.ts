@@ -2,16 +2,19 @@ import { type ByteQuota, isPromise, KiB, type MaybePromise, MiB, ServerIsBusyErr
 import type { LockInfo } from '@stratakv/mvcc'
 import { ReplyTooLargeError } from './errors.ts'
 
-/** Counts the size of a result while it is put together. */
+/** Tracks the size of a result while it is being built. */
 export interface ReplyBudget {
-  /** Adds one pair, and the lock that is reported with it. @throws ReplyTooLargeError, ServerIsBusyError when the results of all reads have used up their memory */
+  /**
+   * Adds one pair, and the lock that is reported with it. @throws ReplyTooLargeError, ServerIsBusyError when the memory
+   * quota for responses is exhausted
+   */
   take(key: Uint8Array, value: Uint8Array, lock?: LockInfo): void
 }
 
 export interface ReplyLimits {
-  /** Greatest size of one result. */
+  /** Maximum size of one result. */
   readonly maxReplyBytes: number
-  /** Memory for all results that are being put together, or are still being sent to clients. */
+  /** Memory quota for all results that are being built or sent to clients. */
   readonly quota: ByteQuota
 }
 
@@ -19,20 +22,23 @@ export interface ReplyLimits {
 const pairOverheadBytes = 16
 
 /**
- * Results up to this size are never refused because of other results. Otherwise clients that do not read
- * their results could lock out those that ask for little.
+ * Results up to this size are exempt from the shared quota. Otherwise clients that do not read their responses could
+ * starve small requests.
  */
 const maxSmallBytes = KiB(64)
 
-/** Most bytes of values or locks in the response of one write command. A request can name a key with a large value many times. */
+/**
+ * Maximum bytes of values or locks in the response of one write command. A request can list a key with a large value
+ * many times.
+ */
 export const maxCommandReplyBytes = MiB(64)
 
-/** Estimated memory of a lock in a response. Each of its keys is an object of its own. */
+/** Estimated memory of a lock in a response. Each of its keys is a separate object. */
 export function lockInfoBytes({ key, primary, secondaries }: LockInfo): number {
   return secondaries.reduce((sum, secondary) => sum + secondary.length + 64, key.length + primary.length + 256)
 }
 
-/** Runs a read that puts a list together. Its memory is given back when the list is returned or the read fails. */
+/** Runs a read that builds a list. Its quota is released when the list is returned or the read fails. */
 export function withReplyBudget<T>(
   { maxReplyBytes, quota }: ReplyLimits,
   read: (budget: ReplyBudget) => MaybePromise<T>,
@@ -44,7 +50,7 @@ export function withReplyBudget<T>(
       if (takenBytes + pairBytes > maxReplyBytes) throw new ReplyTooLargeError(maxReplyBytes)
       if (takenBytes + pairBytes <= maxSmallBytes) quota.take(pairBytes)
       else if (!quota.tryTake(pairBytes)) {
-        throw new ServerIsBusyError(`the results of other reads have used up the ${quota.limitBytes} bytes for results`)
+        throw new ServerIsBusyError(`the memory quota for read results (${quota.limitBytes} bytes) is exhausted`)
       }
       takenBytes += pairBytes
     },

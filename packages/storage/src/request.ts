@@ -7,15 +7,21 @@ export interface RequestContext {
   /** kvrpcpb.APIVersion: 0 V1 (also when absent), 1 V1TTL, 2 V2. */
   readonly apiVersion?: number
   /**
-   * Time limit in milliseconds, counted from the call; 0 or absent: none. After it, the request fails with ServerIsBusy,
-   * `deadline is exceeded`. If a write was handed to the Kv by then, it fails with WriteOutcomeUnknownError.
+   * Time limit in milliseconds, counted from the call; 0 or absent: none. After it, the request fails with
+   * ServerIsBusy, `deadline is exceeded`. If a write was submitted to the Kv by then, it fails with
+   * WriteOutcomeUnknownError.
    */
   readonly maxExecutionDurationMs?: number
-  /** Aborted when the client goes away. A long read, or a write that was not handed to the Kv yet, then ends with CommandCancelledError. */
+  /**
+   * Aborted when the client disconnects. A long read, or a write not yet submitted to the Kv, then fails with
+   * CommandCancelledError.
+   */
   readonly signal?: AbortSignal
-  /** kvrpcpb.Context.priority is High: a write is taken even when the store is busy. Absent: false. Reads ignore it. */
+  /**
+   * kvrpcpb.Context.priority is High: a write is admitted even when the store is busy. Reads ignore it. Default: false.
+   */
   readonly isHighPriority?: boolean
-  /** kvrpcpb.Context.request_source: who has sent the request. */
+  /** kvrpcpb.Context.request_source: the origin of the request. */
   readonly requestSource?: string
 }
 
@@ -60,14 +66,14 @@ export interface ScanRequest {
   readonly sampleStep?: number
 }
 
-/** One entry of a list: a key with its value, or with the error that kept it from being read, mostly a lock. */
+/** One entry of a result: a key with its value, or with the error that prevented reading it, usually a lock. */
 export type KvPair =
   | { readonly key: Uint8Array; readonly value: Uint8Array; readonly error?: never }
   | { readonly key: Uint8Array; readonly value?: never; readonly error: MvccError }
 
 export interface ScanLockRequest {
   readonly context: RequestContext
-  /** Greatest start timestamp of a lock to return. */
+  /** Highest start timestamp of a lock to return. */
   readonly maxVersion: Timestamp
   readonly startKey: Uint8Array
   /** Exclusive; empty is unbounded. */
@@ -77,14 +83,14 @@ export interface ScanLockRequest {
 }
 
 /**
- * Request of KvDeleteRange: deletes all versions and locks in `[startKey, endKey)`, without a transaction. An
- * empty end stands for the end of the region.
+ * Request of KvDeleteRange: deletes all versions and locks in `[startKey, endKey)`, without a transaction. An empty end
+ * means the end of the region.
  */
 export interface DeleteRangeRequest {
   readonly context: RequestContext
   readonly startKey: Uint8Array
   readonly endKey: Uint8Array
-  /** Only checks the region, and deletes nothing. (TiKV tells its observers; a store of ours has none yet.) */
+  /** Only checks the region and deletes nothing. (TiKV notifies its observers; StrataKV has none for this yet.) */
   readonly notifyOnly?: boolean
 }
 

@@ -1,6 +1,6 @@
 import type { Counter, Gauge, Histogram, Telemetry } from '@stratakv/core'
 
-/** How far a command has come, as the `stage` label of tikv_scheduler_stage_total names it. */
+/** A command's progress: the `stage` label of tikv_scheduler_stage_total. */
 export type SchedulerStage = 'new' | 'snapshot_ok' | 'snapshot_err' | 'process' | 'write' | 'write_finish' | 'error'
 
 /** The scheduler's metrics. They have TiKV's names, so that dashboards find them; `contex` is TiKV's own spelling. */
@@ -25,7 +25,7 @@ export function schedulerMetrics(telemetry: Telemetry): SchedulerMetrics {
     }),
     priorities: telemetry.counter({
       name: 'tikv_scheduler_commands_pri_total',
-      help: 'Commands by priority; high passes a busy scheduler',
+      help: 'Commands by priority',
       labels: ['priority'],
     }),
     tooBusy: telemetry.counter({
@@ -35,17 +35,17 @@ export function schedulerMetrics(telemetry: Telemetry): SchedulerMetrics {
     }),
     commandSeconds: telemetry.histogram({
       name: 'tikv_scheduler_command_duration_seconds',
-      help: 'From admission to the answer',
+      help: 'Command duration, from admission to response',
       labels: ['type'],
     }),
     latchWaitSeconds: telemetry.histogram({
       name: 'tikv_scheduler_latch_wait_duration_seconds',
-      help: 'Wait for latches',
+      help: 'Time spent waiting for latches',
       labels: ['type'],
     }),
     throttleSeconds: telemetry.histogram({
       name: 'tikv_scheduler_throttle_duration_seconds',
-      help: 'Wait of writes while the engine was behind; writes that did not wait are left out',
+      help: 'Time that writes were throttled by flow control; unthrottled writes are excluded',
     }),
     commandCount: telemetry.gauge({ name: 'tikv_scheduler_contex_total', help: 'Commands in flight' }),
     writingBytes: telemetry.gauge({
@@ -54,7 +54,7 @@ export function schedulerMetrics(telemetry: Telemetry): SchedulerMetrics {
     }),
     keysWritten: telemetry.histogram({
       name: 'tikv_scheduler_kv_command_key_write',
-      help: 'Changes of one write',
+      help: 'Number of key changes per write',
       labels: ['type'],
       // These are counts, not seconds: powers of two up to a very large transaction.
       buckets: Array.from({ length: 21 }, (_, exponent) => 2 ** exponent),

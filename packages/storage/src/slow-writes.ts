@@ -1,20 +1,23 @@
 import { type Instant, is, type RegionId } from '@stratakv/core'
 
-/** Where a write command waited, in milliseconds. The rest of its duration it waited for the event loop, or used it. */
+/**
+ * Time a write command spent waiting, in ms. The rest of its duration was spent running on or waiting for the event
+ * loop.
+ */
 export interface WriteWaits {
   /** For other commands with the same keys. */
   readonly latchesMs: number
   /** For a snapshot of the region. */
   readonly snapshotMs: number
-  /** For the engine to read what is there. */
+  /** For engine reads. */
   readonly readMs: number
   /** For flow control, because compaction is behind. */
   readonly flowControlMs: number
-  /** For the write itself: the log, a majority of the replicas and the engine. */
+  /** For the write itself: log append, replication to a quorum, and apply. */
   readonly logMs: number
 }
 
-/** A write command that took long. */
+/** A write command that exceeded the slow log threshold. */
 export interface SlowWrite {
   readonly name: string
   readonly regionId: RegionId
@@ -23,9 +26,9 @@ export interface SlowWrite {
   readonly waits: WriteWaits
 }
 
-/** Hears of write commands that took long. */
+/** Receives slow write commands. */
 export interface SlowWrites {
-  /** Commands that take at least this long are told. Read anew for each command. */
+  /** Commands that take at least this long are reported. Read again for each command. */
   readonly thresholdMs: number
   add(write: SlowWrite): void
 }

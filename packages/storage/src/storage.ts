@@ -83,16 +83,19 @@ export interface StorageDeps {
   /** Deletes `[start, end)` (logical keys) from the engine of this store only, without Raft. */
   destroyRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<void>
   /**
-   * Memory for the results of scans and batch gets, at least `maxReplyBytes`. While it is used up, reads with
-   * long results are refused with ServerIsBusy. Whoever sends the results to clients should take from the
-   * same quota until they are read. Absent: 256 MiB for this storage alone.
+   * Memory quota for the results of scans and batch gets, at least `maxReplyBytes`. While it is exhausted, reads with
+   * large results are rejected with ServerIsBusy. The service that sends the results should charge the same quota until
+   * clients have read them. Default: 256 MiB for this storage alone.
    */
   readonly answers?: ByteQuota
-  /** Transactions that wait for locks. Absent: nobody can wait, and a client learns at once that a key is locked. */
+  /** The lock waiter manager. If omitted, requests do not wait and fail immediately on a locked key. */
   readonly lockWaits?: LockWaits
-  /** Is called with the timestamp of each transactional read and prewrite, and throws to reject it: see `SafePointGuard`. Absent: no GC runs. */
+  /**
+   * Called with the timestamp of each transactional read and prewrite; throws to reject it (see `SafePointGuard`). If
+   * omitted, GC is assumed to be off.
+   */
   readonly checkSafePoint?: ((timestamp: Timestamp) => void) | undefined
-  /** Hears of write commands that took long. Absent: nobody does. */
+  /** Receives slow write commands. If omitted, they are not reported. */
   readonly slowWrites?: SlowWrites | undefined
 }
 
@@ -111,13 +114,13 @@ export interface StorageOptions {
   /** `raftstore.raft-entry-max-size`. */
   readonly raftEntryMaxBytes: number
   /**
-   * Greatest size of the result of one scan or batch get: its keys, its values and 16 bytes for each pair.
-   * TiKV has no such limit; there gRPC refuses to send the result.
+   * Maximum size of the result of one scan or batch get: keys, values and 16 bytes per pair. TiKV has no such limit;
+   * gRPC fails to send an oversized result instead.
    */
   readonly maxReplyBytes: number
-  /** How long a read may run on the event loop before it pauses for others. TiKV has threads for reads instead. */
+  /** How long a read may run before it yields to the event loop. TiKV runs reads on worker threads instead. */
   readonly readSliceMs: number
-  /** `pessimistic-txn.*`. Read anew for each request, so the owner of this object may change it at any time. */
+  /** `pessimistic-txn.*`. Read for each request, so the object may be modified at any time. */
   readonly pessimisticLocks: PessimisticLockOptions
   /** `causal-ts.*`: the timestamps of raw data, if the API version keeps versions of it. */
   readonly rawTimestamps: TimestampStockOptions
@@ -184,19 +187,19 @@ const executeContextCheck = is.having<ExecuteContext>({
 })
 
 /**
- * The key-value API of one store, for a gRPC edge or a caller in the same process. Requests and results are
- * domain types. Reads return a promise only if the `Kv` does.
+ * The key-value API of one store, for a gRPC service or an in-process caller. Requests and results are domain types.
+ * Reads return a promise only if the `Kv` does.
  *
  * Calls throw, or reject with:
- * - RegionError: this store cannot serve the request; try another store, or try again.
- * - MvccError: the transaction's client has to act, for example because a key is locked.
- * - ApiVersionNotMatchedError, the errors in `errors.ts`, or an error of the engine.
+ * - RegionError: this store cannot serve the request; retry, possibly on another store.
+ * - MvccError: the transaction's client must act, for example because a key is locked.
+ * - ApiVersionNotMatchedError, the errors in `errors.ts`, or an engine error.
  */
 export class Storage {
   readonly apiVersion: ApiVersion
   readonly raw: RawStore
   readonly concurrency: ConcurrencyManager
-  /** Checks what other stores read from followers of the regions that this store leads. The `Kv` needs it for reads at followers. */
+  /** Checks follower reads of the regions that this store leads. The `Kv` needs it to support follower reads. */
   readonly replicaReadGuard: ReplicaReadGuard
   /** The raw writes that resolved timestamps must stay below. There are none if raw data has no versions. */
   readonly rawWritesInFlight: RawWritesInFlight
@@ -252,17 +255,17 @@ export class Storage {
   }
 
   /**
-   * Has to hear of the regions that the store leads. Until then, and until the placement driver has given a timestamp for a region, its
-   * prewrites that offer async commit or one-phase commit are refused with MaxTimestampNotSyncedError, and so are raw writes if raw data has
-   * versions. Everything else is served.
+   * Must be notified of the regions that the store leads. Until a region has been reported and PD has returned a
+   * timestamp for it, its async-commit and one-phase prewrites are rejected with MaxTimestampNotSyncedError, as are
+   * versioned raw writes. All other requests are served.
    */
   get observer(): RegionObserver {
     return this.#maxTsSync
   }
 
   /**
-   * Resolves when the placement driver was asked for a timestamp for all regions that `observer` has heard of, and has answered or failed
-   * to. After a failure the storage goes on asking.
+   * Resolves when the PD timestamp request for all regions reported to `observer` has succeeded or failed. Failed
+   * requests are retried in the background.
    */
   awaitMaxTs(): Promise<void> {
     return this.#maxTsSync.tried()
@@ -315,7 +318,7 @@ export class Storage {
     return this.#reads.mvccGetByStartTs(request)
   }
 
-  /** Runs a write command to its end: admission, latches, snapshot, decision, charge, write. */
+  /** Runs a write command to completion: admission, latches, snapshot, processing, flow control, write. */
   execute<R>(command: WriteCommand<R>, context: ExecuteContext = {}): Promise<R> {
     checkArgument('command', command, commandCheck)
     checkArgument('context', context, executeContextCheck)
@@ -344,12 +347,13 @@ export class Storage {
   }
 
   /**
-   * Locks keys for a pessimistic transaction: all or none. If another transaction has locked one of them, waits for the end of that lock. The
-   * client has to try again afterwards, because the keys may have changed.
+   * Locks keys for a pessimistic transaction: all or none. If another transaction holds a lock on one of them, waits
+   * for its release. The client must then retry, because the keys may have changed.
    *
-   * @returns what the keys had, in the order of the request
-   * @throws KeyIsLockedError when the wait was too long, WriteConflictError when the lock is free again or a key has a newer version,
-   *   DeadlockError, PessimisticLockRolledBackError, AlreadyExistError, LockTypeNotMatchError, KeyTooLargeError, InvalidTxnRequestError
+   * @returns the state of the keys, in request order
+   * @throws KeyIsLockedError if the wait timed out, WriteConflictError if the lock was released or a key has a newer
+   * version, DeadlockError, PessimisticLockRolledBackError, AlreadyExistError, LockTypeNotMatchError, KeyTooLargeError,
+   * InvalidTxnRequestError
    */
   async lockKeys(request: PessimisticLockRequest): Promise<readonly LockedKeyAnswer[]> {
     checkArgument('request', request, pessimisticLockRequestCheck)
@@ -383,8 +387,8 @@ export class Storage {
   }
 
   /**
-   * Refuses further writes, and resolves when every caller has its answer. Then close the `Kv`, which may
-   * still have writes whose deadline has passed. Idempotent.
+   * Rejects further writes and resolves when every caller has a response. Close the `Kv` afterwards; it may still have
+   * writes whose deadline has passed. Idempotent.
    */
   async close(): Promise<void> {
     this.#maxTsSync.close()

@@ -8,20 +8,26 @@ import type { LongRead, ReadTurns } from './read-turns.ts'
  * heartbeats included, so a read must not block it for longer than a slice.
  */
 export interface TimeSlice {
-  /** True when the slice is used up and it is time to `pause`. This reads the clock, so ask once every few dozen entries. */
+  /**
+   * True when the slice is used up and it is time to `pause`. This reads the clock, so call it only every few dozen
+   * entries.
+   */
   spent(): boolean
   /**
-   * Lets everything else run that is due, waits until it is this read's turn, and begins the next slice. Rejects
-   * with ServerIsBusyError when the deadline has passed, and with CommandCancelledError when the client has gone.
+   * Yields to the event loop, waits until this read is scheduled again, and starts the next slice. Rejects with
+   * ServerIsBusyError if the deadline has passed, and with CommandCancelledError if the client has cancelled.
    */
   pause(): Promise<void>
-  /** Call this when the work has ended or failed, so that other reads can go on. */
+  /** Call when the work has finished or failed, so that other reads can run. */
   rest(): void
 }
 
 export interface TimeSliceDeps {
   readonly clock: Clock
-  /** Decides which long read may go on; all reads of the store share one. Absent for background work, which does not wait for reads. */
+  /**
+   * Schedules long reads; shared by all reads of the store. Omitted for background work, which does not queue behind
+   * reads.
+   */
   readonly turns?: ReadTurns
 }
 

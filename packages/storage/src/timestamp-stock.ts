@@ -15,11 +15,14 @@ export interface TimestampStockDeps {
 }
 
 export interface TimestampStockOptions {
-  /** `causal-ts.renew-interval`: when a timestamp is taken from a stock of this age, a new stock is fetched in the background. */
+  /** `causal-ts.renew-interval`: taking a timestamp from a batch of this age fetches a new batch in the background. */
   readonly renewIntervalMs: number
-  /** `causal-ts.alloc-ahead-buffer`: a stock should last for this long without the placement driver. It is not used any longer. */
+  /** `causal-ts.alloc-ahead-buffer`: how long a batch should last without PD. An older batch is discarded. */
   readonly aheadMs: number
-  /** `causal-ts.renew-batch-min-size` and `causal-ts.renew-batch-max-size`: limits of the number of timestamps in one stock. */
+  /**
+   * `causal-ts.renew-batch-min-size` and `causal-ts.renew-batch-max-size`: bounds on the number of timestamps per
+   * batch.
+   */
   readonly minCount: number
   readonly maxCount: number
 }
@@ -32,20 +35,20 @@ export const defaultTimestampStockOptions: TimestampStockOptions = {
   maxCount: 8_192,
 }
 
-/** When the placement driver has not answered after this time, those who wait for timestamps are refused. */
+/** If PD has not responded within this time, callers waiting for timestamps are rejected. */
 const maxAnswerMs = 1_000
-/** How often to ask again when an answer is of no use, because `startAbove` was called meanwhile. */
+/** Maximum attempts when responses are stale because `startAbove` was called meanwhile. */
 const maxRequestCount = 3
-const refusal = 'no timestamps from the placement driver'
+const refusal = 'failed to get timestamps from PD'
 
 /**
- * Timestamps that were fetched ahead from the placement driver, so that a write does not have to ask for its own. They are given out in
- * ascending order. Nothing is fetched while nobody takes any.
+ * Prefetches batches of timestamps from PD, so that a write need not request its own. Timestamps are allocated in
+ * ascending order. Nothing is fetched while the provider is idle.
  */
 export class TimestampStock {
   readonly #deps: TimestampStockDeps
   readonly #options: TimestampStockOptions
-  /** The stock is `[#next, #end)`. */
+  /** The current batch is `[#next, #end)`. */
   #next = 1n
   #end = 1n
   #fetchedAt: Instant = 0
@@ -55,12 +58,12 @@ export class TimestampStock {
   #waitingCount = 0
 
   constructor(deps: TimestampStockDeps, options: TimestampStockOptions) {
-    assert(options.minCount >= 1 && options.minCount <= options.maxCount, 'the limits of a stock are in order')
+    assert(options.minCount >= 1 && options.minCount <= options.maxCount, 'invalid TSO batch size limits')
     this.#deps = deps
     this.#options = options
   }
 
-  /** The next timestamp; `undefined` when the stock is used up or too old: call {@link refill} then. */
+  /** The next timestamp; `undefined` when the batch is used up or too old: call {@link refill} then. */
   take(): Timestamp | undefined {
     const ageMs = this.#deps.clock.now() - this.#fetchedAt
     if (this.#next >= this.#end || ageMs > this.#options.aheadMs) return undefined
@@ -71,17 +74,17 @@ export class TimestampStock {
     return timestamp
   }
 
-  /** Gives out only timestamps above this one from now on. */
+  /** Allocates only timestamps above this one from now on. */
   startAbove(timestamp: Timestamp): void {
     if (timestamp < this.#next) return
     this.#next = timestamp + 1n
-    // Whoever has taken timestamps lately will want more.
+    // Timestamps were taken recently, so more will be needed.
     if (this.#next >= this.#end && this.#takenCount > 0) this.#refillSoon()
   }
 
   /**
-   * Resolves when there are new timestamps. Others may take them first, so the caller has to look again.
-   * @throws ServerIsBusyError when the placement driver fails, or does not answer in time
+   * Resolves when there are new timestamps. Other callers may take them first, so the caller must check again.
+   * @throws ServerIsBusyError if the request to PD fails or times out
    */
   async refill(): Promise<void> {
     this.#waitingCount++
@@ -93,7 +96,7 @@ export class TimestampStock {
   }
 
   #refillSoon(): void {
-    // After a failure, the next call tries again. Whoever finds the stock empty hears of the error.
+    // After a failure, the next call retries. A caller that finds the batch empty receives the error.
     if (this.#fetch === undefined) this.#startFetch().catch(() => {})
   }
 
@@ -102,7 +105,7 @@ export class TimestampStock {
     const lateness = new Promise<never>((_, reject) => {
       late = this.#deps.clock.after(maxAnswerMs, () => reject(new ServerIsBusyError(refusal)))
     })
-    // An answer that comes too late is ignored. The answer to a later request may be there by then.
+    // A late response is ignored, because a later request may have completed by then.
     this.#fetch = Promise.race([this.#request(), lateness])
       .then(({ count, last }) => {
         const first = last - BigInt(count) + 1n
@@ -122,7 +125,7 @@ export class TimestampStock {
     for (let requestCount = 0; requestCount < maxRequestCount; requestCount++) {
       const count = this.#neededCount()
       const last = await this.#deps.placementDriver.timestamps(count).catch(() => {
-        // Other parts of the node need the placement driver more often, and report its failures.
+        // Other components call PD more often and report its failures.
         throw new ServerIsBusyError(refusal)
       })
       if (last >= this.#next) return { count, last }
@@ -130,7 +133,7 @@ export class TimestampStock {
     throw new ServerIsBusyError(refusal)
   }
 
-  /** As many as are taken in `aheadMs`, if they go on being taken as since the last fetch. */
+  /** The number of timestamps needed for `allocAheadMs` at the rate since the last fetch. */
   #neededCount(): number {
     const { aheadMs, minCount, maxCount } = this.#options
     const ageMs = Math.max(1, this.#deps.clock.now() - this.#fetchedAt)

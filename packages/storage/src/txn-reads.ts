@@ -65,12 +65,12 @@ export interface TxnReadsOptions extends ReplyLimits {
   readonly readSliceMs: number
 }
 
-/** Entries read between two looks at the clock: a page takes well under a millisecond. */
+/** Entries read between clock checks. A page takes well under a millisecond. */
 const pageEntryCount = 128
 
 /**
- * Transactional reads. Each raises `max_ts`, checks the locks in memory, takes its snapshot and reads. The
- * order matters: see ConcurrencyManager.
+ * Transactional reads. Each raises `max_ts`, checks the memory locks, takes its snapshot and reads. The order matters:
+ * see ConcurrencyManager.
  */
 export class TxnReads {
   readonly #deps: TxnReadsDeps
@@ -284,7 +284,7 @@ function needsGuard({ kv, isolation }: ReadContext): boolean {
   return kv.replicaRead === true && isolation !== 'rc'
 }
 
-/** The range that holds this key alone. */
+/** The range that contains only this key. */
 function rangeOf(key: Uint8Array): RequestRange {
   return { start: key, end: concatBytes(key, Uint8Array.of(0)) }
 }
@@ -303,8 +303,8 @@ function isEmptyRange({ start, end }: Bounds): boolean {
 }
 
 /**
- * Checks that both bounds are within the region. If one is not, the client has outdated data about the
- * region. An open bound ends with the region.
+ * Checks that both bounds are within the region; otherwise the client's region cache is stale. An empty bound is
+ * clamped to the region.
  */
 function checkRangeInRegion({ start, end }: Bounds, { region }: KvSnapshot): void {
   const below = start.length !== 0 && compareBytes(start, region.startKey) < 0
@@ -322,8 +322,8 @@ function readView(readTs: Timestamp, { isolation = 'si', resolvedLocks, committe
 }
 
 /**
- * Makes a check that lets a lock in memory block a read as it would on disk. A lock of `committedLocks`
- * blocks too: its value is not on disk yet, so it cannot be read.
+ * Creates a check that makes a memory lock block a read just like a persisted one. A lock in `committedLocks` also
+ * blocks, because its value is not persisted yet and cannot be read.
  */
 function memoryLockCheck(view: ReadView): (lock: Lock, key: Uint8Array) => void {
   const { committedLocks: _, ...memoryView } = view

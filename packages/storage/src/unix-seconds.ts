@@ -1,6 +1,6 @@
 import type { Clock } from '@stratakv/core'
 
-/** The time by which raw values expire. */
+/** The current time, as used for the expiry of raw values. */
 export function unixSeconds(clock: Clock): number {
   return Math.floor(clock.unixMs() / 1000)
 }

@@ -1,10 +1,10 @@
 import type { RawWritesInFlight, RegionId, Timestamp } from '@stratakv/core'
 import type { TimestampStock } from './timestamp-stock.ts'
 
-/** Gives timestamps to raw writes, and remembers the writes until they have ended. */
+/** Assigns timestamps to raw writes and tracks the writes until they finish. */
 export class VersionsInFlight implements RawWritesInFlight {
   readonly #stock: TimestampStock
-  /** Timestamps are given out in ascending order, so the first one of a region is the lowest. */
+  /** Timestamps are allocated in ascending order, so the first one of a region is the lowest. */
   readonly #timestamps = new Map<RegionId, Set<Timestamp>>()
 
   constructor(stock: TimestampStock) {
@@ -22,7 +22,8 @@ export class VersionsInFlight implements RawWritesInFlight {
 
   /** The timestamp of a write that begins now; `undefined` when there is none: see {@link refill}. */
   begin(regionId: RegionId): Timestamp | undefined {
-    // Taking the timestamp and adding it is one synchronous step, so nobody can resolve a timestamp above it in between.
+    // Taking and registering the timestamp is one synchronous step, so the resolved timestamp cannot pass it in
+    // between.
     const timestamp = this.#stock.take()
     if (timestamp === undefined) return undefined
     const writes = this.#timestamps.get(regionId)
@@ -31,7 +32,7 @@ export class VersionsInFlight implements RawWritesInFlight {
     return timestamp
   }
 
-  /** The engine has the write, or never will. Idempotent. */
+  /** Call when the write is applied or definitely never will be. Idempotent. */
   end(regionId: RegionId, timestamp: Timestamp): void {
     const writes = this.#timestamps.get(regionId)
     if (writes?.delete(timestamp) && writes.size === 0) this.#timestamps.delete(regionId)

@@ -53,7 +53,7 @@ async function outcomeOf(call: () => unknown): Promise<string> {
   }
 }
 
-/** The keys of each kind of client, by their first letter: raw, transactional, TiDB, nobody. */
+/** Key prefixes by client type: raw, transactional, TiDB, none. */
 const keyModes = ['r', 'x', 't', 'a']
 const anyKey = ['ok', 'ok', 'ok', 'ok']
 const noKey = ['version', 'version', 'version', 'version']
@@ -71,7 +71,7 @@ describe.each(rawModes)('a storage of $name', (mode) => {
     ['raw', rawCalls],
     ['txn', txnCalls],
   ] as const) {
-    it.each(Object.entries(calls))(`takes ${kind} %s from the clients of its rules only`, async (_, call) => {
+    it.each(Object.entries(calls))(`accepts ${kind} %s only from compatible clients`, async (_, call) => {
       const outcomes: string[][] = []
       for (let apiVersion = 0; apiVersion <= 3; apiVersion++) {
         const ofVersion: string[] = []

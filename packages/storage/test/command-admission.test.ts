@@ -61,7 +61,7 @@ interface Release {
   readonly run: Request
 }
 
-/** Requests about a lock that exists already. Absent `lock`: it is a prewrite's. */
+/** Requests that act on an existing lock. Without `lock`, it is a prewrite lock. */
 const releases: Record<string, Release> = {
   commit: {
     run: (storage, context) => storage.execute(commitCommand({ context, keys: [key], startTs, commitTs: 11n })),
@@ -112,7 +112,7 @@ const releases: Record<string, Release> = {
   },
 }
 
-describe('while the engine is behind', () => {
+describe('under flow control', () => {
   const context: RequestContext = { kv: { regionId: wholeRegion.id } }
   let admission: ScriptedAdmission
   let charges: { readonly writeBytes: number; readonly purpose: WritePurpose }[]
@@ -131,7 +131,7 @@ describe('while the engine is behind', () => {
     charges.length = 0
   }
 
-  it.each(Object.entries(normal))('%s is refused, but not with high priority', async (_, request) => {
+  it.each(Object.entries(normal))('%s is rejected unless it has high priority', async (_, request) => {
     const { storage, kv } = storageOn(undefined, {}, { admission })
     fallBehind()
     await expect(request(storage, context)).rejects.toMatchObject(busy)
@@ -141,7 +141,7 @@ describe('while the engine is behind', () => {
     expect(charges).toHaveLength(1)
   })
 
-  it.each(Object.entries(releases))('%s goes on', async (_, { lock = prewrite(), run }) => {
+  it.each(Object.entries(releases))('%s is admitted', async (_, { lock = prewrite(), run }) => {
     const { storage, kv } = storageOn(undefined, {}, { admission })
     await lock(storage, context)
     fallBehind()
@@ -151,7 +151,7 @@ describe('while the engine is behind', () => {
     expect(charges).toHaveLength(1)
   })
 
-  it('a pessimistic lock that is kept in memory costs nothing', async () => {
+  it('an in-memory pessimistic lock is not charged', async () => {
     const kv = memoryKv(undefined, plainMemoryLocks({ maxLockCount: 1 }))
     const { storage } = storageOn(undefined, {}, { admission, kv })
     await lockPessimistically(storage, context)
@@ -159,7 +159,7 @@ describe('while the engine is behind', () => {
   })
 })
 
-describe('the charge of a command', () => {
+describe('charging a command', () => {
   const concurrency = createConcurrencyManager()
   const samples: (readonly [name: string, value: number, label: string | undefined])[] = []
   const note = ({ name }: { readonly name: string }) => {
@@ -187,7 +187,7 @@ describe('the charge of a command', () => {
     scheduler = new CommandScheduler({ kv, admission, clock, concurrency, telemetry }, options)
   })
 
-  /** Writes one key in each round, and shows a lock in memory meanwhile. */
+  /** Writes one key in each round, and holds a memory lock meanwhile. */
   function put(name: string, roundCount = 1, purpose: WritePurpose = 'normal'): WriteCommand<string> {
     let round = 0
     return {
@@ -208,7 +208,7 @@ describe('the charge of a command', () => {
 
   const seen = (name: string) => samples.filter(([metric]) => metric === name).map(([, ...sample]) => sample)
 
-  it('may be refused after a wait: its latches and locks go at once, and nothing is charged', async () => {
+  it('may fail after a wait, which releases its latches and locks and charges nothing', async () => {
     admission.onCharge = () =>
       new Promise((resolve) => clock.after(1000, () => resolve({ retryAfterMs: busy.retryAfterMs })))
     const refused = expect(scheduler.execute(put('k'))).rejects.toMatchObject(busy)
@@ -225,7 +225,7 @@ describe('the charge of a command', () => {
     clock.assertIdle()
   })
 
-  it('is made for each round, with the same purpose', async () => {
+  it('happens in each round, with the same purpose', async () => {
     const charged: unknown[] = []
     admission.onCharge = (writeBytes, _deadline, purpose) => {
       charged.push([writeBytes, purpose])
@@ -235,7 +235,7 @@ describe('the charge of a command', () => {
     expect(charged).toEqual([2, 3, 4].map((writeBytes) => [writeBytes, 'release']))
   })
 
-  it('stays when nobody knows whether the write took effect', async () => {
+  it('is not refunded if the outcome of the write is unknown', async () => {
     kv.onWrite = () => Promise.reject(new WriteOutcomeUnknownError(1, 'replica-gone'))
     await expect(scheduler.execute(put('k'))).rejects.toThrow(WriteOutcomeUnknownError)
     expect(admission.balanceBytes).toBe(2)
@@ -281,7 +281,7 @@ describe('the charge of a command', () => {
       if (below(random, 4) === 0) await clock.advance(below(random, 10))
     }
     expect(new Set(await clock.settle(Promise.all(running), 60_000))).toEqual(new Set(['written', 'failed']))
-    // A write whose deadline has passed goes on after its caller has an answer.
+    // A write whose deadline has passed continues after its caller has a response.
     await clock.advance(1000)
     await settled()
     expect(scheduler.pendingCommandCount()).toBe(0)

@@ -71,7 +71,7 @@ function writing<R>(key: string, response: R, more: Partial<WriteCommand<R>> = {
   return command(key, () => ({ changes: [put(key)], response }), more)
 }
 
-/** A command that shows a lock in memory until it is over. */
+/** A command that holds a memory lock until it finishes. */
 function guarding(key: string): WriteCommand<string> {
   return command(key, (env) => {
     const guard = env.concurrency.lockKey(bytes(key))
@@ -94,8 +94,8 @@ async function expectNothingHeld(key: string): Promise<void> {
   expect(await scheduler.execute(writing(key, 'next'))).toBe('next')
 }
 
-describe('a command that nothing stands in the way of', () => {
-  it('reaches Kv.write in the tick of the call, and answers when it is applied', async () => {
+describe('an uncontended command', () => {
+  it('calls Kv.write synchronously and responds when the write is applied', async () => {
     const write = deferred<void>()
     kv.onWrite = () => write.promise
     let answered = false
@@ -114,18 +114,18 @@ describe('a command that nothing stands in the way of', () => {
     await expectNothingHeld('k')
   })
 
-  it('writes at the epoch and in the term of the snapshot that it was decided on', async () => {
+  it('writes with the epoch and term of its snapshot', async () => {
     await scheduler.execute(writing('k', 'done'))
     expect(kv.contexts).toEqual([{ ...context, epoch: wholeRegion.epoch, term: 1 }])
   })
 
-  it('answers without a write when it changes nothing', async () => {
+  it('responds without a write if it changes nothing', async () => {
     expect(await scheduler.execute(command('k', () => ({ changes: [], response: 7 })))).toBe(7)
     expect([kv.written, admission.balanceBytes]).toEqual([[], 0])
     await expectNothingHeld('k')
   })
 
-  it('waits for a snapshot, a decision and a charge that come later', async () => {
+  it('waits for an asynchronous snapshot, result and charge', async () => {
     kv.onSnapshot = async (open) => open()
     admission.onCharge = () => Promise.resolve('charged')
     const slow = command('k', async () => ({ changes: [put('k')], response: 'slow' }))
@@ -133,7 +133,7 @@ describe('a command that nothing stands in the way of', () => {
     await expectNothingHeld('k')
   })
 
-  it('is charged for what it writes, not for what it announced', async () => {
+  it('is charged for the actual write size, not the estimate', async () => {
     const charged: number[] = []
     admission.onCharge = (writeBytes) => {
       charged.push(writeBytes)
@@ -151,7 +151,7 @@ describe('a command that nothing stands in the way of', () => {
 })
 
 describe('commands that share a key', () => {
-  it('run one after another in the order they came, and each sees what was applied before it', async () => {
+  it('run in arrival order, and each sees the previous writes', async () => {
     const writes: Deferred<void>[] = []
     kv.onWrite = () => {
       writes.push(deferred<void>())
@@ -177,7 +177,7 @@ describe('commands that share a key', () => {
     await expectNothingHeld('k')
   })
 
-  it('do not keep others waiting', async () => {
+  it('do not block other commands', async () => {
     const stuck = deferred<void>()
     kv.onWrite = ([change]) =>
       change?.type === 'put' && change.key[0] === bytes('a')[0] ? stuck.promise : Promise.resolve()
@@ -205,7 +205,7 @@ describe('commands that share a key', () => {
   })
 })
 
-describe('what fails gives everything back, once', () => {
+describe('a failed command releases its resources exactly once', () => {
   const broken = new NotLeaderError(1, undefined)
 
   const failures: readonly {
@@ -228,14 +228,14 @@ describe('what fails gives everything back, once', () => {
       },
     },
     {
-      name: 'the decision throws',
+      name: 'process throws',
       arrange() {},
       command: () =>
         command('k', () => {
           throw broken
         }),
     },
-    { name: 'the decision rejects', arrange() {}, command: () => command('k', () => Promise.reject(broken)) },
+    { name: 'process rejects', arrange() {}, command: () => command('k', () => Promise.reject(broken)) },
     {
       name: 'the charge throws',
       arrange: () => {
@@ -275,7 +275,7 @@ describe('what fails gives everything back, once', () => {
       await expectNothingHeld('k')
     })
 
-    it(`when ${failure.name}, and the next in line runs`, async () => {
+    it(`when ${failure.name}, and the next queued command runs`, async () => {
       failure.arrange()
       const gate = deferred<void>()
       const { onSnapshot } = kv
@@ -290,7 +290,7 @@ describe('what fails gives everything back, once', () => {
     })
   }
 
-  it('when the write is larger than a Raft entry may be', async () => {
+  it('when the write exceeds the Raft entry size limit', async () => {
     const large = command('k', () => ({ changes: [put('k', 'x'.repeat(600))], response: 0 }))
     await expect(scheduler.execute(large)).rejects.toThrow(RaftEntryTooLargeError)
     expect([kv.written, admission.balanceBytes]).toEqual([[], 0])
@@ -301,7 +301,7 @@ describe('what fails gives everything back, once', () => {
 describe('a busy scheduler', () => {
   const busy = { reason: 'scheduler is busy' } satisfies Partial<ServerIsBusyError>
 
-  it('refuses what the admission refuses, but not what ends transactions', async () => {
+  it('rejects commands under flow control, except those that end transactions', async () => {
     admission.onAdmit = () => ({ retryAfterMs: 0 })
     await expect(scheduler.execute(writing('k', 1))).rejects.toMatchObject(busy)
     await expect(scheduler.write('raw_put', context, [put('k')])).rejects.toMatchObject(busy)
@@ -309,7 +309,7 @@ describe('a busy scheduler', () => {
     await expectNothingHeld('k')
   })
 
-  it('takes the command that crosses the pending threshold and refuses those behind it', async () => {
+  it('admits the command that crosses the pending threshold and rejects later ones', async () => {
     const write = deferred<void>()
     kv.onWrite = () => write.promise
     const large = scheduler.execute(writing('a', 1, { writeBytes: 5000 }))
@@ -320,7 +320,7 @@ describe('a busy scheduler', () => {
     await expectNothingHeld('b')
   })
 
-  it('has an end to its patience for exempt commands too', async () => {
+  it('also limits exempt commands', async () => {
     const write = deferred<void>()
     kv.onWrite = () => write.promise
     const exempt = { isHighPriority: true, writeBytes: 0 }
@@ -335,7 +335,7 @@ describe('a busy scheduler', () => {
 describe('a deadline', () => {
   const exceeded = { reason: 'deadline is exceeded' } satisfies Partial<ServerIsBusyError>
 
-  it('ends a command in line for latches when it passes, and lets those behind it through', async () => {
+  it('fails a command that is waiting for latches and unblocks those behind it', async () => {
     const write = deferred<void>()
     kv.onWrite = () => write.promise
     const first = scheduler.execute(writing('a', 1))
@@ -354,7 +354,7 @@ describe('a deadline', () => {
     await expectNothingHeld('a')
   })
 
-  it('ends a command whose snapshot took too long, before it decides', async () => {
+  it('fails a command whose snapshot took too long, before it is processed', async () => {
     const gate = deferred<void>()
     kv.onSnapshot = (open) => gate.promise.then(open)
     let decided = false
@@ -371,7 +371,7 @@ describe('a deadline', () => {
     await expectNothingHeld('k')
   })
 
-  it('ends a command that the admission cannot charge in time', async () => {
+  it('fails a command that is throttled for too long', async () => {
     const seen: number[] = []
     admission.onCharge = (_bytes, deadline) => {
       seen.push(deadline)
@@ -382,7 +382,7 @@ describe('a deadline', () => {
     await expectNothingHeld('k')
   })
 
-  it('that passes during the charge costs nothing', async () => {
+  it('that passes during throttling charges nothing', async () => {
     const charge = deferred<'charged'>()
     admission.onCharge = () => charge.promise
     const running = scheduler.execute(guarding('k'), { deadline: 40 })
@@ -395,14 +395,14 @@ describe('a deadline', () => {
   })
 })
 
-describe('a client that goes away', () => {
-  it('before its turn never had one', async () => {
+describe('client cancellation', () => {
+  it('before the command starts prevents it from running', async () => {
     const gone = AbortSignal.abort()
     await expect(scheduler.execute(writing('k', 1), { signal: gone })).rejects.toThrow(CommandCancelledError)
     await expectNothingHeld('k')
   })
 
-  it('leaves the line for latches at once', async () => {
+  it('removes the command from the latch queue immediately', async () => {
     const write = deferred<void>()
     kv.onWrite = () => write.promise
     const client = new AbortController()
@@ -417,7 +417,7 @@ describe('a client that goes away', () => {
     await expectNothingHeld('k')
   })
 
-  it('is heard before the decision and before the write', async () => {
+  it('is checked before processing and before the write', async () => {
     for (const stage of ['snapshot', 'charge'] as const) {
       const gate = deferred<'charged'>()
       const client = new AbortController()
@@ -435,7 +435,7 @@ describe('a client that goes away', () => {
     }
   })
 
-  it('cannot take back what was handed to the Kv', async () => {
+  it('cannot undo a write that was submitted to the Kv', async () => {
     const write = deferred<void>()
     kv.onWrite = () => write.promise
     const client = new AbortController()
@@ -451,7 +451,7 @@ describe('a client that goes away', () => {
 })
 
 describe('closing', () => {
-  it('ends what waits, lets finish what is being written, and refuses what comes', async () => {
+  it('fails waiting commands, lets writes in flight finish, and rejects new commands', async () => {
     const write = deferred<void>()
     kv.onWrite = () => write.promise
     const snapshot = deferred<void>()
@@ -475,8 +475,8 @@ describe('closing', () => {
     clock.assertIdle()
   })
 
-  it('ends each waiting command once, though ending one lets another one on', async () => {
-    // Slots are hashes of keys, so the test does not know which key is claimed first. It tries both orders.
+  it('fails each waiting command once, even if failing one wakes another', async () => {
+    // Slots are hashes of keys, so the test does not know which key is acquired first. It tries both orders.
     for (const [blocked, shared] of [
       ['a', 'b'],
       ['b', 'a'],
@@ -501,8 +501,8 @@ describe('closing', () => {
   })
 })
 
-describe('a command of several rounds', () => {
-  it('writes each round and goes on with a fresh snapshot under the same latches', async () => {
+describe('a multi-round command', () => {
+  it('writes each round and continues with a fresh snapshot under the same latches', async () => {
     let round = 0
     const rounds = command('k', (env) => {
       round++
@@ -518,7 +518,7 @@ describe('a command of several rounds', () => {
     await expectNothingHeld('k')
   })
 
-  it('gives its latches back when it names others, and reads again when it has those', async () => {
+  it('releases its latches when its keys change, and reads again under the new ones', async () => {
     const write = deferred<void>()
     kv.onWrite = () => write.promise
     const owner = scheduler.execute(writing('found', 'owner'))

@@ -9,7 +9,7 @@ function lockAt(startTs: bigint): Lock {
 }
 
 describe('max_ts', () => {
-  it('only grows, and ignores "the newest"', () => {
+  it('only increases, and ignores maxTimestamp', () => {
     const manager = createConcurrencyManager()
     expect(manager.maxTs()).toBe(0n)
     manager.updateMaxTs(10n)
@@ -31,7 +31,7 @@ describe('the memory lock table', () => {
     return seen
   }
 
-  it('shows a lock from setLock to release, and a key without a lock never', () => {
+  it('exposes a lock from setLock until release, and never a key without a lock', () => {
     const manager = createConcurrencyManager()
     const guard = manager.lockKey(bytes('k'))
     expect(found(manager, '', '')).toEqual([])
@@ -48,7 +48,7 @@ describe('the memory lock table', () => {
     expect(manager.lockedKeyCount()).toBe(0)
   })
 
-  it('checks exactly the key asked for', () => {
+  it('checks exactly the requested key', () => {
     const manager = createConcurrencyManager()
     manager.lockKey(bytes('b')).setLock(lockAt(1n))
     const refuse = () => {
@@ -68,7 +68,7 @@ describe('the memory lock table', () => {
     expect(found(manager, 'bb', 'c')).toEqual([])
   })
 
-  it('stays in order while keys come and go', () => {
+  it('stays sorted as keys are added and removed', () => {
     const manager = createConcurrencyManager()
     const guards = ['e', 'a', 'd', 'b', 'c'].map((key) => {
       const guard = manager.lockKey(bytes(key))
@@ -81,7 +81,7 @@ describe('the memory lock table', () => {
     expect(manager.lockedKeyCount()).toBe(3)
   })
 
-  it('takes a key twice for a bug, and again after its release', () => {
+  it('asserts if a key is acquired twice, but allows it after release', () => {
     const manager = createConcurrencyManager()
     const guard = manager.lockKey(bytes('k'))
     expect(() => manager.lockKey(bytes('k'))).toThrow(AssertionError)

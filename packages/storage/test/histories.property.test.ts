@@ -15,9 +15,10 @@ const modes: readonly CommitMode[] = ['two-phase', 'async', 'one-phase']
 const seeds = Array.from({ length: 12 }, (_, index) => 300 + index)
 
 describe('snapshot isolation', () => {
-  // Clients with all three kinds of commit meet each other's locks, die at any point and resolve what others left behind. Between rounds
-  // the store is restarted and forgets everything that was in memory only. In the end, every read is compared with what is on disk.
-  it.each(seeds)('holds for mixed kinds of commit, dead clients and restarts, seed %i', async (seed) => {
+  // Clients using all three commit modes encounter each other's locks, crash at any point and resolve leftover locks.
+  // Between rounds the store restarts and loses its in-memory state. Finally, every read is compared with the stored
+  // data.
+  it.each(seeds)('holds with mixed commit modes, crashed clients and restarts, seed %i', async (seed) => {
     const random = seededRandom(seed)
     const oracle = new TestOracle()
     const kv = memoryKv()

@@ -12,11 +12,11 @@ interface Version {
 }
 
 /**
- * Checks what clients were told against what is stored:
+ * Checks the clients' results against the stored data:
  * - Each read returned the newest version at its timestamp.
  * - Each transaction is stored as a whole or not at all.
  * - No transaction committed to a key that another had committed to after it began.
- * - A transaction that began after another's answer sees it.
+ * - A transaction that began after another was acknowledged sees it.
  */
 export async function checkHistories(
   storage: Storage,

@@ -6,7 +6,7 @@ import { createLatches, type LatchTicket } from '../src/latches.ts'
 import { bytes } from './memory-kv.ts'
 
 describe('latches', () => {
-  it('gives free keys at once, also none and the same twice', () => {
+  it('acquires free keys immediately, including no keys and duplicates', () => {
     const latches = createLatches(16)
     const never = () => expect.unreachable()
     expect(latches.acquire([], never).held).toBe(true)
@@ -19,7 +19,7 @@ describe('latches', () => {
     expect(latches.heldSlotCount()).toBe(0)
   })
 
-  it('serves those who wait for one key in the order they came', () => {
+  it('serves the waiters of a key in FIFO order', () => {
     const latches = createLatches(1024)
     const order: string[] = []
     const tickets = ['first', 'second', 'third'].map((name) => latches.acquire([bytes('k')], () => order.push(name)))
@@ -29,7 +29,7 @@ describe('latches', () => {
     expect(order).toEqual(['second', 'third'])
   })
 
-  it('lets one leave the middle of a line', () => {
+  it('lets a waiter leave the middle of a queue', () => {
     const latches = createLatches(1024)
     const order: string[] = []
     const tickets = ['a', 'b', 'c', 'd'].map((name) => latches.acquire([bytes('k')], () => order.push(name)))
@@ -44,7 +44,7 @@ describe('latches', () => {
     expect(latches.heldSlotCount()).toBe(0)
   })
 
-  it('tells a heir once, although the one told before frees its last key', () => {
+  it('wakes a waiter once, even if the previously woken one releases its last key', () => {
     const latches = createLatches(1 << 20)
     const [low, high] = [bytes('a'), bytes('b')].sort(
       (left, right) => (hashKey(left) % 2 ** 20) - (hashKey(right) % 2 ** 20),
@@ -70,13 +70,13 @@ describe('latches', () => {
 
   for (const seed of [1, 2, 3, 4]) {
     for (const slotCount of [1, 4, 64, 524_288]) {
-      it(`does what plain lists do: seed ${seed}, ${slotCount} slots`, () => runAgainstTwin(seed, slotCount))
+      it(`matches the reference implementation: seed ${seed}, ${slotCount} slots`, () => runAgainstTwin(seed, slotCount))
     }
   }
 })
 
 describe('the hash of a key', () => {
-  it('is fixed by the bytes alone', () => {
+  it('depends only on the bytes', () => {
     const padded = bytes('xxkey').subarray(2)
     expect(hashKey(padded)).toBe(hashKey(bytes('key')))
     expect(hashKey(bytes('key'))).not.toBe(hashKey(bytes('kez')))
@@ -103,7 +103,7 @@ interface Claim {
   told: boolean
 }
 
-/** The same behaviour, with simple lists: one line for each slot, with its holder in front. */
+/** Reference implementation: one list per slot, with the holder first. */
 class NaiveLatches {
   readonly lines = new Map<number, number[]>()
   readonly claims = new Map<number, { slots: readonly number[]; at: number }>()
@@ -170,7 +170,7 @@ function runAgainstTwin(seed: number, slotCount: number): void {
     const waited = !claim.ticket.held
     check()
     expect(waited && claim.told).toBe(false)
-    // Some finish, some give up while they wait.
+    // Some finish, some cancel while they wait.
     while (live.size > 0 && below(random, 3) > 0) {
       const candidates = [...live.values()]
       const leaving = candidates[below(random, candidates.length)]!
@@ -181,10 +181,10 @@ function runAgainstTwin(seed: number, slotCount: number): void {
       check()
     }
   }
-  // Let every holder finish. Nobody may be left waiting.
+  // Let every holder finish. No waiter may remain.
   while (live.size > 0) {
     const holder = [...live.values()].find((claim) => claim.ticket.held)
-    expect(holder, 'everybody waits for somebody').toBeDefined()
+    expect(holder, 'deadlock: every ticket is waiting').toBeDefined()
     live.delete(holder!.id)
     holder!.ticket.release()
     twin.release(holder!.id)

@@ -87,7 +87,7 @@ async function fill(storage: Storage, random: SeededRandom): Promise<void> {
   }
 }
 
-/** Every kind of read, with bounds that the dice choose. */
+/** Every kind of read, with random bounds. */
 async function answers(storage: Storage, random: SeededRandom): Promise<string[]> {
   const all: string[] = []
   for (let round = 0; round < 25; round++) {
@@ -118,7 +118,7 @@ async function answers(storage: Storage, random: SeededRandom): Promise<string[]
   return all
 }
 
-/** Results are compared as text: this is faster than comparing trees of arrays, and shows what differs. */
+/** Results are compared as strings: this is faster than comparing trees of arrays, and shows what differs. */
 function shown(answer: unknown): string {
   return JSON.stringify(answer, (_name, value: unknown) => {
     if (typeof value === 'bigint') return `${value}n`
@@ -132,9 +132,9 @@ const toyChecksum: Checksum = {
   crc64: (data, seed = 1n) => (seed * 31n + BigInt(data.length) * 7n + BigInt(data.at(-1) ?? 0)) % 2n ** 64n,
 }
 
-describe('an engine that answers late', () => {
+describe('an asynchronous engine', () => {
   for (const seed of [21, 22, 23]) {
-    it(`gives the answers of one that answers at once, seed ${seed}`, async () => {
+    it(`returns the same results as a synchronous one, seed ${seed}`, async () => {
       const prompt = storageOn(undefined, { readSliceMs: 1e9 }, { checksum: toyChecksum })
       const kv = memoryKv()
       const lateDeps = { checksum: toyChecksum, kv: lateKv(kv, seededRandom(seed).fork('engine')) }

@@ -14,7 +14,10 @@ const context = { kv: { regionId: 1 } }
 const clientCount = 24
 const roundCount = 12
 const keys = ['a', 'b', 'c'].map(bytes)
-/** Attempts of one increment, many more than contention needs. A lock that nobody removes then fails the test instead of hanging it. */
+/**
+ * Attempts of one increment, many more than contention needs. A lock that is never removed then fails the test instead
+ * of hanging it.
+ */
 const maxAttemptCount = 5_000
 
 function tardyStorage(seed: number): { storage: Storage; random: SeededRandom } {
@@ -107,7 +110,7 @@ async function incrementInTransaction(storage: Storage, key: Uint8Array, nextTs:
   const startTs = nextTs()
   const before = await readForUpdate(storage, key, startTs)
   if (before === undefined) return false
-  // A second key that all transactions write makes them meet on more than one latch.
+  // A second key that all transactions write makes them contend for more than one latch.
   const mutations = [key, bytes('shared')].map((touched) => ({
     kind: 'put' as const,
     key: touched,

@@ -24,15 +24,15 @@ function prewrite(storage: Storage, startTs: Timestamp, more: Partial<PrewriteRe
   )
 }
 
-/** A storage that was not told of any region yet. */
+/** A storage that has not been notified of any region yet. */
 function unsynced(timestamps: () => Promise<Timestamp>, kv = memoryKv()) {
   const fixture = storageOn(undefined, {}, { kv, placementDriver: { timestamps } })
   fixture.storage.concurrency.setMaxTsSynced(1, false)
   return fixture
 }
 
-describe('a region that the store has begun to lead', () => {
-  it('calculates no commit timestamp until the placement driver has given one, and serves all else meanwhile', async () => {
+describe('a region that the store has just become leader of', () => {
+  it('calculates no commit timestamp until PD has returned a timestamp, but serves other requests', async () => {
     const answer = deferred<Timestamp>()
     const { storage } = unsynced(() => answer.promise)
     const leading = lead(storage, 1)
@@ -60,7 +60,7 @@ describe('a region that the store has begun to lead', () => {
     expect(await after.storage.get({ context, key, version: 30n })).toBeUndefined()
   })
 
-  it('asks again when the placement driver fails, and stops when the store is closed', async () => {
+  it('retries when PD fails, and stops when the store is closed', async () => {
     let calls = 0
     const { storage, clock } = unsynced(async () => {
       if (++calls < 3) throw new Error('no leader')
@@ -78,7 +78,7 @@ describe('a region that the store has begun to lead', () => {
     expect(failing.clock.pendingTimers()).toEqual([])
   })
 
-  it('is not synced by a timestamp that was asked for before it was lost and won again', async () => {
+  it('is not synced by a timestamp requested before leadership was lost and regained', async () => {
     const answers = [deferred<Timestamp>(), deferred<Timestamp>()]
     let calls = 0
     const { storage } = unsynced(() => answers[calls++]!.promise)
@@ -96,7 +96,7 @@ describe('a region that the store has begun to lead', () => {
     expect(storage.concurrency.isMaxTsSynced(1)).toBe(false)
   })
 
-  it('shares one question to the placement driver with all others of that moment', async () => {
+  it('shares one PD request with regions gained at the same time', async () => {
     let calls = 0
     const { storage } = unsynced(async () => BigInt(++calls))
     await lead(storage, 1, 2, 3)
@@ -104,7 +104,7 @@ describe('a region that the store has begun to lead', () => {
     expect(calls).toBe(1)
   })
 
-  it('is synced again after it has taken over another region, whose reads another store may have served', async () => {
+  it('is synced again after a merge, because another store may have served reads of the source', async () => {
     const answers = [deferred<Timestamp>(), deferred<Timestamp>()]
     let calls = 0
     const { storage } = unsynced(() => answers[calls++]!.promise)
@@ -150,8 +150,8 @@ describe('a region that was split off', () => {
   })
 })
 
-describe('a write in one phase that fails', () => {
-  it('without an outcome keeps its lock in front of readers, and the store calculates no further commit timestamp', async () => {
+describe('a failed one-phase write', () => {
+  it('with an unknown outcome keeps its memory lock, and the store calculates no further commit timestamps', async () => {
     const inner = memoryKv()
     const kv = { ...inner, write: () => Promise.reject(new FileIoError('/db', 'sync', 'EIO')) }
     const { storage } = storageOn(undefined, {}, { kv })
@@ -165,7 +165,7 @@ describe('a write in one phase that fails', () => {
     expect(storage.concurrency.lockedKeyCount()).toBe(1)
   })
 
-  it('for certain leaves nothing behind', async () => {
+  it('with a definite outcome leaves nothing behind', async () => {
     const inner = memoryKv()
     const kv = { ...inner, write: () => Promise.reject(new StoreDiskFullError([2], 'full')) }
     const { storage } = storageOn(undefined, {}, { kv })

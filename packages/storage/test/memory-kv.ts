@@ -31,7 +31,7 @@ export const wholeRegion: Region = {
 
 export interface MemoryKv extends Kv {
   readonly engine: KvEngine
-  /** Snapshots that nobody has released yet. */
+  /** Number of unreleased snapshots. */
   openSnapshotCount(): number
   /** The changes of each write, in the order of the calls. */
   readonly writes: (readonly Modify[])[]

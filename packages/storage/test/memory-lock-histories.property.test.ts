@@ -13,7 +13,7 @@ import type { Storage } from '../src/storage.ts'
 import { bytes, memoryKv, wholeRegion } from './memory-kv.ts'
 import { storageOn } from './storage-fixture.ts'
 
-/** One request, with everything random in it already decided. */
+/** One request, with all random choices already made. */
 interface Call {
   readonly name: string
   run(storage: Storage): unknown
@@ -26,7 +26,7 @@ const maxWaitMs = 1000
 /** The same storage three times: clients must not notice where their locks are. */
 const kinds = {
   'in memory': { locks: plainMemoryLocks, pipelined: true, inMemory: true },
-  'in memory, with little room': {
+  'in memory, with little capacity': {
     locks: () => plainMemoryLocks({ maxLockCount: 2 }),
     pipelined: true,
     inMemory: true,
@@ -39,7 +39,7 @@ function opened({ locks, ...options }: Omit<PessimisticLockOptions, 'maxWaitMs'>
   return storageOn([wholeRegion], { pessimisticLocks: { ...options, maxWaitMs } }, { kv }).storage
 }
 
-describe('the answers of storage', () => {
+describe('storage responses', () => {
   const seeds = Array.from({ length: 10 }, (_, index) => 900 + index)
 
   it.each(seeds)('do not depend on where pessimistic locks are, seed %i', async (seed) => {
@@ -70,7 +70,7 @@ function callsOf(random: SeededRandom, count: number): Call[] {
 function callOf(random: SeededRandom, now: Timestamp): Call {
   const pick = <T>(values: readonly T[]): T => values[below(random, values.length)]!
   const earlier = (): Timestamp => now - (BigInt(below(random, 12)) << 18n)
-  // Few transactions with many requests each, so that they meet their own locks.
+  // Few transactions with many requests each, so that they encounter their own locks.
   const startTs = ((now >> 18n) / 8n - BigInt(below(random, 2))) << 21n
   const chosen = names.filter(() => below(random, 3) === 0)
   const keys = (chosen.length > 0 ? chosen : ['a']).map(bytes)

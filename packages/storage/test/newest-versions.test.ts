@@ -27,7 +27,7 @@ async function engineWithVersions(): Promise<EngineReader> {
   return engine.snapshot()
 }
 
-/** The same engine, but every answer is a promise. */
+/** The same engine, but every result is a promise. */
 function late(engine: EngineReader): EngineReader {
   return {
     get: async (cf, key) => engine.get(cf, key),
@@ -89,7 +89,7 @@ describe.each([
     return rawRecords(apiVersion, source, density(versionsPerKey)).iterate('default', { expectedCount: 10 })
   }
 
-  it.each([false, true])('visits each key once, both ways (answers are promises: %s)', async (isLate) => {
+  it.each([false, true])('visits each key once, both ways (async: %s)', async (isLate) => {
     const up = await open(isLate)
     expect(
       await visited(
@@ -112,7 +112,7 @@ describe.each([
     ).toEqual(newest.toReversed())
   })
 
-  it.each([false, true])('turns round at any key (answers are promises: %s)', async (isLate) => {
+  it.each([false, true])('reverses direction at any key (async: %s)', async (isLate) => {
     for (let index = 1; index < newest.length - 1; index++) {
       const cursor = await open(isLate)
       const seek = () => cursor.seek(apiVersion.encodeRawKey(bytes(keyNames[index]!)))
@@ -122,7 +122,7 @@ describe.each([
     }
   })
 
-  it('has no values when only keys are asked for', async () => {
+  it('has no values when only keys are requested', async () => {
     const engine = await engineWithVersions()
     const cursor = rawRecords(apiVersion, engine, density(versionsPerKey)).iterate('default', { keysOnly: true })
     expect(await cursor.seekToFirst()).toBe(true)

@@ -28,15 +28,18 @@ export interface TxnTrace {
   /** Value of each key read at `startTs`; `undefined`: not there. */
   readonly reads: ReadonlyMap<string, string | undefined>
   readonly writes: ReadonlyMap<string, string | undefined>
-  /** `died`: the client did not learn the outcome. It may be either. */
+  /** `died`: the client crashed without learning the outcome. */
   outcome: { type: 'committed'; commitTs: Timestamp; endedAt: Timestamp } | { type: 'aborted' } | { type: 'died' }
 }
 
-/** Attempts of one call, many more than contention needs. A lock that nobody can ever remove then fails the test instead of hanging it. */
+/**
+ * Attempts of one call, many more than contention needs. A lock that can never be removed then fails the test instead
+ * of hanging it.
+ */
 const maxAttemptCount = 20_000
 const lockTtlMs = 30
 
-/** Gives out timestamps that are a millisecond apart, so that locks expire while the test goes on. */
+/** Allocates timestamps that are a millisecond apart, so that locks expire while the test runs. */
 export class TestOracle {
   #ms = 100
   next(): Timestamp {
@@ -45,7 +48,7 @@ export class TestOracle {
   last(): Timestamp {
     return BigInt(this.#ms) << 18n
   }
-  /** Lets so much time pass that locks expire. */
+  /** Advances time, for example to expire locks. */
   skip(ms: number): void {
     this.#ms += ms
   }
@@ -86,7 +89,7 @@ export class PercolatorClient {
         await this.resolve(error.lockInfo, version)
       }
     }
-    throw new Error(`the lock on ${key} does not go away`)
+    throw new Error(`the lock on ${key} was never resolved`)
   }
 
   /** Resolves a lock if its transaction has ended or its time to live is over. */
@@ -100,7 +103,7 @@ export class PercolatorClient {
     const fate = await this.#fateOf(status.lock)
     if (fate !== 'not-async')
       return this.#finish([...status.lock.secondaries, lock.primary, lock.key], lock.startTs, fate)
-    // The transaction fell back to two phases on the way, so the primary alone decides.
+    // The transaction fell back to two-phase commit, so the primary alone determines its status.
     await this.#settle(lock, await this.#status(lock, callerStartTs, currentTs, true))
   }
 
@@ -154,7 +157,7 @@ export class PercolatorClient {
     const keys = [...trace.writes.keys()].map(bytes)
     const dies = () => mayDie && below(this.#random, 6) === 0
     let calculated: Timestamp | undefined = 0n
-    // Like clients that guarantee more than snapshots: a transaction that begins after the answer must see this commit.
+    // Like clients that guarantee linearizability: a transaction that starts after the response must see this commit.
     const minCommitTs = this.#oracle.next()
     const batches = mode === 'one-phase' || below(this.#random, 2) === 0 ? [keys] : keys.map((key) => [key])
     for (const batch of batches) {
@@ -227,14 +230,14 @@ export class PercolatorClient {
         throw error
       }
     }
-    throw new Error('the locks in the way of a prewrite do not go away')
+    throw new Error('the locks blocking a prewrite were never resolved')
   }
 
   async #rollBack(keys: readonly Uint8Array[], startTs: Timestamp): Promise<void> {
     try {
       await this.#storage.execute(batchRollbackCommand({ context, keys, startTs }))
     } catch (error) {
-      // An earlier try has committed the transaction. The final check takes this into account.
+      // An earlier attempt has committed the transaction. The final check takes this into account.
       if (!(error instanceof CommittedError)) throw error
     }
   }

@@ -78,8 +78,8 @@ async function locked(): Promise<string[]> {
 
 const inMemory = (name: string) => locks.get(encodeKey(bytes(name))) !== undefined
 
-describe('the place of a pessimistic lock', () => {
-  it('is the memory as long as there is room, and the disk then', async () => {
+describe('a pessimistic lock is stored', () => {
+  it('in memory while there is capacity, and on disk after that', async () => {
     await lock(5n, 'abcdefghij')
     expect(kv.writes).toEqual([])
     await lock(5n, 'k')
@@ -91,7 +91,7 @@ describe('the place of a pessimistic lock', () => {
     [{ pipelined: true, inMemory: false }],
     [{ pipelined: false, inMemory: true }],
     [{ pipelined: false, inMemory: false }],
-  ])('is the disk with %o, from the next request on', async (changed) => {
+  ])('on disk with %o, from the next request on', async (changed) => {
     await lock(5n, 'a')
     Object.assign(pessimisticLocks, changed)
     await lock(5n, 'b')
@@ -99,7 +99,7 @@ describe('the place of a pessimistic lock', () => {
     expect(await locked()).toEqual(['a pessimistic@5', 'b pessimistic@5'])
   })
 
-  it('is the disk after a heartbeat, or when a reader has raised its commit timestamp', async () => {
+  it('on disk after a heartbeat, or when a reader has pushed its min_commit_ts', async () => {
     await lock(5n, 'a')
     await storage.execute(txnHeartbeatCommand({ context, primary: bytes('a'), startTs: 5n, adviseLockTtlMs: 9000 }))
     expect(inMemory('a')).toBe(false)
@@ -125,7 +125,7 @@ describe.each([
 ])('a pessimistic lock %s', (_, create) => {
   beforeEach(() => open(create()))
 
-  it('becomes a commit', async () => {
+  it('can be committed', async () => {
     await lock(5n, 'ab')
     await prewrite(5n, 'ab')
     expect(await locked()).toEqual(['a put@5', 'b put@5'])
@@ -135,14 +135,14 @@ describe.each([
     expect(await locked()).toEqual([])
   })
 
-  it('becomes a commit in one phase', async () => {
+  it('can be committed in one phase', async () => {
     await lock(5n, 'ab')
     expect(await prewrite(5n, 'ab', { tryOnePhase: true })).toMatchObject({ onePhaseCommitTs: 6n })
     expect(await locked()).toEqual([])
     expect(waits.releases).toEqual([{ startTs: 5n, commitTs: 6n, keys: [bytes('a'), bytes('b')] }])
   })
 
-  it('does not stop readers', async () => {
+  it('does not block readers', async () => {
     await lock(5n, 'a')
     expect(await storage.get({ context, key: bytes('a'), version: 9n })).toBeUndefined()
   })
@@ -176,13 +176,13 @@ describe.each([
     await expect(late).rejects.toMatchObject({ variant: 'PessimisticLockRolledBack' })
   })
 
-  it('goes when its range is deleted', async () => {
+  it('is removed when its range is deleted', async () => {
     await lock(5n, 'abcd')
     await storage.deleteRange({ context, startKey: bytes('b'), endKey: bytes('d') })
     expect(await locked()).toEqual(['a pessimistic@5', 'd pessimistic@5'])
   })
 
-  it('tells what the keys had, in the order of the request', async () => {
+  it('returns the state of the keys in request order', async () => {
     await prewrite(1n, 'a')
     await commit(1n, 2n, 'a')
     const there = { exists: true, value: bytes('a@1') }
@@ -192,7 +192,7 @@ describe.each([
     expect(await locked()).toEqual(['a pessimistic@5', 'b pessimistic@5'])
   })
 
-  it('is taken on all keys or on none', async () => {
+  it('is acquired on all keys or on none', async () => {
     await lock(5n, 'c')
     await expect(lock(6n, 'abcd', { waitTimeoutMs: -1 })).rejects.toBeInstanceOf(KeyIsLockedError)
     await prewrite(7n, 'x')
@@ -206,7 +206,7 @@ describe.each([
   })
 })
 
-it('is not taken for lost when its region has changed', async () => {
+it('is not reported as lost when its region has changed', async () => {
   const moved = { ...plainMemoryLocks(), get: () => throwing(new EpochNotMatchError(1, wholeRegion.epoch, [])) }
   open(moved)
   for (const command of [prewrite(5n, 'a'), lock(5n, 'a')]) {
@@ -219,7 +219,7 @@ it.each([
   ['proposed', { pipelined: true, inMemory: true }, noMemoryLocks],
   ['applied', { pipelined: true, inMemory: true }, () => plainMemoryLocks({ maxLockCount: 0 })],
   ['applied', { pipelined: false, inMemory: true }, plainMemoryLocks],
-])('is answered when its write is %s, with %o', async (stage, changed, create) => {
+])('is acknowledged when its write is %s, with %o', async (stage, changed, create) => {
   open(create())
   Object.assign(pessimisticLocks, changed)
   const { write } = kv
@@ -241,7 +241,7 @@ it.each([
   await running
 })
 
-it('refuses requests that make no sense', async () => {
+it('rejects invalid requests', async () => {
   await expect(lock(0n, 'a')).rejects.toBeInstanceOf(InvalidTxnRequestError)
   await expect(lock(5n, 'a', { primary: bytes('') })).rejects.toBeInstanceOf(InvalidTxnRequestError)
   await expect(lock(5n, '', { keys: [{ key: bytes('k'.repeat(9000)) }] })).rejects.toBeInstanceOf(KeyTooLargeError)
@@ -249,8 +249,8 @@ it('refuses requests that make no sense', async () => {
   expect(await locked()).toEqual([])
 })
 
-describe('a wait for a lock', () => {
-  it('ends with a conflict when the lock is given up', async () => {
+describe('a lock wait', () => {
+  it('ends with a conflict when the lock is released', async () => {
     await lock(5n, 'a')
     const waiting = lock(6n, 'ba', { isFirstLock: true, tag: bytes('tag') })
     const told = expect(waiting).rejects.toMatchObject({
@@ -273,7 +273,7 @@ describe('a wait for a lock', () => {
     clock.assertIdle()
   })
 
-  it('is over in time, as the client and the configuration want it', async () => {
+  it('times out as set by the client and the configuration', async () => {
     await lock(5n, 'a')
     const begunAt = clock.now()
     for (const [waitTimeoutMs, waitedMs] of [
@@ -292,7 +292,7 @@ describe('a wait for a lock', () => {
     expect(clock.now() - begunAt).toBe(2350)
   })
 
-  it('is told of a deadlock', async () => {
+  it('reports a deadlock', async () => {
     await lock(5n, 'a')
     const told = expect(lock(6n, 'a')).rejects.toMatchObject({
       variant: 'Deadlock',
@@ -307,7 +307,7 @@ describe('a wait for a lock', () => {
     await told
   })
 
-  it('ends when the client goes away', async () => {
+  it('ends when the client cancels', async () => {
     await lock(5n, 'a')
     const client = new AbortController()
     const told = expect(lock(6n, 'a', { context: { ...context, signal: client.signal } })).rejects.toThrow()
@@ -317,17 +317,18 @@ describe('a wait for a lock', () => {
     expect(waits.waiting).toEqual([])
   })
 
-  it('begins before the next command can give up the lock', async () => {
+  it('is registered before the next command can release the lock', async () => {
     await lock(5n, 'a')
     await prewrite(5n, 'a')
-    // Both are there at once. The commit gets the latch in the very step in which the lock request leaves it.
+    // Both are submitted together. The commit acquires the latch in the same step in which the lock request releases
+    // it.
     const told = expect(lock(6n, 'a')).rejects.toBeInstanceOf(WriteConflictError)
     await commit(5n, 8n, 'a')
     await told
     clock.assertIdle()
   })
 
-  it('leaves the key to others', async () => {
+  it('does not block the key for other commands', async () => {
     await lock(5n, 'a')
     const waiting = lock(6n, 'a')
     await settled()
@@ -338,7 +339,7 @@ describe('a wait for a lock', () => {
   })
 })
 
-describe('those who wait hear', () => {
+describe('waiters are notified', () => {
   const rolledBack = [{ startTs: 5n, commitTs: 0n, keys: [bytes('a')] }]
   const keys = [bytes('a')]
   const startTs = 5n
@@ -360,7 +361,7 @@ describe('those who wait hear', () => {
     await storage.execute<unknown>(command())
     expect(waits.releases).toEqual(rolledBack)
     expect(await locked()).toEqual([])
-    // The second time, there is no lock to give up.
+    // The second time, there is no lock to release.
     await storage.execute<unknown>(command())
     expect(waits.releases).toHaveLength(1)
   })
@@ -372,7 +373,7 @@ describe('those who wait hear', () => {
     expect([await locked(), waits.releases]).toEqual([[], rolledBack])
   })
 
-  it('nothing of commands that leave the lock', async () => {
+  it('of nothing by commands that keep the lock', async () => {
     await lock(5n, 'a')
     await prewrite(5n, 'a')
     await storage.execute(txnHeartbeatCommand({ context, primary: bytes('a'), startTs, adviseLockTtlMs: 9000 }))
@@ -381,7 +382,7 @@ describe('those who wait hear', () => {
   })
 })
 
-it('writes what it has to, and nothing else', async () => {
+it('writes only the required changes', async () => {
   await lock(5n, 'ab')
   await prewrite(5n, 'a')
   const changed = (changes: readonly Modify[]) => changes.map(({ type, cf }) => `${type} ${cf}`)

@@ -17,10 +17,10 @@ const names = ['a', 'b']
 const clientCount = 8
 const updateCount = 12
 
-describe('pessimistic transactions that count', () => {
+describe('pessimistic transactions that increment counters', () => {
   it.each([
     ['in memory', () => plainMemoryLocks()],
-    ['in memory, where they vanish', forgetful],
+    ['in memory, where they can be lost', forgetful],
     ['on disk', () => noMemoryLocks()],
   ])('lose no update, with locks %s', async (_, create) => {
     for (let seed = 1; seed <= 4; seed++) {
@@ -88,7 +88,7 @@ async function lockAndRead(
       const [answer] = await storage.lockKeys({ ...request, question: 'value' })
       return { value: answer!.value, forUpdateTs }
     } catch (error) {
-      // Somebody else was first, or still has the lock.
+      // Another transaction committed first or still holds the lock.
       if (!(error instanceof WriteConflictError || error instanceof KeyIsLockedError)) throw error
     }
   }

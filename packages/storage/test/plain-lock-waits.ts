@@ -16,7 +16,7 @@ export interface PlainLockWaits extends LockWaits {
   endFirst(end: LockWaitEnd): void
 }
 
-/** The simplest {@link LockWaits}: a release ends all waits for its keys at once. It looks for no deadlocks. */
+/** The simplest {@link LockWaits}: a release ends all waits for its keys immediately. It does not detect deadlocks. */
 export function plainLockWaits(clock: Clock): PlainLockWaits {
   const waits = new Map<LockWait, (end: LockWaitEnd) => void>()
   const releases: LockRelease[] = []

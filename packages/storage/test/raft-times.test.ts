@@ -15,7 +15,7 @@ beforeEach(() => {
   }
 })
 
-it('measures each stage of a write from the one before, under the names of TiKV', async () => {
+it("measures each write stage from the previous one, with TiKV's metric names", async () => {
   const clock = simulatedClock()
   const timer = writeTimers({ clock, telemetry })()
   for (const [stage, tookMs] of [
@@ -35,7 +35,7 @@ it('measures each stage of a write from the one before, under the names of TiKV'
   ])
 })
 
-it('counts what is refused under the names that TiKV has for the reasons', () => {
+it("counts failures with TiKV's status labels", () => {
   const clock = simulatedClock()
   const refusing: Kv = {
     snapshot() {

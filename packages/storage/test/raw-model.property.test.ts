@@ -10,7 +10,7 @@ interface Entry {
   readonly expiresAt: number
 }
 
-/** What the raw commands promise, on a map. */
+/** A model of the raw commands, backed by a map. */
 class Model {
   readonly #entries = new Map<string, Entry>()
   now = 0
@@ -110,7 +110,7 @@ async function step(fixture: RawFixture, model: Model, random: SeededRandom, cou
 }
 
 describe.each(rawModes)('raw commands of $name', (mode) => {
-  it.each(Array.from({ length: 15 }, (_, index) => 40 + index))('do as a map does, seed %i', async (seed) => {
+  it.each(Array.from({ length: 15 }, (_, index) => 40 + index))('behave like a map, seed %i', async (seed) => {
     const random = seededRandom(seed)
     const fixture = await rawFixture(mode)
     const model = new Model()

@@ -9,7 +9,7 @@ async function fill({ storage, context, key }: RawFixture, names: string): Promi
 }
 
 describe.each(rawModes)('raw commands of $name', (mode) => {
-  it('give back what was put last, until it is deleted', async () => {
+  it('return the last value put until it is deleted', async () => {
     const { storage, at } = await rawFixture(mode)
     const { raw } = storage
     expect(await raw.get(at('k'))).toBeUndefined()
@@ -23,7 +23,7 @@ describe.each(rawModes)('raw commands of $name', (mode) => {
     expect(text(await raw.get(at('k')))).toBe('again')
   })
 
-  it('take many keys at once', async () => {
+  it('handle batches of keys', async () => {
     const fixture = await rawFixture(mode)
     const { storage, context, key, at, shown } = fixture
     await fill(fixture, 'abc')
@@ -57,7 +57,7 @@ describe.each(rawModes)('raw commands of $name', (mode) => {
     expect(shown(await storage.raw.batchScan({ context, ranges, eachLimitCount: 1 }))).toEqual(['b=B', 'd=D'])
   })
 
-  it('delete a range with all that it had', async () => {
+  it('delete a range with all its versions', async () => {
     const fixture = await rawFixture(mode)
     const { storage, context, at, range, shown } = fixture
     await fill(fixture, 'abcd')
@@ -67,7 +67,7 @@ describe.each(rawModes)('raw commands of $name', (mode) => {
     expect(shown(await storage.raw.scan({ context, ...range('', ''), limit: 9 }))).toEqual(['a=A', 'd=D'])
   })
 
-  it('swap only what is as expected', async () => {
+  it('swap only if the value matches', async () => {
     const { storage, at } = await rawFixture(mode)
     const swap = (previousValue: Uint8Array | undefined, value: string) =>
       storage.raw.compareAndSwap({ ...at('k'), value: bytes(value), previousValue })
@@ -88,7 +88,7 @@ describe.each(rawModes)('raw commands of $name', (mode) => {
     expect(sum).toMatchObject({ totalKvCount: 1, checksum: crc64(bytes('B'), crc64(key('b'))) })
   })
 
-  it('sum up live pairs as the client knows them', async () => {
+  it('checksum live pairs in their client encoding', async () => {
     const fixture = await rawFixture(mode)
     const { storage, context, key, at, range } = fixture
     await fill(fixture, 'ab')
@@ -106,7 +106,7 @@ describe.each(rawModes)('raw commands of $name', (mode) => {
 })
 
 describe.each(rawModes.filter(({ name }) => name !== 'V1'))('raw values of $name with a time to live', (mode) => {
-  it('are gone for every command in the second in which they expire', async () => {
+  it('are invisible to every command from the second in which they expire', async () => {
     const fixture = await rawFixture(mode)
     const { storage, clock, context, key, at, range } = fixture
     const { raw } = storage
@@ -129,7 +129,7 @@ describe.each(rawModes.filter(({ name }) => name !== 'V1'))('raw values of $name
     expect(await raw.getKeyTtl(at('brief'))).toBe(0)
   })
 
-  it('are gone although an older value would not have expired', async () => {
+  it('stay invisible even if an older value would not have expired', async () => {
     const { storage, clock, at } = await rawFixture(mode)
     await storage.raw.put({ ...at('k'), value: bytes('eternal') })
     await storage.raw.put({ ...at('k'), value: bytes('brief'), ttlSeconds: 1 })

@@ -6,12 +6,12 @@ import type { StorageDeps, StorageOptions } from '../src/storage.ts'
 import { bytes, text, wholeRegion } from './memory-kv.ts'
 import { lead, type StorageFixture, storageOn } from './storage-fixture.ts'
 
-/** One way to set `storage.api-version` and `storage.enable-ttl`, and how a client that fits it sends its keys. */
+/** One combination of `storage.api-version` and `storage.enable-ttl`, and how a compatible client encodes its keys. */
 export interface RawMode {
   readonly name: ApiVersionName
   readonly apiVersion: () => ApiVersion
   readonly context: RequestContext
-  /** What stands before each key of the client. */
+  /** The prefix of each client key. */
   readonly prefix: Uint8Array
 }
 

@@ -123,7 +123,7 @@ function timestampsOf(data: MemoryKv): Map<string, Timestamp> {
 }
 
 it.each(Array.from({ length: 30 }, (_, index) => 300 + index))(
-  'a write that begins after another of its key has ended is the newer one, whoever leads, seed %i',
+  'a write that starts after another to the same key has finished is newer, across leader changes, seed %i',
   async (seed) => {
     const random = seededRandom(seed)
     const region = new MovingRegion(random)

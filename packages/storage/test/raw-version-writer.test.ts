@@ -6,7 +6,7 @@ import { countedTimestamps, rawFixture, rawModes } from './raw-modes.ts'
 
 const v2 = rawModes.find(({ name }) => name === 'V2')!
 
-/** A Kv whose next write ends as `fate` says. */
+/** A Kv whose next write ends with the given outcome. */
 function heldKv() {
   const kv = memoryKv()
   const { write } = kv
@@ -35,7 +35,7 @@ describe('versions of raw keys', () => {
     expect([first! < second!, second! < third!]).toEqual([true, true])
   })
 
-  it('are refused while a new leader waits for its first timestamp, and are newer than all that others had', async () => {
+  it('are rejected until a new leader has its first timestamp, and are newer than those of earlier leaders', async () => {
     const placementDriver = countedTimestamps()
     const { storage, kv, at } = await rawFixture(v2, {}, { placementDriver })
     const put = () => storage.raw.put({ ...at('a'), value: bytes('1') })
@@ -61,7 +61,7 @@ describe('versions of raw keys', () => {
     expect(timestampsOf(kv)[1]).toBeGreaterThan(ofSource)
   })
 
-  it('are refused by name when another store leads', async () => {
+  it('are rejected with NotLeader if another store leads', async () => {
     const { storage, kv, at } = await rawFixture(v2)
     storage.observer.onEndLeading?.(wholeRegion)
     const put = () => storage.raw.put({ ...at('a'), value: bytes('1') })
@@ -75,7 +75,7 @@ describe('versions of raw keys', () => {
 })
 
 describe('raw writes in flight', () => {
-  it('are known from their timestamp until the engine has them', async () => {
+  it('are tracked from getting their timestamp until they are applied', async () => {
     const { kv, hold } = heldKv()
     const { storage, at } = await rawFixture(v2, {}, { kv })
     const inFlight = storage.rawWritesInFlight
@@ -97,7 +97,7 @@ describe('raw writes in flight', () => {
     expect(timestampsOf(kv).slice(1)).toEqual([lowest, lowest + 1n])
   })
 
-  it('that have failed are forgotten, unless they may still take effect', async () => {
+  it('are dropped on failure, unless they may still take effect', async () => {
     const { kv, hold } = heldKv()
     const { storage, at } = await rawFixture(v2, {}, { kv })
     const put = () => storage.raw.put({ ...at('a'), value: bytes('1') })

@@ -37,7 +37,7 @@ async function filled(raw: RawStore, keys: string): Promise<void> {
 }
 
 describe('raw put, get and delete', () => {
-  it('gives back what was put, until it is deleted', async () => {
+  it('returns what was put until it is deleted', async () => {
     const { raw } = storageOn().storage
     expect(await raw.get(at('k'))).toBe(undefined)
     await raw.put({ ...at('k'), value: bytes('v') })
@@ -48,7 +48,7 @@ describe('raw put, get and delete', () => {
     expect(await raw.get(at('k'))).toBe(undefined)
   })
 
-  it('answers a get at once when the engine does', async () => {
+  it('serves a get synchronously if the engine does', async () => {
     const { raw } = storageOn().storage
     await filled(raw, 'a')
     expect(raw.get(at('a'))).toEqual(bytes('A'))
@@ -56,7 +56,7 @@ describe('raw put, get and delete', () => {
     expect(raw.batchGet({ context, keys: [bytes('a')] })).toHaveLength(1)
   })
 
-  it('hands a put to the Kv in the tick of the call', () => {
+  it('submits a put to the Kv synchronously', () => {
     const { storage, kv } = storageOn()
     void storage.raw.put({ ...at('k'), value: bytes('v') })
     expect(kv.writes).toEqual([[{ type: 'put', cf: 'default', key: bytes('k'), value: bytes('v') }]])
@@ -81,8 +81,8 @@ describe('raw put, get and delete', () => {
   })
 })
 
-describe('raw requests that are refused', () => {
-  it('name a wrong API version, a key too long, a time to live', async () => {
+describe('raw requests are rejected if they', () => {
+  it('have a wrong API version, an oversized key or a TTL', async () => {
     const { storage, kv } = storageOn([wholeRegion], { maxKeyBytes: 4 })
     const { raw } = storage
     const value = bytes('v')
@@ -102,7 +102,7 @@ describe('raw requests that are refused', () => {
     expect(kv.openSnapshotCount()).toBe(0)
   })
 
-  it('bring the wrong number of times to live', async () => {
+  it('have the wrong number of TTLs', async () => {
     const { raw } = storageOn().storage
     const pairs = ['a', 'b', 'c'].map((key) => ({ key: bytes(key), value: bytes('v') }))
     await expect(raw.batchPut({ context, pairs, ttlsSeconds: [0, 0] })).rejects.toThrow(TtlCountMismatchError)
@@ -117,7 +117,7 @@ describe('raw requests that are refused', () => {
     await raw.put({ ...at('k'), value: new Uint8Array(99) })
   })
 
-  it('come from a client that has gone', async () => {
+  it('were cancelled by the client', async () => {
     const { raw } = storageOn().storage
     const gone = { ...context, signal: AbortSignal.abort() }
     await expect(raw.put({ context: gone, key: bytes('k'), value: bytes('v') })).rejects.toThrow(CommandCancelledError)
@@ -139,7 +139,7 @@ describe('a raw scan', () => {
     expect(await scan(raw, 'c', '', { reverse: true, limit: 5 })).toEqual(['b=B', 'a=A'])
   })
 
-  it('can leave values out, and answers nothing for a limit of 0 or a range upside down', async () => {
+  it('can omit values, and returns nothing for a limit of 0 or an inverted range', async () => {
     const { raw } = storageOn().storage
     await filled(raw, 'abc')
     expect(await scan(raw, 'a', 'c', { keyOnly: true })).toEqual(['a=', 'b='])
@@ -148,7 +148,7 @@ describe('a raw scan', () => {
     expect(await scan(raw, 'a', 'c', { reverse: true })).toEqual([])
   })
 
-  it('is refused, not cut short, when the answer gets too large', async () => {
+  it('is rejected, not truncated, if the response gets too large', async () => {
     const { storage, kv } = storageOn([wholeRegion], { maxReplyBytes: 50 })
     await filled(storage.raw, 'abcde')
     expect(await scan(storage.raw, 'a', '', { limit: 2 })).toHaveLength(2)
@@ -170,7 +170,7 @@ describe('a raw scan', () => {
     expect(pairs.map(({ key }) => text(key))).toEqual(keys.slice(0, 250))
   })
 
-  it('stops at its pause when the client has gone', async () => {
+  it('stops at its next pause if the client has cancelled', async () => {
     const { storage, clock, kv } = storageOn([wholeRegion], { readSliceMs: 0 })
     const pairs = Array.from({ length: 200 }, (_, index) => ({ key: bytes(`k${index}`), value: bytes('v') }))
     await storage.raw.batchPut({ context, pairs })
@@ -184,7 +184,7 @@ describe('a raw scan', () => {
     expect(kv.openSnapshotCount()).toBe(0)
   })
 
-  it('stops at its pause when its time is up', async () => {
+  it('stops at its next pause if its deadline has passed', async () => {
     const still = simulatedClock()
     let looks = 0
     const busy: Clock = { ...still, after: still.after, unixMs: still.unixMs, now: () => looks++ }
@@ -205,7 +205,7 @@ describe('a raw batch scan', () => {
   const scan = async (raw: RawStore, ranges: [string, string][], more: object = {}) =>
     shown(await raw.batchScan({ context, ranges: ranges.map((ends) => range(...ends)), eachLimitCount: 2, ...more }))
 
-  it('limits each range by itself and closes an open end with the next start', async () => {
+  it('limits each range separately and replaces an empty end with the next start', async () => {
     const { raw } = storageOn().storage
     await filled(raw, 'abcdefg')
     expect(
@@ -235,7 +235,7 @@ describe('a raw batch scan', () => {
     expect(await scan(raw, [['a', 'c']], { eachLimitCount: 0 })).toEqual([])
   })
 
-  it('refuses ranges that are empty or upside down', async () => {
+  it('rejects empty or inverted ranges', async () => {
     const { raw } = storageOn().storage
     await expect(scan(raw, [['b', 'a']])).rejects.toThrow(InvalidKeyRangesError)
     await expect(scan(raw, [['a', 'a']])).rejects.toThrow('Invalid KeyRanges')
@@ -250,7 +250,7 @@ describe('a raw batch scan', () => {
 })
 
 describe('gets that share a message', () => {
-  it('share a snapshot by region and column family, and answer in order', async () => {
+  it('share a snapshot per region and column family, and respond in order', async () => {
     const regions: Region[] = [
       { ...wholeRegion, id: 1, endKey: bytes('m') },
       { ...wholeRegion, id: 2, startKey: bytes('m') },
@@ -299,7 +299,7 @@ describe('gets that share a message', () => {
 describe('a region', () => {
   const regions: Region[] = [{ ...wholeRegion, startKey: bytes('d'), endKey: bytes('h') }]
 
-  it('refuses keys that are not its own, and lets a scan begin at its end', async () => {
+  it('rejects keys outside its range, and lets a scan start at its end', async () => {
     const { raw } = storageOn(regions).storage
     await filled(raw, 'dg')
     expect(() => raw.get(at('c'))).toThrow(KeyNotInRegionError)
@@ -319,7 +319,7 @@ describe('a region', () => {
     await expect(raw.put({ context: old, key: bytes('d'), value: bytes('v') })).rejects.toThrow(EpochNotMatchError)
   })
 
-  it('bounds an open delete range, and refuses one that reaches beyond', async () => {
+  it('bounds an open-ended delete range, and rejects one that extends beyond it', async () => {
     const { storage, kv } = storageOn(regions)
     await filled(storage.raw, 'defg')
     await kv.engine.write([{ type: 'put', cf: 'default', key: bytes('i'), value: bytes('other') }], { sync: false })
@@ -340,7 +340,7 @@ describe('a region', () => {
 })
 
 describe('compare and swap', () => {
-  it('swaps only what is as expected, and says what it found', async () => {
+  it('swaps only if the value matches, and returns the previous value', async () => {
     const { raw } = storageOn().storage
     const swap = (previousValue: Uint8Array | undefined, value: string) =>
       raw.compareAndSwap({ ...at('k'), value: bytes(value), previousValue })
@@ -352,7 +352,7 @@ describe('compare and swap', () => {
     expect(text(await raw.get(at('k')))).toBe('2')
   })
 
-  it('takes an empty value for a value', async () => {
+  it('distinguishes an empty value from a missing one', async () => {
     const { raw } = storageOn().storage
     await raw.put({ ...at('k'), value: emptyBytes })
     expect((await raw.compareAndSwap({ ...at('k'), value: bytes('v'), previousValue: undefined })).succeeded).toBe(
@@ -363,7 +363,7 @@ describe('compare and swap', () => {
     )
   })
 
-  it('keeps writes that say forCas out of its step, and those that do not in', async () => {
+  it('is serialized with forCas writes, but not with plain writes', async () => {
     const { storage, kv } = storageOn()
     const { raw } = storage
     const { snapshot } = kv

@@ -2,20 +2,20 @@ import { settled, simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
 import { ReadTurns } from '../src/read-turns.ts'
 
-/** A read that needs `count` turns, and notes them. */
+/** A read that needs `count` slices, and logs them. */
 async function read(turns: ReadTurns, log: string[], name: string, count: number) {
   const long = turns.enter()
   for (let turn = 1; turn <= count; turn++) {
     await long.turn(turn * 20)
     log.push(name)
-    // This stands for the work of the turn. No other read may begin meanwhile.
+    // This simulates the work of the slice. No other read may start meanwhile.
     await settled()
     log.push(`${name} ends`)
     long.rest()
   }
 }
 
-it('one long read runs at a time, and everything else has the loop between two turns', async () => {
+it('runs one long read at a time and yields to the event loop between slices', async () => {
   const clock = simulatedClock()
   const turns = new ReadTurns(clock)
   const log: string[] = []
@@ -33,7 +33,7 @@ it('one long read runs at a time, and everything else has the loop between two t
   expect(otherCount).toBeGreaterThanOrEqual(9)
 })
 
-it('a read that is nearly done goes before long ones, and the oldest one is not forgotten', async () => {
+it('runs short reads before long ones without starving the oldest', async () => {
   const clock = simulatedClock()
   const turns = new ReadTurns(clock)
   const order: string[] = []

@@ -53,7 +53,7 @@ function writing(changes: readonly Modify[], more: Partial<WriteResult<string>> 
   }
 }
 
-describe('the locks in memory that a write replaces or removes', () => {
+describe('in-memory locks that a write replaces or removes', () => {
   const locks: MemoryLocks = {
     ...noMemoryLocks(),
     supports: { holds: true },
@@ -68,7 +68,7 @@ describe('the locks in memory that a write replaces or removes', () => {
     kv.locks = locks
   })
 
-  it('are marked in the step that hands the write over, and gone before the next command', async () => {
+  it('are marked when the write is submitted, and removed before the next command', async () => {
     const write = deferred<void>()
     kv.onWrite = () => {
       events.push('write')
@@ -84,14 +84,14 @@ describe('the locks in memory that a write replaces or removes', () => {
 
   it.each([
     ['stay when the write is refused', new NotLeaderError(1, undefined), 'undo'],
-    ['are gone when nobody knows', new Error('the disk is gone'), 'finish'],
+    ['are removed when the outcome is unknown', new Error('the disk is gone'), 'finish'],
   ])('%s', async (_, error, end) => {
     kv.onWrite = () => Promise.reject(error)
     await expect(scheduler.execute(writing(changes))).rejects.toThrow()
     expect(events).toEqual(['begin a,c', end])
   })
 
-  it('stay until the Kv answers, although the client was told at its deadline', async () => {
+  it('stay until the Kv responds, even if the client has timed out', async () => {
     const write = deferred<void>()
     kv.onWrite = () => write.promise
     const told = expect(scheduler.execute(writing(changes), { deadline: clock.now() + 5 })).rejects.toThrow()
@@ -104,7 +104,7 @@ describe('the locks in memory that a write replaces or removes', () => {
   })
 })
 
-describe('a command that answers when its write is proposed', () => {
+describe('a command that responds when its write is proposed', () => {
   const pipelined = () => writing([change('put', 'lock', 'k')], { respondAt: 'proposed' })
   let onStage: (stage: WriteStage) => void
   let write: ReturnType<typeof deferred<void>>
@@ -122,7 +122,7 @@ describe('a command that answers when its write is proposed', () => {
     const second = scheduler.execute(writing([]))
     onStage('proposed')
     expect(await first).toBe('done')
-    // The deadline is for the answer, which the client has.
+    // The deadline applies to the response, which the client already has.
     await clock.advance(10)
     onStage('applied')
     expect(scheduler.pendingCommandCount()).toBe(2)
@@ -132,7 +132,7 @@ describe('a command that answers when its write is proposed', () => {
     clock.assertIdle()
   })
 
-  it('has answered, whatever becomes of the write', async () => {
+  it('keeps its response regardless of the outcome of the write', async () => {
     const running = scheduler.execute(pipelined())
     onStage('proposed')
     write.reject(new NotLeaderError(1, undefined))
@@ -141,7 +141,7 @@ describe('a command that answers when its write is proposed', () => {
     expect(scheduler.pendingCommandCount()).toBe(0)
   })
 
-  it('answers at the latest when the write has ended', async () => {
+  it('responds at the latest when the write has finished', async () => {
     const silent = scheduler.execute(pipelined())
     write.resolve()
     expect(await silent).toBe('done')

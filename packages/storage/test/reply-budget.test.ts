@@ -8,8 +8,8 @@ const key = new Uint8Array(4)
 const value = new Uint8Array(KiB(40))
 const pairBytes = key.length + value.length + 16
 
-describe('the budget of lists', () => {
-  it('is given back when a list is handed on, at once or later, and when a read fails', async () => {
+describe('the reply budget', () => {
+  it('is released when a list is returned, synchronously or not, and when a read fails', async () => {
     const quota = new ByteQuota(KiB(100))
     const limits = { maxReplyBytes: KiB(100), quota }
     withReplyBudget(limits, (budget) => budget.take(key, value))
@@ -34,7 +34,7 @@ describe('the budget of lists', () => {
     expect(quota.usedBytes).toBe(0)
   })
 
-  it('refuses a list that is too long, and one for which others leave no room', () => {
+  it('rejects a list that is too large or exceeds the shared quota', () => {
     const quota = new ByteQuota(pairBytes * 3)
     const limits = { maxReplyBytes: pairBytes * 2, quota }
     expect(() =>
@@ -51,7 +51,7 @@ describe('the budget of lists', () => {
           second.take(key, value)
         }),
       ).toThrow(ServerIsBusyError)
-      // The refused result has given its memory back. A small result is never refused in any case.
+      // The rejected result has released its quota. A small result is never rejected anyway.
       withReplyBudget(limits, (third) => third.take(key, value))
     })
     expect(quota.usedBytes).toBe(0)

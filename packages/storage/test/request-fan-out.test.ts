@@ -27,7 +27,7 @@ describe('a small request', () => {
     expect(snapshot).not.toHaveBeenCalled()
   })
 
-  it('that names a key with a large lock many times gets a bounded response', async () => {
+  it('that lists a key with a large lock many times gets a bounded response', async () => {
     const { storage } = storageOn()
     await storage.execute(prewrite(5n, 1, { asyncCommitSecondaries: times(256, new Uint8Array(KiB(4))) }))
     const keys = times(100, key)

@@ -49,7 +49,7 @@ export function emptySnapshot(onRelease: () => void): KvSnapshot {
   }
 }
 
-/** A Kv whose two calls do what the test tells them to. By default both succeed at once. */
+/** A Kv whose two methods are scripted by the test. By default both succeed immediately. */
 export interface ScriptedKv extends Kv {
   onSnapshot: (open: () => KvSnapshot) => MaybePromise<KvSnapshot>
   onWrite: (changes: readonly Modify[], onStage?: (stage: WriteStage) => void) => Promise<void>
@@ -88,7 +88,7 @@ export function scriptedKv(): ScriptedKv {
 
 type ChargeVerdict = 'charged' | 'deadline' | AdmissionRefusal
 
-/** An admission that does what the test tells it to, and counts what was charged. */
+/** A scripted admission controller that tracks the charged bytes. */
 export interface ScriptedAdmission extends WriteAdmission {
   onAdmit: () => 'go' | AdmissionRefusal
   onCharge: (writeBytes: number, deadline: Instant, purpose: WritePurpose) => MaybePromise<ChargeVerdict>

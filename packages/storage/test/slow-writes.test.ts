@@ -53,7 +53,7 @@ function put(name: string): Promise<void> {
 }
 
 describe('slow writes', () => {
-  it('tell where they have waited', async () => {
+  it('report where they waited', async () => {
     kv.onSnapshot = async (open) => {
       await wait(30)
       return open()
@@ -80,7 +80,7 @@ describe('slow writes', () => {
     ])
   })
 
-  it('are not those below the threshold', async () => {
+  it('exclude writes below the threshold', async () => {
     kv.onWrite = () => wait(99)
     const written = put('quick')
     await clock.advance(99)

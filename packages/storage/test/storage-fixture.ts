@@ -12,7 +12,7 @@ export interface StorageFixture {
   readonly clock: SimulatedClock
 }
 
-/** Tells the storage that its store leads these regions from now on. Resolves after the first try to sync max_ts. */
+/** Notifies the storage that its store leads these regions. Resolves after the first attempt to sync max_ts. */
 export function lead(storage: Storage, ...regionIds: readonly RegionId[]): Promise<void> {
   for (const id of regionIds) storage.observer.onBeginLeading?.({ ...wholeRegion, id }, 5, true)
   return storage.awaitMaxTs()

@@ -37,7 +37,7 @@ async function keysLeft(storage: Storage): Promise<string> {
 describe('a transactional delete range', () => {
   const region: Region = { ...wholeRegion, startKey: encodeKey(bytes('b')), endKey: encodeKey(bytes('y')) }
 
-  it('removes all versions of [start, end), an open end being the region', async () => {
+  it('removes all versions in [start, end), where an empty end means the end of the region', async () => {
     const { storage, kv } = storageOn([region])
     await write(storage, 'bcdefg', 10n)
     const deleteRange = (startKey: string, endKey: string, notifyOnly = false) =>
@@ -58,7 +58,7 @@ describe('a transactional delete range', () => {
     expect(left).toEqual(['b', 'e'])
   })
 
-  it('refuses what is not of the region, upside down, or of another API version', async () => {
+  it('rejects a range that is outside the region, inverted, or of another API version', async () => {
     const { storage, kv } = storageOn([region])
     const range = (startKey: string, endKey: string) => ({ context, startKey: bytes(startKey), endKey: bytes(endKey) })
     await expect(storage.deleteRange(range('a', 'c'))).rejects.toThrow(KeyNotInRegionError)
@@ -72,7 +72,7 @@ describe('a transactional delete range', () => {
 })
 
 describe('an unsafe destroy range', () => {
-  it('goes past the Kv, over locks first, and never without bounds', async () => {
+  it('bypasses the Kv, deletes locks first, and requires bounds', async () => {
     const destroyed: string[] = []
     const destroyRange = async (cf: ColumnFamily, start: Uint8Array, end: Uint8Array) => {
       destroyed.push(`${cf} ${text(decodeKey(start))}..${text(decodeKey(end))}`)
@@ -98,7 +98,7 @@ describe('an unsafe destroy range', () => {
 })
 
 describe('the facade', () => {
-  it('checks the API version of a command whose keys it is told', async () => {
+  it('checks the API version of a command that has checkedKeys', async () => {
     const { storage, kv } = storageOn()
     const mutations = [{ kind: 'put' as const, key: bytes('k'), value: bytes('v') }]
     const command = () => prewriteCommand({ context, mutations, primary: bytes('k'), startTs: 10n, lockTtlMs: 1 })
@@ -121,7 +121,7 @@ describe('the facade', () => {
     expect(storage.pendingWriteBytes()).toBe(0)
   })
 
-  it('counts under the names that dashboards look for', async () => {
+  it('uses the metric names that dashboards expect', async () => {
     const counted = new Map<string, number>()
     const names = new Set<string>()
     const note = ({ name }: MetricDefinition) => names.add(name)

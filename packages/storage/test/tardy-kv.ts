@@ -1,7 +1,10 @@
 import { below, type Kv, type KvSnapshot, type MaybePromise } from '@stratakv/core'
 import type { SeededRandom } from '@stratakv/testkit'
 
-/** Delays every result of a Kv by some promise reactions: sometimes none, so that immediate and late steps mix. */
+/**
+ * Delays every result of a Kv by a random number of microtasks, sometimes none, to mix synchronous and asynchronous
+ * steps.
+ */
 export function tardy(kv: Kv, random: SeededRandom): Kv {
   const late = async <T>(answer: () => MaybePromise<T>, turns: number): Promise<T> => {
     for (let turn = 0; turn < turns; turn++) await Promise.resolve()

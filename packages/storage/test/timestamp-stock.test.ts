@@ -5,7 +5,7 @@ import { TimestampStock } from '../src/timestamp-stock.ts'
 
 let clock: SimulatedClock
 let last: Timestamp
-/** The numbers of timestamps that were asked for. */
+/** The requested batch sizes. */
 let asked: number[]
 let isAway: boolean
 
@@ -37,15 +37,15 @@ function takeMany(stock: TimestampStock, count: number): (Timestamp | undefined)
   return Array.from({ length: count }, () => stock.take())
 }
 
-describe('a stock of timestamps', () => {
-  it('gives out what the placement driver reserved, in order', async () => {
+describe('BatchTsoProvider', () => {
+  it('allocates the timestamps reserved from PD in order', async () => {
     const stock = await filledStock()
     expect(takeMany(stock, 4)).toEqual([1001n, 1002n, 1003n, 1004n])
     expect(asked).toEqual([10])
     clock.assertIdle()
   })
 
-  it('is renewed in the background when half of it is gone', async () => {
+  it('renews the batch in the background when half of it is used', async () => {
     const stock = await filledStock()
     await clock.advance(50)
     takeMany(stock, 6)
@@ -56,7 +56,7 @@ describe('a stock of timestamps', () => {
     expect(stock.take()).toBe(1011n)
   })
 
-  it('is renewed when it gets old, and is not used after its time', async () => {
+  it('renews an aging batch and discards an expired one', async () => {
     const stock = await filledStock()
     await clock.advance(100)
     expect(stock.take()).toBe(1001n)
@@ -66,13 +66,13 @@ describe('a stock of timestamps', () => {
     expect(stock.take()).toBeUndefined()
   })
 
-  it('asks for nothing while nobody takes any', async () => {
+  it('fetches nothing while idle', async () => {
     await filledStock()
     await clock.advance(60_000)
     expect(asked).toEqual([10])
   })
 
-  it('goes on above a timestamp that others have seen', async () => {
+  it('continues above a timestamp that others have seen', async () => {
     const stock = await filledStock()
     stock.startAbove(1004n)
     expect(stock.take()).toBe(1005n)
@@ -85,31 +85,31 @@ describe('a stock of timestamps', () => {
     expect(stock.take()).toBe(2001n)
   })
 
-  it('does not use an answer that is older than what others have seen', async () => {
+  it('ignores a response that is older than what others have seen', async () => {
     const stock = new TimestampStock({ clock, placementDriver }, options)
     const refilled = stock.refill()
-    // The answer, up to 1010, is on its way.
+    // The response, up to 1010, is in flight.
     stock.startAbove(1015n)
     await refilled
     expect(asked).toEqual([10, 10])
     expect(stock.take()).toBe(1016n)
   })
 
-  it('outlives a placement driver that is away for a while, and then refuses', async () => {
+  it('survives a short PD outage and then fails', async () => {
     const stock = await filledStock()
     isAway = true
     await clock.advance(200)
     expect(takeMany(stock, 10)).not.toContain(undefined)
     expect(stock.take()).toBeUndefined()
-    await expect(stock.refill()).rejects.toThrow('no timestamps from the placement driver')
+    await expect(stock.refill()).rejects.toThrow('failed to get timestamps from PD')
     isAway = false
     await stock.refill()
     expect(stock.take()).toBe(1011n)
   })
 
-  it('refuses after a second without an answer', async () => {
+  it('fails after a second without a response', async () => {
     const stock = new TimestampStock({ clock, placementDriver: { timestamps: () => new Promise(() => {}) } }, options)
-    const refused = expect(stock.refill()).rejects.toThrow('no timestamps from the placement driver')
+    const refused = expect(stock.refill()).rejects.toThrow('failed to get timestamps from PD')
     await clock.advance(1000)
     await refused
     clock.assertIdle()

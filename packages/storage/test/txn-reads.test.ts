@@ -68,7 +68,7 @@ async function scan(more: Partial<ScanRequest> & { from?: string; to?: string } 
 }
 
 describe('a transactional get', () => {
-  it('reads the version of its timestamp, in one synchronous run', async () => {
+  it('reads the version at its timestamp synchronously', async () => {
     await write('k=1', 10n, 11n)
     await write('k=2', 20n, 21n)
     await write('k', 30n, 31n)
@@ -82,7 +82,7 @@ describe('a transactional get', () => {
     ])
   })
 
-  it('is stopped by a lock under SI, passes it under RC, and meets a conflict under RCCheckTS', async () => {
+  it('is blocked by a lock under SI, ignores it under RC, and reports a conflict under RCCheckTS', async () => {
     await write('k=1', 10n, 11n)
     await prewrite('k=2', 20n)
     expect(get('k', 15n)).toEqual(bytes('1'))
@@ -107,14 +107,14 @@ function errorOf(run: () => unknown): unknown {
   }
 }
 
-describe('a read and the locks in memory', () => {
+describe('reads and memory locks', () => {
   function guard(key: string, startTs: Timestamp, kind: LockKind = 'put') {
     const held = fixture.storage.concurrency.lockKey(encodeKey(bytes(key)))
     held.setLock(createLock({ kind, primary: bytes(key), startTs, ttlMs: 3000, minCommitTs: startTs + 1n }))
     return held
   }
 
-  it('raises max_ts before it looks, but not to "the newest"', async () => {
+  it('max_ts is raised before the lock check, but not to maxTimestamp', async () => {
     const { storage } = fixture
     await get('k', 40n)
     expect(storage.concurrency.maxTs()).toBe(40n)
@@ -130,7 +130,7 @@ describe('a read and the locks in memory', () => {
     expect(storage.concurrency.maxTs()).toBe(80n)
   })
 
-  it('are checked for a read at a follower as for one here', () => {
+  it('locks are checked for a follower read as for a local one', () => {
     const { concurrency, replicaReadGuard } = fixture.storage
     const ranges = [{ start: encodeKey(bytes('j')), end: encodeKey(bytes('l')) }]
     const held = guard('k', 45n)
@@ -143,7 +143,7 @@ describe('a read and the locks in memory', () => {
     expect(replicaReadGuard.errorOf(Uint8Array.of(1))).toBeInstanceOf(Error)
   })
 
-  it('are checked by the leader if a follower may serve the read, but not for read committed', async () => {
+  it('the leader checks a follower read, except under read committed', async () => {
     const { kv, storage } = fixture
     const snapshot = kv.snapshot.bind(kv)
     const asked: unknown[] = []
@@ -163,12 +163,12 @@ describe('a read and the locks in memory', () => {
     expect(asked).toEqual([read, read, { readTs: 7n, ranges: [{ start, end }] }, undefined, undefined])
   })
 
-  it('fails as a whole, and before it takes a snapshot', async () => {
+  it('a read fails as a whole, before it takes a snapshot', async () => {
     const { storage, kv } = fixture
     await write('a=1 k=1', 10n, 11n)
     const held = guard('k', 20n)
     kv.snapshot = () => {
-      throw new Error('no snapshot was to be taken')
+      throw new Error('unexpected snapshot')
     }
     expect(() => get('k', 30n)).toThrow(KeyIsLockedError)
     const keys = ['a', 'k'].map(bytes)
@@ -182,7 +182,7 @@ describe('a read and the locks in memory', () => {
     held.release()
   })
 
-  it('is passed over by a scan of other keys, and met by a lock scan whatever its kind', async () => {
+  it('a scan of other keys ignores a lock, and a lock scan reports every kind', async () => {
     const { storage } = fixture
     const held = guard('k', 20n, 'lock')
     const scanLock = (maxVersion: Timestamp, startKey: string, endKey: string) =>
@@ -194,7 +194,7 @@ describe('a read and the locks in memory', () => {
     held.release()
   })
 
-  it('is met between an async-commit prewrite and its apply, and never reads below its commit', async () => {
+  it('a read sees the lock between an async-commit prewrite and its apply, and never misses the commit', async () => {
     const { storage, kv } = fixture
     const { write: apply } = kv
     let release: () => void = () => {}
@@ -224,7 +224,7 @@ describe('a read and the locks in memory', () => {
 })
 
 describe('a batch get', () => {
-  it('keeps the order, leaves out what is missing, and shows locked keys in place', async () => {
+  it('keeps the order, omits missing keys, and reports locked keys in place', async () => {
     await write('a=1 c=3', 10n, 11n)
     await prewrite('b=2', 20n)
     const keys = ['c', 'x', 'b', 'a', 'c'].map(bytes)
@@ -252,7 +252,7 @@ describe('a transactional scan', () => {
     expect(await scan({ keyOnly: true, limit: 2 })).toEqual(['a=', 'b='])
   })
 
-  it('counts locked keys against the limit and goes on behind them', async () => {
+  it('counts locked keys against the limit and continues past them', async () => {
     await write('a=1 c=3 d=4', 10n, 11n)
     await prewrite('b=2', 20n)
     expect(await scan({ limit: 3 })).toEqual(['a=1', 'b=MVCC_KEY_IS_LOCKED', 'c=3'])
@@ -278,7 +278,7 @@ describe('a transactional scan', () => {
     )
   })
 
-  it('is refused when the answer gets too large', async () => {
+  it('is rejected if the response gets too large', async () => {
     fixture = storageOn([wholeRegion], { maxReplyBytes: 40 })
     await write('a=1 b=2 c=3', 10n, 11n)
     expect(await scan({ limit: 2 })).toHaveLength(2)
@@ -286,7 +286,7 @@ describe('a transactional scan', () => {
     expect(fixture.kv.openSnapshotCount()).toBe(0)
   })
 
-  it('gives the loop back between its slices', async () => {
+  it('yields to the event loop between slices', async () => {
     fixture = storageOn([wholeRegion], { readSliceMs: 0 })
     await write(Array.from({ length: 300 }, (_, index) => `k${index}=v`).join(' '), 10n, 11n)
     const running = scan({ limit: 290 })
@@ -321,7 +321,7 @@ describe('a lock scan', () => {
   })
 })
 
-describe('what is stored about a key', () => {
+describe('the MVCC history of a key', () => {
   it('is found by key and by start timestamp', async () => {
     const { storage } = fixture
     await write('k=1', 10n, 11n)
@@ -339,7 +339,7 @@ describe('what is stored about a key', () => {
 describe('a region', () => {
   const region: Region = { ...wholeRegion, startKey: encodeKey(bytes('d')), endKey: encodeKey(bytes('h')) }
 
-  it('refuses keys and ranges beyond it, and ends an open range', async () => {
+  it('rejects keys and ranges beyond it, and bounds an open range', async () => {
     fixture = storageOn([region])
     await write('d=1 g=2', 10n, 11n)
     expect(() => get('c', 30n)).toThrow(KeyNotInRegionError)

@@ -12,7 +12,7 @@ describe('version density', () => {
     expect(density.entriesFor(100)).toBe(101)
   })
 
-  it('learns nothing from a few keys', () => {
+  it('ignores scans of only a few keys', () => {
     const density = new VersionDensity()
     density.scanned(1000, 1)
     expect(density.entriesFor(1)).toBe(1)

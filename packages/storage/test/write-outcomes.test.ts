@@ -31,7 +31,7 @@ function schedulerOn(of: Kv = kv): CommandScheduler {
   )
 }
 
-/** Writes one key. Until the write is applied, readers meet a lock on it in memory, as with async commit. */
+/** Writes one key. Until the write is applied, readers see a memory lock on it, as with async commit. */
 function put(key: string): WriteCommand<string> {
   return {
     name: 'test',
@@ -52,8 +52,8 @@ function put(key: string): WriteCommand<string> {
   }
 }
 
-describe('a write whose deadline passes while it is under way', () => {
-  it('is told as unknown, and keeps its key from the next command until the Kv answers', async () => {
+describe('a write whose deadline passes while it is in flight', () => {
+  it('is reported as unknown and holds its latch until the Kv responds', async () => {
     const scheduler = schedulerOn()
     const write = deferred<void>()
     kv.onWrite = () => write.promise
@@ -69,7 +69,7 @@ describe('a write whose deadline passes while it is under way', () => {
     clock.assertIdle()
   })
 
-  it('does not hold up closing: its caller has an answer, and the Kv is closed next', async () => {
+  it('does not block closing, because its caller has a response and the Kv is closed next', async () => {
     const scheduler = schedulerOn()
     kv.onWrite = () => new Promise(() => {})
     const overdue = scheduler.execute(put('k'), { deadline: clock.now() + 40 })
@@ -80,15 +80,15 @@ describe('a write whose deadline passes while it is under way', () => {
     await closing
   })
 
-  it('that has answered in time is not told anything else', async () => {
+  it('is not reported again if it responded in time', async () => {
     const scheduler = schedulerOn()
     expect(await scheduler.execute(put('k'), { deadline: clock.now() + 40 })).toBe('k is written')
     clock.assertIdle()
   })
 })
 
-describe('the lock in memory of a write', () => {
-  it('stays when the store has failed, because its readers may go on without the write', async () => {
+describe('the memory lock of a write', () => {
+  it('stays if the store has failed, because reads may continue without the write', async () => {
     const unknown = new WriteOutcomeUnknownError(1, 'failure')
     kv.onWrite = () => Promise.reject(unknown)
     await expect(schedulerOn().execute(put('k'))).rejects.toBe(unknown)
@@ -96,7 +96,7 @@ describe('the lock in memory of a write', () => {
   })
 
   it.each([
-    ['the write is certainly not there', new StaleCommandError()],
+    ['the write definitely failed', new StaleCommandError()],
     ['the replica is gone, and with it its readers', new WriteOutcomeUnknownError(1, 'replica-gone')],
   ])('goes when %s', async (_, error) => {
     kv.onWrite = () => Promise.reject(error)
@@ -105,13 +105,13 @@ describe('the lock in memory of a write', () => {
   })
 })
 
-it('takes an error of the Kv that says nothing about the outcome for an unknown outcome', async () => {
+it('treats an unclassified Kv error as an unknown outcome', async () => {
   const bug = new Error('a bug')
   kv.onWrite = () => Promise.reject(bug)
   await expect(schedulerOn().execute(put('k'))).rejects.toMatchObject({ code: 'KV_WRITE_OUTCOME_UNKNOWN', cause: bug })
 })
 
-describe('a step that throws where nothing should', () => {
+describe('a step that throws unexpectedly', () => {
   const bug = new Error('a bug')
   const badSnapshot: KvSnapshot = emptySnapshot(() => {
     throw bug
@@ -120,7 +120,7 @@ describe('a step that throws where nothing should', () => {
   it.each([
     ['at once', () => badSnapshot],
     ['later', () => Promise.resolve(badSnapshot)],
-  ])('ends its own command and no other: %s', async (_, snapshot) => {
+  ])('fails only its own command: %s', async (_, snapshot) => {
     const scheduler = schedulerOn()
     const { onSnapshot } = kv
     kv.onSnapshot = snapshot

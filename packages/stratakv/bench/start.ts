@@ -7,8 +7,8 @@ import { parseArgs } from 'node:util'
 import { systemClock } from '@stratakv/core'
 
 // npm run build && npm run bench -w stratakv [-- --quick] [-- --json] [-- --command FILE]
-// Measures how long a node takes to start and to stop. A start ends when the node prints its addresses. It is warm when the data directory
-// exists already.
+// Measures node startup and shutdown time. Startup is complete when the node prints its addresses. A warm start reuses
+// an existing data directory.
 
 const { values: args } = parseArgs({
   options: { quick: { type: 'boolean' }, json: { type: 'boolean' }, command: { type: 'string' } },
@@ -37,7 +37,7 @@ async function start(): Promise<Start> {
   const signalledAt = clock.now()
   child.kill('SIGTERM')
   const [code] = await ended
-  if (code !== 0) throw new Error(`the node ended with ${code}`)
+  if (code !== 0) throw new Error(`the node exited with code ${code}`)
   const residentMiB = Number(/VmRSS:\s+(\d+)/.exec(status)?.[1] ?? 0) / 1024
   return { readyMs, stoppedMs: clock.now() - signalledAt, residentMiB }
 }

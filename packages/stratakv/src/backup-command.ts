@@ -44,36 +44,36 @@ export function backupTools() {
   }
 }
 
-/** `stratakv backup FOLDER` and `stratakv backup verify FOLDER`. */
+/** `stratakv backup <dir>` and `stratakv backup verify <dir>`. */
 export function backupCommand(): Command {
   return new Command('backup')
     .description(
-      'Back up a running cluster, of StrataKV or TiKV, as it is at one timestamp. Continues an interrupted backup.',
+      'Back up a running StrataKV or TiKV cluster at a consistent timestamp, or resume an interrupted backup.',
     )
-    .argument('<folder>', 'a new or empty folder, or one with an interrupted backup')
-    .option('--pd <host:port,...>', 'address of the placement driver', pdDefault)
-    .option('--ca-path <file>', 'certificates of the authorities that have signed the certificates of the cluster')
-    .option('--cert-path <file>', 'the certificate of this command, for a cluster that asks for one')
-    .option('--key-path <file>', 'the key of this certificate')
+    .argument('<dir>', 'a new or empty directory, or one that contains an interrupted backup')
+    .option('--pd <host:port,...>', 'PD endpoints', pdDefault)
+    .option('--ca-path <file>', 'CA certificate file for TLS')
+    .option('--cert-path <file>', 'client certificate file for mutual TLS')
+    .option('--key-path <file>', 'private key file of the client certificate')
     .option(
       '--at <timestamp>',
-      'the moment to back up: a timestamp of the cluster, or a time such as 2026-11-25T22:28:14Z (default: now)',
+      'snapshot to back up: a TSO timestamp or a time such as 2026-11-25T22:28:14Z (default: now)',
     )
-    .option('--raw', 'back up raw keys; they have no timestamps, so each is backed up as it is when it is read')
-    .option('--keyspace <name>', 'back up the keys of this keyspace, in a cluster with API V2')
-    .option('--ttl', 'raw values can expire in this cluster (default: the stores are asked)')
-    .option('--no-ttl', 'leave out when raw values expire: faster, but they never do after a restore')
-    .option('--start <hex>', 'the first key to back up (default: the first of the cluster)')
-    .option('--end <hex>', 'back up only keys before this one (default: all)')
-    .option('--file-size <size>', 'size of a data file; an interruption costs at most one file (default: 128MiB)')
+    .option('--raw', 'back up raw keys (not a point-in-time snapshot: raw keys have no timestamps)')
+    .option('--keyspace <name>', 'keyspace to back up (API V2 only)')
+    .option('--ttl', 'the cluster has TTL enabled (default: detected from the stores)')
+    .option('--no-ttl', 'do not back up TTLs: faster, but restored values never expire')
+    .option('--start <hex>', 'start key, inclusive (default: unbounded)')
+    .option('--end <hex>', 'end key, exclusive (default: unbounded)')
+    .option('--file-size <size>', 'target size of each data file; an interruption loses at most one file (default: 128MiB)')
     .option('--no-compress', 'do not compress the data')
-    .option('--gc-ttl <duration>', 'time within which an interrupted backup can be continued (default: 1h)')
+    .option('--gc-ttl <duration>', 'TTL of the GC safe point: how long an interrupted backup can be resumed (default: 1h)')
     .option('--json', 'print the result as one JSON object')
     .action(runBackup)
     .addCommand(
       new Command('verify')
-        .description('Read a whole backup and check that it is undamaged. Needs no cluster.')
-        .argument('<folder>', 'the folder of a complete backup')
+        .description('Verify the integrity of a backup. Does not need a cluster.')
+        .argument('<dir>', 'directory of a complete backup')
         .option('--json', 'print the result as one JSON object')
         .action(runVerify),
     )
@@ -108,13 +108,13 @@ function runBackup(directory: string, flags: BackupFlags): Promise<void> {
 function runVerify(directory: string, _flags: object, command: Command): Promise<void> {
   return runInterruptibly(async (signal) => {
     const manifest = await verifyBackup(backupTools(), directory, signal)
-    // `backup` has a flag --json too, and commander may have given it to that command.
+    // `backup` also has a --json flag, so commander may have assigned it to the parent command.
     const { json } = command.optsWithGlobals<{ json?: boolean }>()
-    process.stdout.write(outcomeText('whole', directory, manifest, json))
+    process.stdout.write(outcomeText('verified', directory, manifest, json))
   })
 }
 
-/** Describes a backup: as one line for people, or as one JSON object. */
+/** Formats a backup summary as one human-readable line or as one JSON object. */
 export function outcomeText(what: string, directory: string, manifest: Manifest, json: boolean | undefined): string {
   const { mode, apiVersion, keyspace, ts, clusterId, files, createdBy } = manifest
   const { count, bytes, crc64Xor } = sumOf(manifest)

@@ -4,7 +4,7 @@ import type { BackupProgress } from './backup/backup-progress.ts'
 import type { KeyRange } from './backup/manifest.ts'
 import { FlagValueError } from './flag-value.ts'
 
-/** Address of the placement driver of a node with default configuration. */
+/** The PD address of a node with the default configuration. */
 export const pdDefault = '127.0.0.1:2379'
 
 /** @throws FlagValueError */
@@ -17,7 +17,7 @@ export function endpointsOf(text: string): string[] {
   return endpoints
 }
 
-/** Parses the hexadecimal keys of --start and --end. A missing one means no boundary. @throws FlagValueError */
+/** Parses the hexadecimal --start and --end keys. An omitted key means unbounded. @throws FlagValueError */
 export function rangeOf(start: string | undefined, end: string | undefined): KeyRange {
   return { start: hexOf('--start', start), end: hexOf('--end', end) }
 }
@@ -30,12 +30,12 @@ function hexOf(flag: string, text = ''): Uint8Array {
   }
 }
 
-/** Parses a timestamp of the cluster, or a time such as `2026-11-25T22:28:14Z`. @throws FlagValueError */
+/** Parses a TSO timestamp or a time such as `2026-11-25T22:28:14Z`. @throws FlagValueError */
 export function timestampOf(text: string): Timestamp {
   if (/^\d{10,20}$/.test(text)) return BigInt(text)
   const unixMs = Date.parse(text)
   if (Number.isNaN(unixMs)) {
-    throw new FlagValueError('--at', text, 'a timestamp of the cluster, or a time such as 2026-11-25T22:28:14Z')
+    throw new FlagValueError('--at', text, 'a TSO timestamp or a time such as 2026-11-25T22:28:14Z')
   }
   return composeTimestamp(unixMs, 0)
 }
@@ -59,7 +59,7 @@ export function secondsOf(flag: string, text: string): number {
 /** @throws FlagValueError */
 export function countOf(flag: string, text: string, max: number): number {
   const count = /^\d{1,6}$/.test(text) ? Number(text) : 0
-  if (count < 1 || count > max) throw new FlagValueError(flag, text, `a whole number from 1 to ${max}`)
+  if (count < 1 || count > max) throw new FlagValueError(flag, text, `an integer from 1 to ${max}`)
   return count
 }
 
@@ -74,12 +74,13 @@ function mebibytes(bytes: number): string {
   return `${(bytes / 1024 ** 2).toFixed(1)} MiB`
 }
 
-/** Exit code that a shell reports for a process that was ended by SIGINT. */
+/** The exit code that a shell reports for a process terminated by SIGINT. */
 const interruptedExitCode = 130
 
 /**
- * Runs a command that can be interrupted. Errors are printed on standard error, and the exit code is 1. The first Ctrl-C (or SIGTERM)
- * aborts `signal`, so that the command ends in order and keeps what it has done. The same signal again ends the process at once.
+ * Runs an interruptible command. Errors are printed to standard error and set exit code 1. The first Ctrl-C (or
+ * SIGTERM) aborts `signal`, so that the command stops gracefully and keeps its progress. A second one terminates the
+ * process immediately.
  */
 export async function runInterruptibly(work: (signal: AbortSignal) => Promise<void>): Promise<void> {
   const abort = new AbortController()

@@ -9,22 +9,22 @@ export interface ClusterConnection extends AsyncDisposable {
   readonly cluster: ClientCluster
 }
 
-/** TLS flags of the commands that connect to a cluster. TiKV's tools have the same names. */
+/** TLS flags of the commands that connect to a cluster, named as in TiKV's tools. */
 export interface SecurityFlags {
   readonly caPath?: string
   readonly certPath?: string
   readonly keyPath?: string
 }
 
-/** Flags of `backup` and `restore` that say how the cluster stores data. */
+/** Flags of `backup` and `restore` that describe how the cluster stores data. */
 export interface KeyspaceFlags {
-  /** Name of a keyspace of API V2. Absent: API V1. */
+  /** Name of an API V2 keyspace. If omitted, API V1 is used. */
   readonly keyspace?: string
-  /** Whether raw values can expire. Absent: the stores are asked. */
+  /** Whether the cluster has TTL enabled. Default: detected from the stores. */
   readonly ttl?: boolean
 }
 
-/** The TLS options that the flags ask for. `undefined` for connections without TLS. */
+/** Converts the flags to TLS options. Returns `undefined` for plaintext connections. */
 export function securityOf({ caPath, certPath, keyPath }: SecurityFlags): ChannelSecurityOptions | undefined {
   if (caPath === undefined && certPath === undefined && keyPath === undefined) return undefined
   return {
@@ -35,9 +35,9 @@ export function securityOf({ caPath, certPath, keyPath }: SecurityFlags): Channe
 }
 
 /**
- * Connects to a cluster. `endpoints` are the addresses of its placement driver.
+ * Connects to a cluster through its PD `endpoints`.
  *
- * @throws PdUnavailableError when none of them answers, KeyspaceNotFoundError, KeyspaceNotEnabledError
+ * @throws PdUnavailableError if no endpoint responds, KeyspaceNotFoundError, KeyspaceNotEnabledError
  */
 export async function connectCluster(
   deps: { readonly clock: Clock; readonly random: Random },

@@ -11,18 +11,17 @@ import { greet, openLog, stopSignal, warnOfUnknownKeys } from './node-run.ts'
 import { ProgressLine } from './progress-line.ts'
 import { StoreProcess } from './store-process.ts'
 
-/** Options of {@link runCluster}. */
 export interface ClusterRun {
-  /** Configuration of the placement driver and of all stores. `stores` has the addresses and directories. */
+  /** Configuration shared by PD and all stores. Addresses and directories come from `stores`. */
   readonly checked: CheckedConfig
   readonly stores: readonly ClusterStoreRun[]
-  /** The placement driver's directory. */
+  /** PD's data directory. */
   readonly pdDirectory: string
-  /** Tells in the greeting where the data is, such as a directory or `in memory`. */
+  /** The data location shown in the startup banner, such as a directory or `in memory`. */
   readonly data: string
-  /** Runs each store in a process of its own. */
+  /** Runs each store in a separate process. */
   readonly processes: boolean
-  /** Faults of all stores, but not of the placement driver. Absent: none can be injected. */
+  /** Fault injection for all stores (not PD). If omitted, it is disabled. */
   readonly faults: FaultRun | undefined
 }
 
@@ -37,18 +36,18 @@ export interface ClusterStoreRun {
 interface RunningStore {
   readonly address: string
   readonly status: string | undefined
-  /** Absent when the store runs in this process. */
+  /** Undefined if the store runs in this process. */
   readonly processId: number | undefined
-  /** Absent when the store runs in a child process. */
+  /** Undefined if the store runs in a child process. */
   readonly node: StorageNode | undefined
   close(): Promise<void>
 }
 
 /**
- * Runs a placement driver and stores until SIGINT or SIGTERM. Prints their addresses on standard output once every region has all its
- * replicas.
+ * Runs PD and the stores until SIGINT or SIGTERM. Prints their addresses to standard output once every region is fully
+ * replicated.
  *
- * @throws errors of opening, serving and closing. Everything is closed then.
+ * @throws any startup or shutdown error, after closing everything
  */
 export async function runCluster(run: ClusterRun): Promise<void> {
   const { config, unknownKeys } = run.checked
@@ -56,7 +55,7 @@ export async function runCluster(run: ClusterRun): Promise<void> {
   warnOfUnknownKeys(unknownKeys, logger)
   const stop = stopSignal()
   const progress = new ProgressLine(process.stderr, systemClock())
-  // A store in this process has the profiles of all that runs here.
+  // An in-process store already profiles the whole process.
   const profiling = run.processes
   await using pd = await PlacementDriverNode.open({ directory: run.pdDirectory, config, logger, profiling })
   const pdAddress = await pd.serve()
@@ -87,7 +86,7 @@ export async function runCluster(run: ClusterRun): Promise<void> {
     logger.info(`${await stop}: shutting down`)
   } finally {
     progress.end()
-    // The last store is closed first, because it mostly leads the fewest regions.
+    // Close the stores in reverse order, because the last one usually has the fewest leaders.
     for (const store of running.reverse()) await store.close()
   }
   logger.info('shut down cleanly')
@@ -116,10 +115,10 @@ async function startProcess(config: Config, faults: FaultRun | undefined): Promi
   }
 }
 
-/** Time between two looks at the number of replicas. */
+/** How often the replication status is polled. */
 const pollMs = 50
 
-/** Resolves when every region has all its replicas, or when the cluster is to stop. */
+/** Resolves when every region is fully replicated or shutdown is requested. */
 async function replicated(
   { placementDriver }: PlacementDriverNode,
   storeCount: number,

@@ -4,13 +4,16 @@ import { Command } from 'commander'
 /** `stratakv config` prints a configuration file with every key and its default. */
 export function configCommand(): Command {
   return new Command('config')
-    .description('Print a configuration file with every key, its default, and what it means.')
+    .description('Print a configuration file with the default and description of every key.')
     .action(() => {
       process.stdout.write(defaultConfigFile())
     })
 }
 
-/** A TOML file that has each key with its description. All lines are comments, so that the file changes nothing until it is edited. */
+/**
+ * Returns a TOML file that documents every key. All keys are commented out, so the file has no effect until it is
+ * edited.
+ */
 export function defaultConfigFile(): string {
   const tables = new Map<string, string[]>()
   for (const { key, default: value, doc } of describeKeys()) {
@@ -20,7 +23,7 @@ export function defaultConfigFile(): string {
     lines.push(`# ${doc}`, `# ${key.slice(dot + 1)} = ${value}`, '')
     tables.set(table, lines)
   }
-  // Keys without a table come first, because in TOML every key after a table's heading belongs to that table.
+  // Keys without a table come first, because in TOML every key after a table header belongs to that table.
   return [...tables]
     .sort(([left], [right]) => Number(left !== '') - Number(right !== ''))
     .map(([table, lines]) => `${table === '' ? '' : `[${table}]\n`}${lines.join('\n')}`)

@@ -12,18 +12,18 @@ interface TokenFlags extends SecurityFlags {
   readonly new?: boolean
 }
 
-/** `stratakv dashboard` is about the pages that nodes serve at /dashboard/. */
+/** `stratakv dashboard` manages access to the web dashboard that nodes serve at /dashboard/. */
 export function dashboardCommand(): Command {
   return new Command('dashboard')
-    .description('Show the token that opens the pages of a cluster, or make a new one.')
+    .description('Manage the dashboard access token.')
     .addCommand(tokenCommand())
 }
 
 function tokenCommand(): Command {
   return new Command('token')
-    .description('Print the token that /dashboard/ asks for on nodes that other machines can reach.')
+    .description('Print the access token that /dashboard/ requires on nodes that are reachable from other machines.')
     .option('--pd <host:port,...>', 'address of the placement driver: of StrataKV or PD', pdDefault)
-    .option('--new', 'make a new token. The old one opens nothing any more, and all browsers have to sign in again')
+    .option('--new', 'rotate the token; all browsers must sign in again')
     .option('--ca-path <file>', 'certificates of the authorities that have signed the certificates of the cluster')
     .option('--cert-path <file>', 'certificate of this client')
     .option('--key-path <file>', 'private key of this client')

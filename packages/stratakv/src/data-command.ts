@@ -5,7 +5,7 @@ import { KeyAccess } from './data/key-access.ts'
 import { tellingErrors } from './node-run.ts'
 import { endUnread } from './unread-output.ts'
 
-/** `stratakv get`, `put`, `scan` and `delete` look at the keys of a cluster, and change them. */
+/** `stratakv get`, `put`, `scan` and `delete` read and write the keys of a cluster. */
 export function keyCommands(): Command[] {
   const commands = dataCommands({
     run: (command, work) =>

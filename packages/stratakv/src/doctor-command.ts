@@ -12,23 +12,23 @@ interface DoctorFlags {
   readonly scratch?: string
 }
 
-/** Exit codes. Programs rely on them, so they do not change. */
+/** Exit codes. Scripts depend on them, so they must not change. */
 export const doctorExitCodes = { healthy: 0, findings: 1, couldNotLook: 2 } as const
 
 /** `stratakv doctor` examines the data directory of a node that is not running. */
 export function doctorCommand(): Command {
   return new Command('doctor')
-    .description('Examine the data directory of a node that is not running. With --repair, repair what is possible.')
+    .description('Check the data directory of a stopped node, and optionally repair it.')
     .option('-s, --data-dir <folder>', 'the data directory (default: ./stratakv-data)')
-    .option('--repair', 'copy everything that has to be changed, repair it, and examine the directory again')
+    .option('--repair', 'back up the affected files, repair them, and check the directory again')
     .option('--json', 'print the result as one JSON object')
     .option(
       '--scratch <folder>',
-      'folder for temporary copies of the logs (default: the system folder for temporary files)',
+      'directory for temporary copies of the logs (default: the system temporary directory)',
     )
     .addHelpText(
       'after',
-      '\nExit code: 0 the directory is healthy; 1 there are warnings or errors; 2 the directory cannot be examined: it is in use,\nof a newer version, not a data directory, or not readable. Without --repair nothing is changed.\n',
+      '\nExit codes: 0 healthy; 1 warnings or errors found; 2 the directory cannot be checked (in use, written by a newer\nversion, not a data directory, or unreadable). Nothing is modified without --repair.\n',
     )
     .action(runDoctor)
 }
@@ -46,8 +46,8 @@ async function runDoctor(flags: DoctorFlags): Promise<void> {
         onProgress: ({ phase, done, total }) =>
           line.show(
             phase === 'records'
-              ? `records: ${done} looked at`
-              : `files: ${total === 0 ? 100 : Math.floor((100 * done) / total!)}% looked at`,
+              ? `records: ${done} checked`
+              : `files: ${total === 0 ? 100 : Math.floor((100 * done) / total!)}% checked`,
           ),
       },
       {
@@ -73,12 +73,12 @@ async function runDoctor(flags: DoctorFlags): Promise<void> {
   }
 }
 
-/** The report as JSON. 64-bit ids are decimal text. */
+/** Formats the report as JSON. 64-bit IDs become decimal strings. */
 export function doctorJson(report: DoctorReport): string {
   return JSON.stringify(report, (_, value) => (typeof value === 'bigint' ? value.toString() : value))
 }
 
-/** The report as text for people. Ends in a newline. */
+/** Formats the report as human-readable text that ends in a newline. */
 export function doctorText({ directory, findings, repairs, facts }: DoctorReport): string {
   const { records, clusterIds } = facts
   const lines = [
@@ -86,7 +86,7 @@ export function doctorText({ directory, findings, repairs, facts }: DoctorReport
     `  format    ${facts.format ?? 'unknown'}${facts.lastOpenedBy === undefined ? '' : `, last opened by ${facts.lastOpenedBy}`}`,
     `  cluster   ${clusterIds.kv ?? clusterIds.pd ?? clusterIds.marker ?? 'unknown'}`,
     `  store     ${facts.storeId ?? 'unknown'}, ${facts.regionCount ?? 'unknown'} regions`,
-    `  records   ${records === undefined ? 'not looked at' : `${records.locks} locks, ${records.writes} writes, ${records.values} values`}`,
+    `  records   ${records === undefined ? 'not checked' : `${records.locks} locks, ${records.writes} writes, ${records.values} values`}`,
     '',
     ...repairs.map((repair) => `repaired: ${repair}`),
     ...findings.flatMap(findingLines),
@@ -96,7 +96,7 @@ export function doctorText({ directory, findings, repairs, facts }: DoctorReport
 }
 
 function findingLines({ severity, code, place, detail, advice }: Finding): string[] {
-  return [`${severity}: ${code} ${place}`, `  ${detail}`, `  what to do: ${advice}`, '']
+  return [`${severity}: ${code} ${place}`, `  ${detail}`, `  advice: ${advice}`, '']
 }
 
 function summary(findings: readonly Finding[]): string {

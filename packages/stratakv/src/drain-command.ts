@@ -16,21 +16,21 @@ interface DrainFlags extends SecurityFlags {
   readonly for: string
 }
 
-/** `stratakv drain` takes the leaders off a store before it is restarted. */
+/** `stratakv drain` evicts the leaders from a store before it is restarted. */
 export function drainCommand(): Command {
   return new Command('drain')
-    .description('Take all leaders off a store before a restart. It gets them back when it has been restarted.')
-    .argument('<store>', 'id of the store, or its address')
+    .description('Evict all leaders from a store before a restart. The eviction ends when the store has restarted.')
+    .argument('<store>', 'store ID or address')
     .option('--pd <host:port,...>', 'address of the placement driver: of StrataKV or PD', pdDefault)
-    .option('--wait', 'return when the store may be stopped without an interruption')
+    .option('--wait', 'wait until the store can be stopped without downtime')
     .addOption(
       new Option('--until-back', 'wait until the store has been restarted and has caught up').conflicts('wait'),
     )
     .addOption(
-      new Option('--undo', 'let the store have leaders again, without a restart').conflicts(['wait', 'untilBack']),
+      new Option('--undo', 'cancel the drain without a restart').conflicts(['wait', 'untilBack']),
     )
-    .option('--timeout <duration>', 'longest time to wait. A drain that takes longer is undone', '10m')
-    .option('--for <duration>', 'let the store have leaders again after this time, even if it was not restarted', '30m')
+    .option('--timeout <duration>', 'maximum time to wait; a drain that takes longer is canceled', '10m')
+    .option('--for <duration>', 'end the drain after this time, even if the store has not restarted', '30m')
     .option('--ca-path <file>', 'certificates of the authorities that have signed the certificates of the cluster')
     .option('--cert-path <file>', 'certificate of this client')
     .option('--key-path <file>', 'private key of this client')
@@ -53,7 +53,7 @@ function drain(named: string, flags: DrainFlags): Promise<void> {
     try {
       if (flags.undo) {
         const isEnded = await drainer.end(target)
-        tell(isEnded ? `${name} gets leaders again` : `${name} is not drained`)
+        tell(isEnded ? `${name} accepts leaders again` : `${name} is not drained`)
         return
       }
       if (flags.untilBack) {
@@ -63,8 +63,8 @@ function drain(named: string, flags: DrainFlags): Promise<void> {
       }
       const outcome = await drainer.begin(target, seconds)
       if (outcome === 'by-others')
-        tell(`${name}: evict-leader-scheduler keeps leaders away already, until it is removed`)
-      else tell(`${name} gets no leaders until it is restarted, or for ${flags.for}`)
+        tell(`${name}: evict-leader-scheduler is already evicting its leaders, until that scheduler is removed`)
+      else tell(`${name}: evicting leaders until it restarts, for at most ${flags.for}`)
       if (!flags.wait) return
       try {
         await drainer.awaitStoppable(target, timeoutMs)
@@ -72,7 +72,7 @@ function drain(named: string, flags: DrainFlags): Promise<void> {
         if (error instanceof DrainWaitError && outcome === 'drained') await drainer.end(target)
         throw error
       }
-      tell(`${name} may be stopped`)
+      tell(`${name} is safe to stop`)
     } finally {
       progress.end()
     }

@@ -9,31 +9,31 @@ export interface FaultFlags {
   readonly faultsExposed?: boolean
 }
 
-/** What a node gets from {@link FaultFlags}. */
+/** A node's fault injection settings, parsed from {@link FaultFlags}. */
 export interface FaultRun {
   readonly options: FaultOptions
-  /** Rules that apply from the start, each as a line of text. */
+  /** Rules that apply from startup, one line each. */
   readonly rules: readonly string[]
 }
 
-/** Adds the flags with which a node fails on purpose. @param isHidden leaves them out of the help */
+/** Adds the fault injection flags. @param isHidden hides them from the help */
 export function addFaultFlags(command: Command, isHidden = false): Command {
   const flags = [
-    new Option('--faults', 'allow faults to be injected over HTTP, at /faults of the status port of each store'),
-    new Option('--fault <rule>', 'a fault rule to begin with, such as "KvPrewrite: ServerIsBusy 10%"; can be repeated')
+    new Option('--faults', "enable fault injection over HTTP, at /faults on each store's status port"),
+    new Option('--fault <rule>', 'an initial fault rule, such as "KvPrewrite: ServerIsBusy 10%"; repeatable')
       .argParser((value, before: readonly string[]) => [...before, value])
       .default([]),
     new Option(
       '--fault-seed <number>',
-      'seed of the faults: the same seed gives the same faults (default: drawn at random)',
+      'random seed; the same seed injects the same faults (default: random)',
     ),
-    new Option('--faults-exposed', 'allow faults although other machines can reach the node, and can then break it'),
+    new Option('--faults-exposed', 'allow fault injection on a node that other machines can reach (they can then break it)'),
   ]
   for (const flag of flags) command.addOption(flag.hideHelp(isHidden))
   return command
 }
 
-/** `undefined`: the node has no faults. @throws FlagValueError */
+/** Returns `undefined` if fault injection is disabled. @throws FlagValueError */
 export function faultRun({ faults, fault, faultSeed, faultsExposed }: FaultFlags): FaultRun | undefined {
   if (!faults && fault.length === 0) return undefined
   const seed =
@@ -41,7 +41,7 @@ export function faultRun({ faults, fault, faultSeed, faultsExposed }: FaultFlags
   return { options: { ...seed, exposed: faultsExposed ?? false }, rules: fault }
 }
 
-/** The flags that give another process the same faults. */
+/** Returns the flags that pass the same fault settings to another process. */
 export function faultArguments(run: FaultRun | undefined): string[] {
   if (run === undefined) return []
   const { options, rules } = run

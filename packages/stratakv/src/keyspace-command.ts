@@ -10,7 +10,7 @@ interface KeyspaceFlags extends SecurityFlags {
   readonly json?: boolean
 }
 
-/** A keyspace as PD's HTTP API has it. */
+/** A keyspace as returned by PD's HTTP API. */
 export interface KeyspaceAnswer {
   readonly id: number
   readonly name: string
@@ -26,28 +26,28 @@ interface KeyspacePage {
   readonly next_page_token: string
 }
 
-/** Keyspaces that are asked for at a time. */
+/** Keyspaces per request. */
 const pageSize = 1000
 
 /** An entry of a keyspace's config is not written as `key=value`. */
 class ConfigEntryError extends StrataError {
   readonly code = 'STRATAKV_KEYSPACE_CONFIG_ENTRY'
   constructor(entry: string) {
-    super(`${JSON.stringify(entry)} should be written as key=value`)
+    super(`invalid config entry ${JSON.stringify(entry)}: expected key=value`)
   }
 }
 
 const stateCommands = [
-  ['enable', 'ENABLED', 'Let clients use a disabled keyspace again.'],
-  ['disable', 'DISABLED', 'Let no more clients connect to a keyspace. Those that are connected can go on.'],
-  ['archive', 'ARCHIVED', 'Give up a disabled keyspace for good, before its data are deleted.'],
-  ['tombstone', 'TOMBSTONE', 'Mark an archived keyspace as deleted. Its name and id are not used again.'],
+  ['enable', 'ENABLED', 'Enable a disabled keyspace.'],
+  ['disable', 'DISABLED', 'Reject new clients of a keyspace. Connected clients are not affected.'],
+  ['archive', 'ARCHIVED', 'Permanently retire a disabled keyspace, before its data is deleted.'],
+  ['tombstone', 'TOMBSTONE', 'Mark an archived keyspace as deleted. Its name and ID are never reused.'],
 ] as const
 
-/** `stratakv keyspace` shows the keyspaces of a cluster, and changes them. */
+/** `stratakv keyspace` lists and manages the keyspaces of a cluster. */
 export function keyspaceCommand(): Command {
   const keyspace = new Command('keyspace')
-    .description('Show, create and change keyspaces: parts of a cluster with API V2, one for each application.')
+    .description('Manage keyspaces, which partition an API V2 cluster between applications.')
     .option('--pd <host:port,...>', 'address of the placement driver: of StrataKV or PD', pdDefault)
     .option('--ca-path <file>', 'certificates of the authorities that have signed the certificates of the cluster')
     .option('--cert-path <file>', 'certificate of this client')
@@ -56,14 +56,14 @@ export function keyspaceCommand(): Command {
   const sub = (name: string, description: string) =>
     new Command(name).description(description).configureHelp({ showGlobalOptions: true })
   keyspace.addCommand(
-    sub('list', 'Show all keyspaces.').action((_, command: Command) =>
+    sub('list', 'List all keyspaces.').action((_, command: Command) =>
       changing(command, async (pd) => keyspacesOf(pd)),
     ),
   )
   keyspace.addCommand(
     sub('create', 'Create a keyspace.')
       .argument('<name>', 'up to 20 letters, digits, - and _')
-      .argument('[key=value...]', 'entries of its config, for your own tools')
+      .argument('[key=value...]', 'config entries, for use by your own tools')
       .action((name: string, entries: string[], _, command: Command) =>
         changing(command, async (pd) => [
           await pd.callV2<KeyspaceAnswer>('POST', '/keyspaces', { name, config: configOf(entries) }),

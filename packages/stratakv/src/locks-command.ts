@@ -13,23 +13,23 @@ interface LocksFlags extends SecurityFlags {
   readonly json?: boolean
 }
 
-/** A store does not show its locks. */
+/** The locks of a store could not be fetched. */
 export class NoLocksReportError extends StrataError {
   readonly code = 'STRATAKV_NO_LOCKS_REPORT'
 }
 
-/** A store that does not answer within this time is passed over. */
+/** A store that does not respond within this time is skipped. */
 const maxAnswerMs = 5000
 
 /** `stratakv locks` shows the locks of a running cluster. */
 export function locksCommand(): Command {
   return new Command('locks')
-    .description('Show the locks of a running cluster: who has them, who waits for them, and deadlocks.')
+    .description('Show the locks of a running cluster: holders, waiters and deadlocks.')
     .option('--pd <host:port,...>', 'address of the placement driver', pdDefault)
     .option('--ca-path <file>', 'certificates of the authorities that have signed the certificates of the cluster')
     .option('--cert-path <file>', 'certificate of this client')
     .option('--key-path <file>', 'private key of this client')
-    .option('--json', 'print one JSON object for each store')
+    .option('--json', 'print one JSON object per store')
     .action(showLocks)
 }
 
@@ -61,7 +61,10 @@ function showLocks(flags: LocksFlags): Promise<void> {
   })
 }
 
-/** @param token of the cluster. A store that other machines can reach asks for it, or for a certificate */
+/**
+ * @param token the cluster's access token. A store that is reachable from other machines requires it or a client
+ * certificate.
+ */
 async function locksOf(
   { statusAddress }: StoreMeta,
   token: string,
@@ -77,8 +80,8 @@ async function locksOf(
       security: securityOf(flags),
       timeoutMs: maxAnswerMs,
     })
-    if (status === 404) return new NoLocksReportError('it is no StrataKV store')
-    if (status !== 200) return new NoLocksReportError(`its status port answers ${status}`)
+    if (status === 404) return new NoLocksReportError('it is not a StrataKV store')
+    if (status !== 200) return new NoLocksReportError(`its status port returned HTTP ${status}`)
     return JSON.parse(text) as LocksReport
   } catch (cause) {
     return new NoLocksReportError(cause instanceof Error ? cause.message : String(cause), { cause })

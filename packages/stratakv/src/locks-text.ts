@@ -1,7 +1,7 @@
 import { physicalMs } from '@stratakv/core'
 import { expiredLocks, type LockReport, type LocksReport } from '@stratakv/server'
 
-/** The locks of one store, or why it does not show them. */
+/** The locks of one store, or the error from fetching them. */
 export interface StoreLocks {
   readonly storeId: number
   readonly locks: LocksReport | Error
@@ -15,13 +15,13 @@ interface Row {
 
 const headings: Row = { key: 'KEY', holder: 'LOCKED BY', waiters: ['WAITING'] }
 
-/** Longer keys are cut, so that a line fits on a screen. */
+/** Longer keys are truncated, so that a line fits on the screen. */
 const maxKeyChars = 60
 
 /**
- * The locks of a cluster as a table for people: who has a lock, who waits for it and for how long. Ends in a newline.
+ * Formats a cluster's locks as a table of holders, waiters and wait times. Ends in a newline.
  *
- * @param unixMs the current time, from which the age of a transaction is calculated
+ * @param unixMs the current time, used to compute transaction ages
  */
 export function locksText(stores: readonly StoreLocks[], unixMs: number): string {
   const lines: string[] = []
@@ -31,24 +31,24 @@ export function locksText(stores: readonly StoreLocks[], unixMs: number): string
   const expired = expiredLocks(stores.flatMap(({ locks }) => (locks instanceof Error ? [] : locks.locks)))
   for (const { storeId, locks } of stores) {
     if (locks instanceof Error) {
-      lines.push(`store ${storeId} does not show its locks: ${locks.message}`)
+      lines.push(`cannot fetch locks from store ${storeId}: ${locks.message}`)
       continue
     }
     shown.push(...rowsOf(locks, expired, unixMs))
     deadlocks.push(...locks.deadlocks)
     if (locks.locks.length < locks.lock_count) {
       const more = locks.is_whole ? '' : 'more than '
-      cuts.push(`store ${storeId} shows its ${locks.locks.length} oldest locks of ${more}${locks.lock_count}`)
+      cuts.push(`store ${storeId}: showing the ${locks.locks.length} oldest of ${more}${locks.lock_count} locks`)
     }
   }
-  if (shown.length === 0) lines.push('No key is locked, and nobody waits for a lock.')
+  if (shown.length === 0) lines.push('No locks and no lock waits.')
   else lines.push(...tableOf(shown), ...cuts)
   for (const { time, chain } of deadlocks.sort((left, right) => (left.time < right.time ? -1 : 1))) {
     lines.push('', `deadlock at ${time}`)
     for (const { start_ts, waits_for_ts, key } of chain) {
       lines.push(`  ${start_ts} waited for ${waits_for_ts} on ${cut(key)}`)
     }
-    lines.push(`  ${chain.at(-1)!.start_ts} was told to give up`)
+    lines.push(`  ${chain.at(-1)!.start_ts} was aborted`)
   }
   return `${lines.join('\n')}\n`
 }
@@ -58,7 +58,7 @@ function rowsOf({ locks, waits }: LocksReport, expired: ReadonlySet<LockReport>,
   const rows = new Map<string, { holder: string; hasExpired: boolean; waiters: string[] }>()
   for (const lock of locks) rows.set(lock.key, { holder: lock.start_ts, hasExpired: expired.has(lock), waiters: [] })
   for (const { key, start_ts, waits_for_ts, waited_ms } of waits) {
-    // The lock may be left out of the list, or have been released just now.
+    // The lock may be missing from a truncated list, or may have just been released.
     const row = rows.get(key) ?? { holder: waits_for_ts, hasExpired: false, waiters: [] }
     rows.set(key, row)
     row.waiters.push(`${start_ts} for ${seconds(waited_ms)}`)
@@ -66,7 +66,7 @@ function rowsOf({ locks, waits }: LocksReport, expired: ReadonlySet<LockReport>,
   return [...rows].map(([key, { holder, hasExpired, waiters }]) => {
     const ageMs = Math.max(0, unixMs - physicalMs(BigInt(holder)))
     const end = hasExpired ? ', expired' : ''
-    return { key: cut(key), holder: `${holder}, begun ${seconds(ageMs)} ago${end}`, waiters }
+    return { key: cut(key), holder: `${holder}, started ${seconds(ageMs)} ago${end}`, waiters }
   })
 }
 

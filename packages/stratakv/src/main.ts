@@ -21,7 +21,7 @@ import { topCommand } from './top-command.ts'
 const { version } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8')) as { version: string }
 
 const program = new Command('stratakv')
-  .description("TiKV 6.1's storage node in TypeScript: runs a node that unmodified TiKV clients connect to.")
+  .description("TiKV 6.1's storage node in TypeScript: compatible with unmodified TiKV clients.")
   .version(version)
   .addCommand(serverCommand())
   .addCommand(pdCommand())

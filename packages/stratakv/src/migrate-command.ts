@@ -19,24 +19,27 @@ interface ApiV2Flags extends MigrateFlags {
   readonly check?: boolean
 }
 
-/** `stratakv migrate api-v2`: moves the raw keys of a running cluster from API V1 to API V2, and back. */
+/**
+ * `stratakv migrate api-v2` migrates the raw keys of a running cluster from API V1 to API V2, or rolls the migration
+ * back.
+ */
 export function migrateCommand(): Command {
   const apiV2 = withConnection(new Command('api-v2'))
     .description(
-      'Move the raw keys of a running cluster from API V1 to API V2. Clients of both versions are served until "commit". Can be interrupted and started again.',
+      'Migrate the raw keys of a running cluster from API V1 to API V2. Both V1 and V2 clients are served until "commit". Safe to interrupt and rerun.',
     )
-    .option('--check', 'only look whether the cluster can move, and name the keys in the way')
+    .option('--check', 'only check whether the cluster can be migrated, and list any blocking keys')
     .action((flags: ApiV2Flags) => (flags.check ? check(flags) : begin(flags)))
   const commit = withConnection(new Command('commit'))
-    .description('End the service for clients of API V1, and remove the old data. Cannot be taken back.')
+    .description('Stop serving API V1 clients and remove the old data. Irreversible.')
     .action((_: MigrateFlags, command: Command) => commitMove(command.optsWithGlobals()))
   const rollback = withConnection(new Command('rollback'))
     .description(
-      'Go back to API V1, with everything that clients of both versions have written. Possible until "commit".',
+      'Return to API V1, keeping all writes from both V1 and V2 clients. Possible until "commit".',
     )
     .action((_: MigrateFlags, command: Command) => rollBack(command.optsWithGlobals()))
   return new Command('migrate')
-    .description('Move a running cluster to another format.')
+    .description('Migrate a running cluster to another format.')
     .addCommand(apiV2.addCommand(commit).addCommand(rollback))
 }
 
@@ -48,7 +51,7 @@ function withConnection(command: Command): Command {
     .option('--key-path <file>', 'private key of this client')
 }
 
-/** What a run of the command works with. */
+/** The context of one command invocation. */
 interface Tools {
   readonly migration: ApiMigration
   readonly checkKeys: () => Promise<KeyCheck>
@@ -92,21 +95,21 @@ function withCluster(flags: MigrateFlags, run: (tools: Tools) => Promise<void>):
   })
 }
 
-/** @throws MigrationRefusedError naming the keys in the way */
+/** @throws MigrationRefusedError listing the blocking keys */
 function judge({ inTheWay, inTheWayCount, rawKeyCount, tidbKeyCount }: KeyCheck): string {
   if (inTheWayCount > 0) {
     const listed = inTheWay.map(({ key, columnFamily, reason }) => `${key} in column family ${columnFamily}: ${reason}`)
     const rest = inTheWayCount > inTheWay.length ? [`and ${inTheWayCount - inTheWay.length} more`] : []
-    throw new MigrationRefusedError(`${inTheWayCount} keys keep the cluster from moving`, [...listed, ...rest])
+    throw new MigrationRefusedError(`${inTheWayCount} keys block the migration`, [...listed, ...rest])
   }
-  const tidb = tidbKeyCount === 0 ? '' : `; ${tidbKeyCount} entries of TiDB stay as they are`
-  return `${rawKeyCount} raw keys can move to API V2${tidb}`
+  const tidb = tidbKeyCount === 0 ? '' : `; ${tidbKeyCount} TiDB entries are left unchanged`
+  return `${rawKeyCount} raw keys can be migrated to API V2${tidb}`
 }
 
 function check(flags: ApiV2Flags): Promise<void> {
   return withCluster(flags, async ({ migration, checkKeys, tell }) => {
     const { phase } = (await migration.view()).state
-    if (phase === 'committed' || phase === 'finished') return tell('the cluster has API V2')
+    if (phase === 'committed' || phase === 'finished') return tell('the cluster already uses API V2')
     tell(judge(await checkKeys()))
   })
 }
@@ -114,27 +117,27 @@ function check(flags: ApiV2Flags): Promise<void> {
 function begin(flags: ApiV2Flags): Promise<void> {
   return withCluster(flags, async ({ migration, checkKeys, signal, tell }) => {
     const { phase } = (await migration.view()).state
-    if (phase === 'committed' || phase === 'finished') return tell('the cluster has API V2')
+    if (phase === 'committed' || phase === 'finished') return tell('the cluster already uses API V2')
     if (phase === 'none') tell(judge(await checkKeys()))
     await migration.begin(signal)
-    tell('clients of API V2 are served now, beside those of API V1')
+    tell('the cluster now serves both API V1 and API V2 clients')
     await migration.awaitCopied(signal)
-    tell('every key is copied. Switch all clients to API V2, then run: stratakv migrate api-v2 commit')
+    tell('all keys have been copied. Switch all clients to API V2, then run: stratakv migrate api-v2 commit')
   })
 }
 
 function commitMove(flags: MigrateFlags): Promise<void> {
   return withCluster(flags, async ({ migration, signal, tell }) => {
     await migration.commit(signal)
-    tell('the cluster has API V2. Set storage.api-version = 2 in the configuration file of each store')
+    tell('the cluster now uses API V2. Set storage.api-version = 2 in the configuration file of each store')
     await migration.awaitFinished(signal)
-    tell('the old data is removed')
+    tell('the old data has been removed')
   })
 }
 
 function rollBack(flags: MigrateFlags): Promise<void> {
   return withCluster(flags, async ({ migration, signal, tell }) => {
     await migration.rollBack(signal)
-    tell('the cluster has API V1')
+    tell('the cluster uses API V1')
   })
 }

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs'
 import { type CheckedConfig, ConfigFileError, type ConfigKeyName, checkConfig, readToml } from '@stratakv/server'
 
-/** Values by configuration key. A key with `undefined` counts as absent. */
+/** Values by configuration key. `undefined` counts as unset. */
 export type KeyValues = Readonly<Partial<Record<ConfigKeyName, string | readonly string[] | undefined>>>
 
 export interface ConfigSources {
-  /** Defaults of the command, where they differ from those of the keys. */
+  /** Command-specific defaults that override those of the configuration keys. */
   readonly defaults?: KeyValues
   /** The path of a TOML file; `-` is standard input. */
   readonly file: string | undefined
@@ -13,7 +13,7 @@ export interface ConfigSources {
 }
 
 /**
- * Puts together the configuration of a node. Flags win over the file, and the file wins over the command's defaults.
+ * Builds a node's configuration. Flags override the file, which overrides the command's defaults.
  *
  * @throws ConfigFileError, ConfigValueError
  */

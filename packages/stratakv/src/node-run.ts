@@ -11,24 +11,23 @@ import {
 } from '@stratakv/server'
 import type { FaultRun } from './fault-flags.ts'
 
-/** Options of {@link runNode}. */
 export interface NodeRun {
   readonly checked: CheckedConfig
-  /** The file that the configuration comes from. Changes while the node runs are written there. */
+  /** The source file of the configuration. Online configuration changes are written back to it. */
   readonly configFile?: string | undefined
-  /** Tells in the greeting where the data is, such as a directory or `in memory`. */
+  /** The data location shown in the startup banner, such as a directory or `in memory`. */
   readonly data: string
-  /** Absent: no faults can be injected. */
+  /** If omitted, fault injection is disabled. */
   readonly faults?: FaultRun | undefined
 }
 
-/** The log goes to standard error by default. Standard output is for what programs read. */
+/** The log goes to standard error by default. Standard output is reserved for machine-readable output. */
 const stderrFd = 2
 
 /**
- * Runs one node until SIGINT or SIGTERM, and prints its addresses on standard output once it serves.
+ * Runs one node until SIGINT or SIGTERM, and prints its addresses to standard output once it is serving.
  *
- * @throws errors of opening, serving and closing the node. The node is closed then.
+ * @throws any startup or shutdown error, after closing the node
  */
 export async function runNode({ checked, configFile, data, faults }: NodeRun): Promise<void> {
   const { config, unknownKeys } = checked
@@ -50,7 +49,7 @@ export async function runNode({ checked, configFile, data, faults }: NodeRun): P
     })
   } catch (error) {
     if (!stopping.signal.aborted) throw error
-    logger.info(`${await stop}: ended before the node was open`)
+    logger.info(`${await stop}: startup aborted`)
     return
   }
   let reason: string
@@ -69,7 +68,8 @@ export async function runNode({ checked, configFile, data, faults }: NodeRun): P
 }
 
 /**
- * Resolves when the store has failed and the process should end. Never resolves for a full disk, because the store can still be read then.
+ * Resolves when the store has failed and the process should exit. Never resolves for a full disk, because the store can
+ * still serve reads.
  */
 async function failure(node: StorageNode): Promise<string> {
   const error = await node.failed
@@ -77,18 +77,18 @@ async function failure(node: StorageNode): Promise<string> {
     // The log file may be on that disk, and `process.exit` would wait for the threads that are blocked on it.
     process.stderr.write(`error: ${error.message}\n`)
     process.kill(process.pid, 'SIGKILL')
-    // Process 1 of a container cannot kill itself.
+    // PID 1 in a container cannot kill itself.
     process.abort()
   }
   const isFull = error instanceof NoSpaceError || error.cause instanceof NoSpaceError
   if (isFull) return new Promise(() => {})
   process.exitCode = 1
-  return `the disk failed (${error.message})`
+  return `disk failure (${error.message})`
 }
 
 export function warnOfUnknownKeys(unknownKeys: readonly UnknownKey[], logger: Logger): void {
   for (const { key, nearest } of unknownKeys) {
-    logger.warn(`configuration key ${key} is unknown and ignored${nearest ? `; did you mean ${nearest}?` : ''}`)
+    logger.warn(`ignoring unknown configuration key ${key}${nearest ? `; did you mean ${nearest}?` : ''}`)
   }
 }
 
@@ -121,12 +121,12 @@ export async function tellingErrors(run: () => Promise<void>): Promise<void> {
   }
 }
 
-/** Exit codes that a shell reports for a process that was ended by a signal: 128 plus the signal's number. */
+/** The exit code that a shell reports for a process terminated by a signal: 128 plus the signal number. */
 const exitCodeOf = { SIGINT: 130, SIGTERM: 143 } as const
 
 /**
- * Resolves with the reason to stop: SIGINT, SIGTERM, or the end of a parent process. A second signal ends the process at once, which is
- * safe for the data.
+ * Resolves with the reason to stop: SIGINT, SIGTERM, or the exit of the parent process. A second signal terminates the
+ * process immediately, which does not risk data loss.
  */
 export function stopSignal(): Promise<string> {
   return new Promise((resolve) => {
@@ -138,16 +138,16 @@ export function stopSignal(): Promise<string> {
         resolve(signal)
       })
     }
-    // Stores of `playground --processes` are child processes. They end when the playground is gone.
-    process.once('disconnect', () => resolve('the parent process is gone'))
+    // The stores of `playground --processes` are child processes and exit with the playground.
+    process.once('disconnect', () => resolve('parent process exited'))
     // Without this, the listener would keep the process alive.
     process.channel?.unref()
   })
 }
 
-/** Prints the greeting. If nobody reads it, as behind `| head`, the node serves all the same. */
+/** Prints the startup banner. The node keeps serving if standard output is closed, as with `| head`. */
 export function greet(text: string, logger: Logger): void {
-  process.stdout.on('error', (error) => logger.debug('the greeting was not read', { error: String(error) }))
+  process.stdout.on('error', (error) => logger.debug('failed to write the startup banner', { error: String(error) }))
   process.stdout.write(text)
 }
 

@@ -28,18 +28,18 @@ const keyOfFlag: Record<Exclude<keyof PdFlags, 'config' | 'memory' | 'join'>, Co
   logLevel: 'log.level',
 }
 
-/** `stratakv pd` runs a placement driver without a store until SIGINT or SIGTERM. */
+/** `stratakv pd` runs a standalone PD until SIGINT or SIGTERM. */
 export function pdCommand(): Command {
   return new Command('pd')
-    .description('Run a placement driver without a store until Ctrl-C. Start stores with `server --pd-endpoints`.')
-    .option('-C, --config <file>', 'TOML configuration file; see replication.* and schedule.* in it')
-    .option('-s, --data-dir <folder>', 'folder for its metadata, which is in pd/ there (default: ./stratakv-data)')
-    .option('--memory', 'keep nothing on disk')
-    .option('-A, --addr <host:port>', 'the address for clients and stores (default: 127.0.0.1:2379)')
-    .option('--advertise-addr <host:port>', 'the address that clients are told (default: --addr)')
+    .description('Run a standalone PD (placement driver). Start stores with `server --pd-endpoints`.')
+    .option('-C, --config <file>', 'TOML configuration file (see the replication.* and schedule.* keys)')
+    .option('-s, --data-dir <folder>', 'data directory; PD uses its pd/ subdirectory (default: ./stratakv-data)')
+    .option('--memory', 'keep all data in memory')
+    .option('-A, --addr <host:port>', 'listen address for clients and stores (default: 127.0.0.1:2379)')
+    .option('--advertise-addr <host:port>', 'address advertised to clients (default: --addr)')
     .option(
       '--join <host:port,...>',
-      'form one placement driver with those at these addresses; this one is among them, and all get the same list',
+      'addresses of all PD members, including this one; pass the same list to every member',
     )
     .option('-L, --log-level <level>', 'debug, info, warn, error or fatal (default: info)')
     .action(runPd)

@@ -10,7 +10,7 @@ interface MembersFlags extends SecurityFlags {
   readonly json?: boolean
 }
 
-/** A member as PD's HTTP API has it. */
+/** A member as returned by PD's HTTP API. */
 interface PdMemberAnswer {
   readonly name: string
   readonly client_urls: readonly string[]
@@ -24,35 +24,35 @@ interface MembersAnswer {
 interface MemberRow {
   readonly name: string
   readonly address: string
-  readonly state: 'leads' | 'follows' | 'does not answer'
+  readonly state: 'leader' | 'follower' | 'unreachable'
 }
 
-/** The placement driver has no such member. */
+/** PD has no such member. */
 class UnknownMemberError extends StrataError {
   readonly code = 'STRATAKV_UNKNOWN_MEMBER'
   constructor(named: string, members: readonly MemberRow[]) {
-    super(`there is no member ${named}. The placement driver has ${members.map(({ name }) => name).join(', ')}`)
+    super(`PD member ${named} not found. Known members: ${members.map(({ name }) => name).join(', ')}`)
   }
 }
 
-/** `stratakv pd members` shows the members of a placement driver, and changes them. */
+/** `stratakv pd members` lists and manages the PD members. */
 export function pdMembersCommand(): Command {
   const members = connecting(new Command('members'))
-    .description('Show the members of a placement driver. New ones are added by starting them with --join.')
+    .description('List the PD members. To add a member, start it with --join.')
     .option('--json', 'print JSON')
     .action((flags: MembersFlags) => tellingErrors(() => list(flags)))
   const named = 'name or address of the member'
   return members
     .addCommand(
       new Command('remove')
-        .description('Remove a member for good, for example because its machine is lost.')
+        .description('Permanently remove a member, for example after losing its machine.')
         .argument('<member>', named)
         .configureHelp({ showGlobalOptions: true })
         .action((member, _, command) => tellingErrors(() => remove(member, command.optsWithGlobals()))),
     )
     .addCommand(
       new Command('transfer')
-        .description('Let another member lead.')
+        .description('Transfer PD leadership to a member.')
         .argument('<member>', named)
         .configureHelp({ showGlobalOptions: true })
         .action((member, _, command) => tellingErrors(() => transfer(member, command.optsWithGlobals()))),
@@ -61,7 +61,7 @@ export function pdMembersCommand(): Command {
 
 function connecting(command: Command): Command {
   return command
-    .option('--pd <host:port,...>', 'address of one or more members: of StrataKV or PD', pdDefault)
+    .option('--pd <host:port,...>', 'PD endpoints', pdDefault)
     .option('--ca-path <file>', 'certificates of the authorities that have signed the certificates of the cluster')
     .option('--cert-path <file>', 'certificate of this client')
     .option('--key-path <file>', 'private key of this client')
@@ -80,14 +80,14 @@ async function remove(named: string, flags: MembersFlags): Promise<void> {
   const pd = connected(flags)
   const { name } = find(named, await membersOf(pd))
   await pd.change('DELETE', `/members/name/${encodeURIComponent(name)}`)
-  process.stdout.write(`${name} was removed. To add a member there again, start it with an empty folder pd/\n`)
+  process.stdout.write(`removed member ${name}. To add it again, start it with an empty pd/ directory\n`)
 }
 
 async function transfer(named: string, flags: MembersFlags): Promise<void> {
   const pd = connected(flags)
   const { name } = find(named, await membersOf(pd))
   await pd.change('POST', `/leader/transfer/${encodeURIComponent(name)}`)
-  process.stdout.write(`${name} leads\n`)
+  process.stdout.write(`${name} is now the leader\n`)
 }
 
 async function membersOf(pd: PdHttp): Promise<readonly MemberRow[]> {
@@ -100,7 +100,7 @@ async function membersOf(pd: PdHttp): Promise<readonly MemberRow[]> {
       return {
         name,
         address: client_urls.map((url) => url.replace(/^https?:\/\//, '')).join(','),
-        state: !answers ? 'does not answer' : isLeader ? 'leads' : 'follows',
+        state: !answers ? 'unreachable' : isLeader ? 'leader' : 'follower',
       }
     })
     .toSorted((left, right) => (left.name < right.name ? -1 : 1))

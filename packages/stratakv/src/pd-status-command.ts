@@ -16,13 +16,13 @@ const watchMs = 2000
 /** Moves the cursor to the top and clears the screen below it. */
 const clearScreen = '\u001b[H\u001b[J'
 
-/** `stratakv pd status` shows stores, regions, schedulers and moves of a running cluster. */
+/** `stratakv pd status` shows stores, regions, schedulers and operators of a running cluster. */
 export function pdStatusCommand(): Command {
   return new Command('status')
-    .description('Show the stores, regions and schedulers of a running cluster, and why leaders or replicas are moved.')
+    .description('Show the stores, regions, schedulers and running operators of a cluster.')
     .option('--pd <host:port,...>', 'address of the placement driver: of StrataKV or PD', pdDefault)
-    .option('--watch', 'show it anew every two seconds until Ctrl-C')
-    .option('--json', 'print a JSON object, with --watch one on each line')
+    .option('--watch', 'refresh every two seconds')
+    .option('--json', 'print a JSON object (one per line with --watch)')
     .option('--ca-path <file>', 'certificates of the authorities that have signed the certificates of the cluster')
     .option('--cert-path <file>', 'certificate of this client')
     .option('--key-path <file>', 'private key of this client')
@@ -43,7 +43,7 @@ function showStatus(flags: StatusFlags): Promise<void> {
     }
     const before = process.stdout.isTTY && !flags.json ? clearScreen : ''
     for (;;) {
-      // The placement driver may be changing its leader, which whoever watches wants to see pass.
+      // Keep watching after an error: PD may be changing its leader.
       const text = await show().catch((error: Error) => `${error.message}\n`)
       process.stdout.write(`${before}${text}`)
       await sleep(clock, watchMs)

@@ -22,7 +22,8 @@ const maxPort = 65_535
 const maxStoreCount = 100
 
 /**
- * Shorter intervals than in production, so that somebody who tries a cluster sees its reactions within seconds. The file can change them.
+ * Shorter intervals than in production, so that the cluster reacts within seconds. The configuration file can override
+ * them.
  */
 const livelyDefaults: KeyValues = {
   'raftstore.raft-base-tick-interval': '100ms',
@@ -30,28 +31,31 @@ const livelyDefaults: KeyValues = {
   'raftstore.pd-store-heartbeat-tick-interval': '1s',
 }
 
-/** `stratakv playground` runs a cluster to try out or to test against. Its data is removed at the end, unless `--dir` names a directory. */
+/**
+ * `stratakv playground` runs a local cluster for experiments and tests. Its data is removed on exit unless `--dir` is
+ * given.
+ */
 export function playgroundCommand(): Command {
   const command = new Command('playground')
     .description(
-      'Run a node or a cluster to try out or to test against, until Ctrl-C. Its data is removed afterwards, unless you give --dir.',
+      'Run a local node or cluster for experiments and tests. Its data is removed on exit unless --dir is given.',
     )
     .option('--stores <count>', 'number of stores; each region has a replica on up to three of them', '1')
-    .option('--processes', 'run each store in a process of its own, so that you can kill one')
-    .option('--dir <folder>', 'keep the data in this folder (default: a temporary folder, removed at the end)')
-    .option('--memory', 'keep nothing on disk')
+    .option('--processes', 'run each store in a separate process, so that you can kill one')
+    .option('--dir <folder>', 'data directory to keep (default: a temporary directory, removed on exit)')
+    .option('--memory', 'keep all data in memory')
     .option(
       '--base-port <port>',
-      'port of the placement driver; each store and its status server have the next two; 0 = any free ports (default: 2379, 20160 and 20180)',
+      'PD port; each store uses the next two ports for gRPC and status; 0 picks free ports (default: 2379, 20160 and 20180)',
     )
-    .option('-C, --config <file>', "TiKV's TOML configuration file; flags win over it")
+    .option('-C, --config <file>', "TiKV's TOML configuration file; flags take precedence")
     .option('-L, --log-level <level>', 'debug, info, warn or error (default: warn)')
     .addHelpText(
       'after',
-      '\nExamples:\n  stratakv playground --memory                          one node that keeps nothing on disk\n' +
+      '\nExamples:\n  stratakv playground --memory                          one in-memory node\n' +
         '  stratakv playground --stores 3                        a cluster of three stores in this process\n' +
-        '  stratakv playground --stores 3 --processes            three stores, of which you can kill one\n' +
-        '  stratakv playground --memory --base-port 0 --faults   a node that fails: curl -d \'"Raw*: NotLeader 20%"\' http://STATUS/faults\n',
+        '  stratakv playground --stores 3 --processes            three stores in separate processes\n' +
+        '  stratakv playground --memory --base-port 0 --faults   fault injection: curl -d \'"Raw*: NotLeader 20%"\' http://STATUS/faults\n',
     )
     .action(runPlayground)
   return addFaultFlags(command)
@@ -61,7 +65,7 @@ function runPlayground(flags: PlaygroundFlags): Promise<void> {
   return tellingErrors(async () => {
     const storeCount = wholeNumber('--stores', flags.stores, 1, maxStoreCount)
     if (flags.memory && flags.dir !== undefined) {
-      throw new FlagValueError('--dir', flags.dir, 'nothing beside --memory, which keeps nothing')
+      throw new FlagValueError('--dir', flags.dir, 'no directory when --memory is set')
     }
     const faults = faultRun(flags)
     const isCluster = storeCount > 1 || flags.processes === true
@@ -80,7 +84,7 @@ function runPlayground(flags: PlaygroundFlags): Promise<void> {
     if (flags.dir !== undefined) return run({ 'storage.data-dir': flags.dir }, flags.dir)
     const directory = await mkdtemp(join(tmpdir(), 'stratakv-playground-'))
     try {
-      await run({ 'storage.data-dir': directory }, `${directory}, removed at the end`)
+      await run({ 'storage.data-dir': directory }, `${directory}, removed on exit`)
     } finally {
       await rm(directory, { recursive: true, force: true })
     }
@@ -107,7 +111,8 @@ function clusterRun(flags: PlaygroundFlags, storeCount: number, faults: FaultRun
 }
 
 /**
- * Address of store `at` (from 0), or of its status server. `--base-port` is the placement driver's port, and each store has the next two.
+ * Returns the gRPC or status address of the store with zero-based index `at`. `--base-port` is PD's port, and each
+ * store uses the next two.
  */
 function addressOf(basePort: string | undefined, at: number, offset: 1 | 2, defaultPort: number): string {
   const base = basePort === undefined ? undefined : Number(basePort)

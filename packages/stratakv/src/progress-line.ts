@@ -6,10 +6,13 @@ export interface ProgressOutput {
   write(text: string): unknown
 }
 
-/** Shortest time between two figures, in milliseconds. Outside a terminal each figure is a line of its own, so they come less often. */
+/**
+ * Minimum time between updates, in milliseconds. Outside a terminal each update is a new line, so they are less
+ * frequent.
+ */
 const intervalMs = { terminal: 200, lines: 10_000 } as const
 
-/** Shows the progress of long work: on a terminal as one line that changes, elsewhere as a new line now and then. */
+/** Shows the progress of a long operation: as one updating line on a terminal, or as periodic lines elsewhere. */
 export class ProgressLine {
   readonly #output: ProgressOutput
   readonly #clock: Clock
@@ -21,13 +24,13 @@ export class ProgressLine {
     this.#clock = clock
   }
 
-  /** Shows `text`, unless the last text was shown only just before. @param isLast always shown, and followed by a new line */
+  /** Shows `text`, unless the previous update was too recent. @param isLast always shows the text and ends the line */
   show(text: string, isLast = false): void {
     const isTerminal = this.#output.isTTY === true
     const now = this.#clock.now()
     const interval = isTerminal ? intervalMs.terminal : intervalMs.lines
     if (!isLast && this.#shownAt !== undefined && now - this.#shownAt < interval) return
-    // Outside a terminal the first figure is left out, because it says nothing at the very start.
+    // Outside a terminal, skip the first update, which shows no progress yet.
     const isFirst = this.#shownAt === undefined
     this.#shownAt = now
     if (isTerminal) {

@@ -5,10 +5,10 @@ import { dumpCommand } from './raft-engine/dump-command.ts'
 import { repairCommand } from './raft-engine/repair-command.ts'
 import { stressCommand } from './raft-engine/stress-command.ts'
 
-/** `stratakv raft-engine` has tools for Raft logs on disk, of StrataKV and of TiKV. */
+/** `stratakv raft-engine` provides offline tools for the Raft logs of StrataKV and TiKV. */
 export function raftEngineCommand(): Command {
   return new Command('raft-engine')
-    .description('Tools for a Raft log of StrataKV or TiKV that no process has open.')
+    .description('Offline tools for StrataKV and TiKV Raft Engine logs.')
     .addCommand(dumpCommand())
     .addCommand(checkCommand())
     .addCommand(repairCommand())

@@ -18,30 +18,30 @@ interface RestoreFlags extends SecurityFlags, KeyspaceFlags {
 const rateLimits = { min: KiB(1), max: GiB(1024) } as const
 const maxConcurrency = 64
 
-/** `stratakv restore FOLDER`. */
+/** `stratakv restore <dir>`. */
 export function restoreCommand(): Command {
   return new Command('restore')
     .description(
-      'Check a backup and write it into a running cluster, of StrataKV or TiKV. Continues an interrupted restore.',
+      'Verify a backup and restore it into a running StrataKV or TiKV cluster, or resume an interrupted restore.',
     )
-    .argument('<folder>', 'the folder of a complete backup')
+    .argument('<folder>', 'directory of a complete backup')
     .option('--pd <host:port,...>', 'address of the placement driver', pdDefault)
     .option('--ca-path <file>', 'certificates of the authorities that have signed the certificates of the cluster')
     .option('--cert-path <file>', 'the certificate of this command, for a cluster that asks for one')
     .option('--key-path <file>', 'the key of this certificate')
     .option(
       '--keyspace <name>',
-      'write into this keyspace, in a cluster with API V2. The backup may be of any API version',
+      'keyspace to restore into (API V2 only); the backup may be of any API version',
     )
-    .option('--ttl', 'raw values can expire in this cluster (default: the stores are asked)')
-    .option('--overwrite', 'restore into a range that has data: keys of the backup are overwritten, others stay')
+    .option('--ttl', 'the cluster has TTL enabled (default: detected from the stores)')
+    .option('--overwrite', 'allow a non-empty range: keys in the backup are overwritten, others are kept')
     .option('--no-compare', 'do not compare the cluster with the backup at the end')
-    .option('--rate-limit <size>', 'bytes a second, such as 20MiB (default: no limit)')
+    .option('--rate-limit <size>', 'bytes per second, such as 20MiB (default: no limit)')
     .option(
       '--concurrency <count>',
-      `number of writes at the same time (default: ${defaultRestoreOptions.concurrency})`,
+      `number of concurrent writes (default: ${defaultRestoreOptions.concurrency})`,
     )
-    .option('--journal <folder>', 'folder for the file that records the progress (default: the folder of the backup)')
+    .option('--journal <folder>', 'directory for the progress journal (default: the backup directory)')
     .option('--json', 'print the result as one JSON object')
     .action(runRestore)
 }

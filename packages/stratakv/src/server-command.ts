@@ -20,7 +20,7 @@ interface ServerFlags extends FaultFlags {
   readonly logFile?: string
 }
 
-/** The configuration key that each flag sets. A flag wins over the configuration file. */
+/** The configuration key that each flag sets. Flags override the configuration file. */
 const keyOfFlag: Record<
   Exclude<keyof ServerFlags, keyof FaultFlags | 'config' | 'memory' | 'pdEndpoints' | 'join'>,
   ConfigKeyName
@@ -36,29 +36,29 @@ const keyOfFlag: Record<
   logFile: 'log.file.filename',
 }
 
-/** `stratakv server` runs one store until SIGINT or SIGTERM, with its own placement driver unless `--pd-endpoints` names another. */
+/** `stratakv server` runs one store until SIGINT or SIGTERM, with an embedded PD unless `--pd-endpoints` is given. */
 export function serverCommand(): Command {
   const command = new Command('server')
-    .description('Run a store until Ctrl-C, with its own placement driver or with that of a cluster.')
+    .description('Run a store, with an embedded PD (placement driver) or as part of an existing cluster.')
     .option('-C, --config <file>', "TiKV's TOML configuration file, - for standard input; `stratakv config` prints one")
-    .option('-s, --data-dir <folder>', 'folder for all data (default: ./stratakv-data)')
-    .option('--memory', 'keep nothing on disk: all data is lost at the end')
-    .option('-A, --addr <host:port>', 'the address of the store (default: 127.0.0.1:20160)')
-    .option('--advertise-addr <host:port>', 'the store address that clients are told (default: --addr)')
-    .option('--pd-addr <host:port>', 'the address of the placement driver (default: 127.0.0.1:2379)')
+    .option('-s, --data-dir <folder>', 'data directory (default: ./stratakv-data)')
+    .option('--memory', 'keep all data in memory; it is lost on exit')
+    .option('-A, --addr <host:port>', 'store listen address (default: 127.0.0.1:20160)')
+    .option('--advertise-addr <host:port>', 'store address advertised to clients (default: --addr)')
+    .option('--pd-addr <host:port>', 'listen address of the embedded PD (default: 127.0.0.1:2379)')
     .option(
       '--advertise-pd-addr <host:port>',
-      'the placement driver address that clients are told (default: --pd-addr)',
+      'PD address advertised to clients (default: --pd-addr)',
     )
     .option(
       '--pd-endpoints <host:port,...>',
-      'join the cluster of this placement driver: `stratakv pd`, another node, or PD',
+      'join an existing cluster through these PD endpoints (`stratakv pd`, another node, or upstream PD)',
     )
     .option(
       '--join <host:port,...>',
-      'form one cluster with the nodes whose placement drivers have these addresses; this node is one of them, and all get the same list',
+      'embedded PD addresses of all nodes that form the cluster, including this one; pass the same list to every node',
     )
-    .option('--status-addr <host:port>', 'the address of /status, /metrics and /config (default: 127.0.0.1:20180)')
+    .option('--status-addr <host:port>', 'HTTP listen address for /status, /metrics and /config (default: 127.0.0.1:20180)')
     .option('-L, --log-level <level>', 'debug, info, warn, error or fatal (default: info)')
     .option('--log-format <format>', 'text or json (default: text)')
     .option('-f, --log-file <file>', 'write the log to this file (default: standard error)')
@@ -67,7 +67,7 @@ export function serverCommand(): Command {
       '\nExamples:\n  stratakv server                      a node that keeps its data in ./stratakv-data\n  stratakv server --memory             a node for tests\n  stratakv server --addr 0.0.0.0:20160 --advertise-addr db1:20160 --pd-addr 0.0.0.0:2379 --advertise-pd-addr db1:2379\n  stratakv server --data-dir two --addr 127.0.0.1:20161 --status-addr 127.0.0.1:20181 --pd-endpoints 127.0.0.1:2379\n',
     )
     .action(runServer)
-  // For the stores of a playground, which runs this command for each.
+  // Hidden flags: the playground passes them to the stores that it starts with this command.
   return addFaultFlags(command, true)
 }
 

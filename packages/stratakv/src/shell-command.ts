@@ -8,8 +8,8 @@ import { endUnread } from './unread-output.ts'
 /** `stratakv shell` runs `get`, `put`, `scan` and `delete` over one connection. */
 export function shellCommand(): Command {
   const shell = new Command('shell')
-    .description('Look at the keys of a cluster and change them, line by line, with completion of keys.')
-    .addHelpText('after', '\nCommands of a file:\n  stratakv shell < commands.txt')
+    .description('Start an interactive shell for reading and writing keys, with tab completion.')
+    .addHelpText('after', '\nTo run commands from a file:\n  stratakv shell < commands.txt')
   return withDataFlags(shell).action(runShell)
 }
 
@@ -19,13 +19,13 @@ function runShell(flags: DataFlags): Promise<void> {
     endUnread(stdout)
     await using client = await connectData(flags)
     const isInteractive = stdin.isTTY && stdout.isTTY
-    if (isInteractive) stdout.write('help shows the commands, Tab completes commands and keys, Ctrl-D ends.\n')
+    if (isInteractive) stdout.write('Type help for a list of commands. Tab completes commands and keys; Ctrl-D exits.\n')
     const shell = new Shell(
       { client, input: stdin, output: stdout, errors: stderr },
       { mode: flags.raw ? 'raw' : 'txn', isInteractive, historyFile: historyFile(process.env) },
     )
     const failureCount = await shell.run()
-    // A person has seen the errors. A script learns of them by the exit code.
+    // Interactive users have seen the errors; scripts need the exit code.
     if (!isInteractive && failureCount > 0) process.exitCode = 1
   })
 }

@@ -1,28 +1,28 @@
 import type { ClusterStatus, SchedulerStatus, StoreStatus } from '@stratakv/server'
 
-/** The state of a cluster as a screen for people. The layout stays the same while the figures change. Ends in a newline. */
+/** Formats the cluster status for the terminal. The layout stays stable as the values change. Ends in a newline. */
 export function statusText({ placement_driver, stores, regions, schedulers, moves }: ClusterStatus): string {
   const { leader, member_count } = placement_driver
   const faults = [
-    [regions.missing_peer_count, 'lack a replica'],
-    [regions.pending_peer_count, 'have a replica that lacks data'],
-    [regions.down_peer_count, 'have a replica that is silent'],
+    [regions.missing_peer_count, 'with missing peers'],
+    [regions.pending_peer_count, 'with pending peers'],
+    [regions.down_peer_count, 'with down peers'],
   ]
     .filter(([count]) => count !== 0)
     .map(([count, what]) => `${count} ${what}`)
   const lines = [
-    `placement driver   ${leader} leads, ${member_count} ${member_count === 1 ? 'member' : 'members'}`,
+    `PD                 leader ${leader}, ${member_count} ${member_count === 1 ? 'member' : 'members'}`,
     '',
     ...table(
-      ['STORE', 'ADDRESS', 'STATE', '>LEADERS', '>REGIONS', '>FREE', '>OF', 'UP FOR', 'LABELS'],
+      ['STORE', 'ADDRESS', 'STATE', '>LEADERS', '>REGIONS', '>AVAILABLE', '>CAPACITY', 'UPTIME', 'LABELS'],
       stores.map(storeCells),
     ),
     '',
-    `regions            ${regions.count}: ${faults.join(', ') || 'all have their replicas'}`,
+    `regions            ${regions.count}: ${faults.join(', ') || 'all healthy'}`,
     '',
-    ...table(['SCHEDULER', 'STATE', '>MOVES LEFT', '>ENDS IN', 'WHY'], schedulers.map(schedulerCells)),
+    ...table(['SCHEDULER', 'STATE', '>PENDING', '>ENDS IN', 'DETAILS'], schedulers.map(schedulerCells)),
     '',
-    `moves under way    ${moves.map(({ reason, count }) => `${count} ${reason}`).join(', ') || 'none'}`,
+    `running operators  ${moves.map(({ reason, count }) => `${count} ${reason}`).join(', ') || 'none'}`,
   ]
   return `${lines.join('\n')}\n`
 }
@@ -36,7 +36,7 @@ function storeCells(store: StoreStatus): string[] {
     String(store.region_count),
     store.available,
     store.capacity,
-    // Fractions of a second would only make the column jump.
+    // Fractional seconds would only make the column width jitter.
     store.uptime.replace(/\.\d+s$/, 's'),
     Object.entries(store.labels)
       .map(([key, value]) => `${key}=${value}`)
@@ -60,7 +60,7 @@ function durationText(seconds: number): string {
   return minutes < 60 ? `${minutes}m` : `${Math.floor(minutes / 60)}h${minutes % 60}m`
 }
 
-/** Columns whose heading begins with `>` are aligned on the right. */
+/** Columns whose heading begins with `>` are right-aligned. */
 function table(headings: readonly string[], rows: readonly (readonly string[])[]): string[] {
   const all = [headings.map((heading) => heading.replace(/^>/, '')), ...rows]
   const widths = headings.map((_, column) => Math.max(...all.map((cells) => cells[column]!.length)))

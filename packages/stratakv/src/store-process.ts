@@ -2,11 +2,11 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { StrataError } from '@stratakv/core'
 import { type Config, configToml } from '@stratakv/server'
 
-/** The child process of a store ended before the store was ready. */
+/** The child process of a store exited before the store was ready. */
 export class StoreProcessError extends StrataError {
   readonly code = 'STRATAKV_STORE_PROCESS'
   constructor(dataDir: string, how: string) {
-    super(`the process of the store in ${dataDir} ended with ${how} before it was ready. Its messages are above`)
+    super(`the store process for ${dataDir} exited with ${how} before it was ready; see its output above`)
   }
 }
 
@@ -26,10 +26,13 @@ export class StoreProcess {
     this.status = /status +https?:\/\/([^/\s]+)/.exec(greeting)?.[1]
   }
 
-  /** Starts the process with `config` and further flags, and resolves when the store is ready. @throws StoreProcessError */
+  /**
+   * Starts the process with `config` and additional flags, and resolves when the store is ready. @throws
+   * StoreProcessError
+   */
   static start(config: Config, flags: readonly string[]): Promise<StoreProcess> {
-    // `detached` puts the child into its own process group, so that Ctrl-C reaches only this process, which then stops the child. If this
-    // process dies, the `ipc` channel closes, and the child ends by itself.
+    // `detached` puts the child in its own process group, so that Ctrl-C reaches only this process, which then stops
+    // the child. If this process dies, the `ipc` channel closes and the child exits.
     const child = spawn(process.execPath, [process.argv[1]!, 'server', '--config', '-', ...flags], {
       stdio: ['pipe', 'pipe', 'inherit', 'ipc'],
       detached: true,
@@ -43,14 +46,14 @@ export class StoreProcess {
         if (greeting.includes('Ctrl-C stops it.')) resolve(new StoreProcess(child, exited, greeting))
       })
       child.once('error', reject)
-      // Has no effect if the store was ready before: the promise is settled then.
+      // No effect if the store was already ready, because the promise is settled.
       child.once('exit', (code, signal) =>
         reject(new StoreProcessError(config['storage.data-dir'], `${code ?? signal}`)),
       )
     })
   }
 
-  /** Asks the process to end and waits for it. Resolves at once if the process was killed before. */
+  /** Sends SIGTERM and waits for the process to exit. Resolves immediately if it has already exited. */
   async stop(): Promise<void> {
     this.#child.kill('SIGTERM')
     await this.#exited

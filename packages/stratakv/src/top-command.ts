@@ -18,15 +18,15 @@ interface TopFlags extends SecurityFlags {
   readonly json?: boolean
 }
 
-/** `stratakv top` shows what a cluster is doing, again and again. */
+/** `stratakv top` shows live cluster activity. */
 export function topCommand(): Command {
   return new Command('top')
-    .description('Show what a cluster is doing: commands, their duration, busy stores and regions, waits for locks.')
+    .description('Show live cluster activity: request rates, latency, hot stores and regions, and lock waits.')
     .option('--pd <host:port,...>', 'address of the placement driver: of StrataKV or PD', pdDefault)
-    .option('--interval <duration>', 'time between two looks', '2s')
-    .addOption(new Option('--table <name>', 'what to show first').choices(topTables).default('stores'))
-    .option('--once', 'print one interval and end')
-    .option('--json', 'print a JSON object for each interval')
+    .option('--interval <duration>', 'refresh interval', '2s')
+    .addOption(new Option('--table <name>', 'initial table').choices(topTables).default('stores'))
+    .option('--once', 'print one interval and exit')
+    .option('--json', 'print one JSON object per interval')
     .option('--ca-path <file>', 'certificates of the authorities that have signed the certificates of the cluster')
     .option('--cert-path <file>', 'certificate of this client')
     .option('--key-path <file>', 'private key of this client')
@@ -57,7 +57,7 @@ function showTop(flags: TopFlags): Promise<void> {
   })
 }
 
-/** The alternate screen, so that the terminal is afterwards as it was before; without a cursor. */
+/** Switches to the alternate screen, so that the terminal is restored on exit, and hides the cursor. */
 const openScreen = '\u001b[?1049h\u001b[?25l'
 const closeScreen = '\u001b[?25h\u001b[?1049l'
 const clearToEnd = '\u001b[J'
@@ -70,7 +70,7 @@ async function showScreen(deps: MeasureDeps, table: TopTable, intervalMs: number
   let problem = ''
   const draw = () => {
     const size = { width: stdout.columns, height: stdout.rows - 2 }
-    const lines = view === undefined ? ['measuring ...'] : topText(view, choice, size)
+    const lines = view === undefined ? ['collecting metrics...'] : topText(view, choice, size)
     const all = [...lines, problem || topHelp].map((line) => `${line.slice(0, size.width)}${clearLine}`)
     stdout.write(`\u001b[H${all.join('\r\n')}${clearToEnd}`)
   }
@@ -102,7 +102,7 @@ async function showScreen(deps: MeasureDeps, table: TopTable, intervalMs: number
         before = after
         problem = ''
       } catch (error) {
-        // The placement driver may be changing its leader. The last figures stay meanwhile.
+        // PD may be changing its leader. Keep showing the last values.
         problem = error instanceof Error ? error.message : String(error)
       }
       if (end.signal.aborted) break
@@ -122,5 +122,5 @@ async function showScreen(deps: MeasureDeps, table: TopTable, intervalMs: number
   }
 }
 
-/** The first figures come soon. */
+/** A short first interval, so that data appears quickly. */
 const firstIntervalMs = 500

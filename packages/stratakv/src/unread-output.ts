@@ -1,4 +1,4 @@
-/** Ends the process when nobody reads its output any more, as behind `| head`. */
+/** Exits the process when its output pipe is closed, as with `| head`. */
 export function endUnread(output: NodeJS.WriteStream): void {
   output.on('error', () => process.exit())
 }

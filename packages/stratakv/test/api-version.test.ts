@@ -18,7 +18,7 @@ beforeEach(async () => {
 })
 afterEach(() => rm(directory, { recursive: true }))
 
-/** The flags of a node on the test's directory. */
+/** Returns the flags for a node in the test directory. */
 async function flagsWith(storage: string): Promise<string[]> {
   const config = join(directory, 'node.toml')
   await writeFile(config, `[storage]\n${storage}\n`)
@@ -35,7 +35,7 @@ async function withNode<T>(storage: string, body: (store: RpcClient, pd: RpcClie
 }
 
 describe('the API version of a store with data', { tags: 'long' }, () => {
-  it('cannot be changed, and the data stays as it was', async () => {
+  it('cannot be changed, and the data is left intact', async () => {
     await withNode('api-version = 1', async (store, pd) => rawPut(store, await findRoute(pd), 'city', 'Ulm'))
     const refusals = [
       ['api-version = 2', /unable to switch `storage.api_version` from V1 to V2 .* "?63697479"?/i],

@@ -44,9 +44,9 @@ function run(...args: string[]) {
 }
 
 describe('stratakv backup and restore', { tags: 'long' }, () => {
-  it('bring what one node holds to another', async () => {
+  it('copy the data of one node to another', async () => {
     const backup = join(directory, 'backup')
-    // This node has no status port, where the command would find out whether values can expire.
+    // This node has no status port from which the command could read the TTL setting.
     expect(run('backup', backup, '--raw', '--pd', source.pd)).toMatchObject({
       status: 1,
       stderr: expect.stringMatching(/^error: .*--no-ttl\n$/),
@@ -73,19 +73,19 @@ describe('stratakv backup and restore', { tags: 'long' }, () => {
 
     expect(run('restore', backup, '--pd', target.pd)).toMatchObject({
       status: 1,
-      stderr: expect.stringMatching(/error: the cluster holds data .*--overwrite/),
+      stderr: expect.stringMatching(/error: the target range is not empty .*--overwrite/),
     })
     expect(run('restore', backup, '--pd', target.pd, '--overwrite').status).toBe(0)
     expect(run('backup', backup, '--raw', '--pd', source.pd)).toMatchObject({
       status: 1,
-      stderr: expect.stringMatching(/^error: .*holds a complete one/),
+      stderr: expect.stringMatching(/^error: .*already contains a complete backup/),
     })
     await target.stop('SIGTERM')
   })
 
-  it('say what is wrong in one line, with code 1', async () => {
+  it('report errors in one line and exit with code 1', async () => {
     const backup = join(directory, 'backup')
-    expect(run('backup', 'verify', backup).stderr).toMatch(/^error: .*holds no backup\n$/)
+    expect(run('backup', 'verify', backup).stderr).toMatch(/^error: no backup found in .*\n$/)
     expect(run('backup', backup, '--raw', '--no-ttl', '--pd', source.pd).status).toBe(0)
     const path = join(backup, 'data-000001.skb')
     const whole = await readFile(path)
@@ -94,7 +94,7 @@ describe('stratakv backup and restore', { tags: 'long' }, () => {
     const damaged = run('backup', 'verify', backup)
     expect(damaged).toMatchObject({
       status: 1,
-      stderr: expect.stringMatching(/data-000001\.skb is damaged at byte \d+/),
+      stderr: expect.stringMatching(/data-000001\.skb is corrupted at byte \d+/),
     })
     for (const [flag, value] of [
       ['--at', 'yesterday'],
@@ -113,7 +113,7 @@ describe('stratakv backup and restore', { tags: 'long' }, () => {
 })
 
 describe('--at', () => {
-  it('takes a timestamp of the cluster, or a time', () => {
+  it('accepts a TSO timestamp or a time', () => {
     expect(timestampOf('462345678901234567')).toBe(462345678901234567n)
     expect(timestampOf('2026-11-25T22:28:14Z')).toBe(BigInt(Date.UTC(2026, 10, 25, 22, 28, 14)) << 18n)
   })

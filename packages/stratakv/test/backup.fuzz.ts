@@ -45,7 +45,7 @@ const manifestText = JSON.stringify({
   ],
 })
 
-/** Feeds manifests with wrong fields but a right checksum to the decoder. */
+/** Feeds the decoder manifests with invalid fields but a valid checksum. */
 export const backupManifestTarget: FuzzTarget<Manifest> = {
   name: 'stratakv/backup-manifest',
   refusals: [BackupDamagedError, BackupTooNewError, SyntaxError],
@@ -57,7 +57,7 @@ export const backupManifestTarget: FuzzTarget<Manifest> = {
   ],
   decode(input) {
     const fields = JSON.parse(text(input))
-    if (typeof fields !== 'object' || fields === null) throw new BackupDamagedError('backup.json', 0, 'no object')
+    if (typeof fields !== 'object' || fields === null) throw new BackupDamagedError('backup.json', 0, 'not an object')
     return decodeManifest('backup.json', fields)
   },
   check({ files, range }) {
@@ -71,7 +71,7 @@ export const backupSealTarget: FuzzTarget<Record<string, unknown>> = {
   refusals: [BackupDamagedError],
   seeds: () => [bytes(encodeSealed({ a: 1 })), bytes(encodeSealed({ deep: [{ x: 'y' }] })), bytes('{"sha256":"0"}\n')],
   decode: (input) => decodeSealed('backup.json', input),
-  check: (fields) => assert(typeof fields.sha256 === 'string', 'what passes is sealed'),
+  check: (fields) => assert(typeof fields.sha256 === 'string', 'an accepted file has a checksum'),
 }
 
 export const backupBlockHeaderTarget: FuzzTarget<BlockFrame> = {
@@ -90,8 +90,8 @@ export const backupFileHeaderTarget: FuzzTarget<void> = {
 }
 
 /**
- * Feeds the content of blocks to the decoder, past the checksum. The first byte is the number of pairs that the header claims, plus 128 where
- * pairs can expire.
+ * Feeds block contents directly to the decoder, bypassing the checksum. The first byte is the pair count from the
+ * header, plus 128 if pairs can expire.
  */
 export const backupPairsTarget: FuzzTarget<Pair[]> = {
   name: 'stratakv/backup-pairs',

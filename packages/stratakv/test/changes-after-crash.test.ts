@@ -11,7 +11,7 @@ import { anyPorts, NodeProcess } from './support/node-process.ts'
 
 const text = new TextDecoder()
 
-it('changes go on after a client has crashed between prewrite and commit', { tags: 'long' }, async () => {
+it('the change feed continues after a client crashes between prewrite and commit', { tags: 'long' }, async () => {
   const command = await bundleCommand()
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-changes-'))
   onTestFinished(() => rm(directory, { recursive: true }))
@@ -24,7 +24,7 @@ it('changes go on after a client has crashed between prewrite and commit', { tag
   const { context } = await findRoute(pd)
   const { timestamp: startVersion } = await client.snapshot()
   {
-    // All that the store sees of the client that crashes.
+    // The prewrite is all that the store sees of the crashing client.
     using crashing = new RpcClient(node.store)
     const mutations = [kvrpcpb.Mutation.create({ op: kvrpcpb.Op.Put, key: bytes('lost'), value: bytes('v') })]
     const fields = { mutations, primaryLock: bytes('lost'), startVersion, lockTtl: 3000 }

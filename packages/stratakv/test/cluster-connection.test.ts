@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { certificateDirectory, createAuthority } from '../../grpc/test/certificates.ts'
 import { connectCluster, securityOf } from '../src/cluster-connection.ts'
 
-it('a cluster behind mutual TLS is reached with the files that the flags name', async () => {
+it('connects to a cluster with mutual TLS using the certificate flags', async () => {
   const directory = await certificateDirectory()
   const authority = await createAuthority('backup test')
   const caPath = await directory.write('ca.pem', authority.cert)

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { bundleCommand } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess } from './support/node-process.ts'
 
-it('`stratakv dashboard token` prints the token that a node asks for, and makes a new one', async () => {
+it('`stratakv dashboard token` prints and rotates the access token', async () => {
   const command = await bundleCommand()
   await using node = await NodeProcess.start({
     command,
@@ -21,8 +21,8 @@ it('`stratakv dashboard token` prints the token that a node asks for, and makes 
     return (await fetch(new URL('/locks', shown), { headers })).status
   }
   expect(await statusWith(token)).toBe(200)
-  // Other commands find the token by themselves.
-  expect(await run('locks')).toBe('No key is locked, and nobody waits for a lock.')
+  // Other commands fetch the token automatically.
+  expect(await run('locks')).toBe('No locks and no lock waits.')
   const next = await run('dashboard', 'token', '--new')
   expect(next).not.toBe(token)
   expect(await statusWith(next)).toBe(200)

@@ -38,15 +38,15 @@ it('`put`, `get`, `scan` and `delete` work with transactional and with raw keys,
   expect(await run(['scan', 'city/', '--keys-only'])).toEqual({ code: 0, stdout: '', stderr: '' })
   expect(await run(['get', 'city/ulm'])).toMatchObject({
     code: 1,
-    stderr: expect.stringContaining('no transactional key city/ulm'),
+    stderr: expect.stringContaining('transactional key city/ulm not found'),
   })
 })
 
-it('says which flags do not go together, and writes nothing then', async () => {
+it('reports conflicting flags and writes nothing', async () => {
   for (const [args, reason] of [
-    [['put', 'refused/a', 'b', '--ttl', '1h'], 'do not expire'],
-    [['scan', 'a', '--start', 'b'], 'a prefix is a range already'],
-    [['scan', '--raw', '--at', '2027-01-01T00:00:00Z'], 'no older versions'],
+    [['put', 'refused/a', 'b', '--ttl', '1h'], 'only supported for raw keys'],
+    [['scan', 'a', '--start', 'b'], 'a prefix cannot be combined'],
+    [['scan', '--raw', '--at', '2027-01-01T00:00:00Z'], 'only supported for transactional keys'],
     [['put', 'refused/a', '\\q'], 'is no escape'],
   ] as const) {
     expect(await run(args)).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining(reason) })
@@ -54,7 +54,7 @@ it('says which flags do not go together, and writes nothing then', async () => {
   expect((await run(['scan', 'refused/'])).stdout).toBe('')
 })
 
-it('`stratakv shell` runs the lines of a file, goes on after an error, and then exits with 1', async () => {
+it('`stratakv shell` runs the lines of a file, continues after an error, and then exits with 1', async () => {
   const lines = [
     'put "a key" "its value"',
     'get "a key"',

@@ -30,20 +30,20 @@ const doctor = (...flags: string[]) =>
   spawnSync(process.execPath, [command, 'doctor', '--data-dir', dataDir, ...flags], { encoding: 'utf8' })
 
 describe('stratakv doctor', { tags: 'long' }, () => {
-  it('ends with 0 for a healthy directory', () => {
+  it('exits with 0 for a healthy directory', () => {
     const { status, stdout, stderr } = doctor()
     expect([status, stderr]).toEqual([0, ''])
     expect(stdout).toMatch(/format {4}3, last opened by \S+\n {2}cluster {3}\d+\n {2}store {5}1, 1 regions\n/)
     expect(stdout).toMatch(/\nhealthy\n$/)
   })
 
-  it('ends with 1 for findings, with what to do; --json says the same; --repair mends', async () => {
+  it('exits with 1 and advice for findings; --json reports the same; --repair fixes them', async () => {
     const marker = join(dataDir, 'STRATAKV')
     const whole = await readFile(marker)
     await writeFile(marker, whole.subarray(0, 40))
     const { status, stdout } = doctor()
     expect(status).toBe(1)
-    expect(stdout).toMatch(/error: MARKER_DAMAGED .*STRATAKV\n {2}.*\n {2}what to do: .*--repair/)
+    expect(stdout).toMatch(/error: MARKER_DAMAGED .*STRATAKV\n {2}.*\n {2}advice: .*--repair/)
     expect(stdout).toMatch(/\n1 errors, 0 warnings\n$/)
     const json = doctor('--json')
     expect(json.status).toBe(1)
@@ -57,7 +57,7 @@ describe('stratakv doctor', { tags: 'long' }, () => {
     expect(doctor().status).toBe(0)
   })
 
-  it('ends with 2 when it cannot look', async () => {
+  it('exits with 2 when the directory cannot be checked', async () => {
     const missing = spawnSync(process.execPath, [command, 'doctor', '-s', join(directory, 'none')], {
       encoding: 'utf8',
     })
@@ -93,14 +93,14 @@ describe('ProgressLine', () => {
     return text
   }
 
-  it('is one line on a terminal', async () => {
+  it('updates one line on a terminal', async () => {
     const text = await shown(true)
     expect(text.split('\n')).toHaveLength(2)
     expect(text.endsWith('\r\u001b[K100%\n')).toBe(true)
     expect(text.split('\r').length).toBeGreaterThan(40)
   })
 
-  it('is a line now and then in a log', async () => {
+  it('prints periodic lines when not on a terminal', async () => {
     expect(await shown(false)).toBe('67%\n100%\n')
   })
 })

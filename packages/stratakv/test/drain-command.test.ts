@@ -25,19 +25,19 @@ describe('a region without one store', () => {
   const isAtRisk = (fields: Omit<PdRegion, 'id'>, upStores: ReadonlySet<number> = up) =>
     regionsAtRisk([{ id: 7, ...fields }], 1, upStores).length > 0
 
-  it('has a majority when enough of its other voters run and lack nothing', () => {
+  it('has a quorum when enough other voters are up and caught up', () => {
     expect(isAtRisk({ peers: voters(1, 2, 3) })).toBe(false)
     expect(isAtRisk({ peers: voters(1, 2, 3, 4, 5), pending_peers: voters(2) })).toBe(false)
     expect(isAtRisk({ peers: [...voters(2, 3), peer(1, 'Learner')], pending_peers: voters(2) })).toBe(false)
   })
 
-  it('has none when another voter lacks data, is silent, or its store is away', () => {
+  it('has no quorum when another voter is pending, down, or on a stopped store', () => {
     expect(isAtRisk({ peers: voters(1, 2, 3), pending_peers: voters(2) })).toBe(true)
     expect(isAtRisk({ peers: voters(1, 2, 3), down_peers: [{ peer: peer(3) }] })).toBe(true)
     expect(isAtRisk({ peers: voters(1, 2, 3) }, new Set([1, 2]))).toBe(true)
   })
 
-  it('has none when it has one or two voters, or changes them', () => {
+  it('has no quorum with one or two voters, or during a membership change', () => {
     expect(isAtRisk({ peers: voters(1) })).toBe(true)
     expect(isAtRisk({ peers: [...voters(1, 2), peer(3, 'Learner')] })).toBe(true)
     expect(isAtRisk({ peers: [...voters(1, 2), peer(3, 'IncomingVoter')] })).toBe(true)
@@ -72,7 +72,7 @@ describe('a drain', () => {
     }
   }
 
-  it('is refused when the other stores would have no majority, and changes nothing', async () => {
+  it('is rejected without changes when the other stores would have no quorum', async () => {
     await expect(drainer.begin(await drainer.find('1'), 60)).rejects.toThrow('no other store is running')
     await sample.pd.putStore(storeMeta(2))
     await sample.pd.storeHeartbeat(stats(2))
@@ -82,13 +82,13 @@ describe('a drain', () => {
     expect((await drainer.find('1')).store.labels ?? []).toEqual([])
   })
 
-  it('names the stores when there is none of that name', async () => {
+  it('lists the known stores when the store is not found', async () => {
     await expect(drainer.find('store9:20160')).rejects.toThrow(
-      'there is no store store9:20160. The cluster has 1 (store1:20160)',
+      'store store9:20160 not found. Known stores: 1 (store1:20160)',
     )
   })
 
-  it('is done when the last leader has gone and the others have caught up', async () => {
+  it('completes when the last leader has moved and the other peers have caught up', async () => {
     await threeStores()
     await tell(0)
     const target = await drainer.find('1')
@@ -102,14 +102,14 @@ describe('a drain', () => {
     await tell(1, { pendingPeers: [whole.peers[2]!] })
     await sample.clock.advance(2000)
     expect(told.at(-1)).toBe(
-      'store 1 cannot be stopped yet: 1 region would have no majority without the store, such as region 2',
+      'store 1 cannot be stopped yet: 1 region would lose quorum without the store, including region 2',
     )
     expect(isDone).toBe(false)
     await tell(1)
     await sample.clock.settle(done, 2000)
   })
 
-  it('that takes too long says what was in the way', async () => {
+  it('reports the blocker when it times out', async () => {
     await threeStores()
     await tell(0)
     const target = await drainer.find('1')
@@ -121,31 +121,31 @@ describe('a drain', () => {
     expect(await drainer.end(target)).toBe(false)
   })
 
-  it('is over when the store has been restarted and lacks nothing, also for a store that does not end it itself', async () => {
+  it('ends when the store has restarted and caught up, even if the store does not end it itself', async () => {
     await threeStores()
     await tell(1)
     const target = await drainer.find('1')
     await drainer.begin(target, 60)
     const back = drainer.awaitBack(target, 60_000)
     await sample.clock.advance(2000)
-    expect(told.at(-1)).toBe('store 1 is not back yet: it was not restarted yet')
+    expect(told.at(-1)).toBe('store 1 is not back yet: it has not restarted yet')
     await sample.pd.putStore(storeMeta(1, { startTimestamp: 60 }))
     await tell(1, { pendingPeers: [whole.peers[0]!] })
     await sample.clock.advance(2000)
-    expect(told.at(-1)).toBe('store 1 is not back yet: 1 replica still lacks data')
+    expect(told.at(-1)).toBe('store 1 is not back yet: 1 replica still catching up')
     await tell(1)
     await sample.clock.settle(back, 2000)
     expect(await drainer.end(target)).toBe(false)
   })
 
-  it('leaves an eviction to the operator who has set it', async () => {
+  it('leaves a manually added eviction in place', async () => {
     await threeStores()
     await inProcessPd(sample.pd).change('POST', '/schedulers', { name: 'evict-leader-scheduler', store_id: 1 })
     expect(await drainer.begin(await drainer.find('1'), 60)).toBe('by-others')
   })
 })
 
-it('`stratakv drain` tells why a store cannot be drained', async () => {
+it('`stratakv drain` reports why a store cannot be drained', async () => {
   const command = await bundleCommand()
   await using node = await NodeProcess.start({ command, flags: [...anyPorts, '--memory'] })
   const run = promisify(execFile)(process.execPath, [command, 'drain', node.store, '--pd', node.pd, '--wait'])

@@ -11,12 +11,12 @@ import { bundleCommand } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess } from './support/node-process.ts'
 import { readWireTrace, type SentData, wireTraceOptions } from './support/wire-trace.ts'
 
-// A killed process loses no written bytes, because the system keeps them, so killing one cannot show a missing sync. These tests look at
-// the order of the system calls instead: when an answer is sent, the logs must have no unsynced bytes.
+// Killing a process cannot reveal a missing sync, because the OS keeps the written bytes. These tests check the order
+// of system calls instead: when a response is sent, the logs must have no unsynced bytes.
 
 const strace = spawnSync('strace', ['-f', '-o', '/dev/null', 'true'])
 const whyNot =
-  strace.error !== undefined ? 'strace is not installed' : strace.status !== 0 ? 'strace may not trace here' : undefined
+  strace.error !== undefined ? 'strace is not installed' : strace.status !== 0 ? 'strace is not permitted here' : undefined
 const skipped = whyNot === undefined ? '' : ` (skipped: ${whyNot})`
 
 /** Runs a node under strace while `talk` sends it requests. Resolves to the data that the node sent on each port, in order. */
@@ -47,11 +47,14 @@ async function traced(
   }
 }
 
-/** The log that must be synced before a write is acknowledged. The engine gets the write later, and needs no sync for the answer. */
+/**
+ * The log that must be synced before a write is acknowledged. The KV engine applies the write later and need not sync
+ * first.
+ */
 const raftLog = /^raft-engine\/\d+\.raftlog$/
 
-describe('durability, by the system calls of the server', () => {
-  it.skipIf(whyNot)(`syncs the log before the acknowledgement leaves on the socket${skipped}`, async () => {
+describe("durability, verified from the server's system calls", () => {
+  it.skipIf(whyNot)(`syncs the log before the acknowledgement is sent${skipped}`, async () => {
     const says: string[] = []
     const { store: answers } = await traced(async ({ store, context, clusterId }) => {
       const route = { context, clusterId, storeId: context.peer!.storeId }
@@ -103,7 +106,7 @@ describe('durability, by the system calls of the server', () => {
         ),
       )
     })
-    // The logs of the placement driver may be written to meanwhile: they are no part of what a store's answer promises.
+    // PD's logs may be written concurrently; a store's response makes no guarantee about them.
     const seen = answers.map(({ writtenLogs, unsyncedLogs }, index) => {
       const [kind] = says[index]!.split(':')
       const wrote = index === 0 || writtenLogs.some((log) => raftLog.test(log))
@@ -117,14 +120,15 @@ describe('durability, by the system calls of the server', () => {
   })
 
   it.skipIf(whyNot)(
-    `gives ids, safe points and timestamps out of what the placement driver has synced${skipped}`,
+    `returns only IDs, safe points and timestamps that PD has synced${skipped}`,
     { tags: 'long' },
     async () => {
       const idCount = 1100
       const tsoWindowMs = 3000
       const { pd: answers } = await traced(async ({ pd, clusterId }) => {
         const header = pdpb.RequestHeader.create({ clusterId })
-        // More than one window of each: ids come in thousands, timestamps in three seconds, which full milliseconds push ahead.
+        // Cross several allocation windows: IDs are reserved in thousands, and timestamps three seconds at a time.
+        // Exhausting a millisecond advances the physical time.
         for (let index = 0; index < idCount; index++) {
           await pd.call(pdMethods.allocID, pdpb.AllocIDRequest.create({ header }))
         }

@@ -23,7 +23,7 @@ const lock = (key: string, start_ts: string, age_ms: number, fields: Partial<Loc
   ...fields,
 })
 
-it('shows who has each lock, who waits for it, and who gave up', () => {
+it('shows the holder and waiters of each lock, and deadlock victims', () => {
   const [old, young] = [at(2500), at(400)]
   const chain = [
     { start_ts: old, waits_for_ts: young, key: 'b' },
@@ -63,12 +63,12 @@ deadlock at 2027-01-15T08:00:00.000Z
 `)
 })
 
-it('says when there is nothing to show', () => {
+it('reports when there are no locks', () => {
   const locks = { locks: [], lock_count: 0, is_whole: true, waits: [], deadlocks: [] }
-  expect(locksText([{ storeId: 1, locks }], now)).toBe('No key is locked, and nobody waits for a lock.\n')
+  expect(locksText([{ storeId: 1, locks }], now)).toBe('No locks and no lock waits.\n')
 })
 
-it('`stratakv locks` asks all stores of a running cluster', async () => {
+it('`stratakv locks` queries all stores of a running cluster', async () => {
   const command = await bundleCommand()
   await using node = await NodeProcess.start({
     command,

@@ -37,7 +37,7 @@ const panelQueries = panels.flatMap(({ targets = [] }) =>
   targets.map(({ expr }) => expr.replaceAll('$__rate_interval', '1m').replaceAll('$instance', '.*')),
 )
 
-it('each alert says what is wrong and what to do, and each panel what it shows', () => {
+it('every alert has a description and an action, and every panel has a description', () => {
   for (const { alert, annotations } of rules.filter((rule) => rule.alert !== undefined)) {
     expect(annotations, alert).toEqual({
       summary: expect.stringMatching(/\w{3}/),
@@ -57,7 +57,7 @@ describe('a running cluster', () => {
     const command = await bundleCommand()
     data = await mkdtemp(join(tmpdir(), 'stratakv-monitoring-'))
     const config = join(data, 'node.toml')
-    // A few writes at the same time are too many for these stores.
+    // These stores are overloaded by a few concurrent writes.
     await writeFile(config, '[storage]\nscheduler-pending-write-threshold = "1KiB"\n')
     for (const name of ['first', 'second', 'third']) {
       const pd = nodes[0] === undefined ? ['--pd-addr', '127.0.0.1:0'] : ['--pd-endpoints', nodes[0].pd]
@@ -70,14 +70,14 @@ describe('a running cluster', () => {
     await rm(data, { recursive: true, force: true })
   })
 
-  it('has every metric, label and value that the dashboard and the alerts ask for', async () => {
+  it('has every metric, label and value that the dashboard and the alerts query', async () => {
     const queries = [...panelQueries, ...rules.map(({ expr }) => expr)]
     const unanswered = async () => {
       await work(nodes[0]!.pd, nodes[0]!.store)
       const samples = recorded(await samplesOf(nodes))
       return queries.flatMap((query) => unansweredParts(query, samples))
     }
-    // Some figures come with the next heartbeat, or when the process collects garbage.
+    // Some metrics only appear after the next heartbeat or V8 garbage collection.
     await expect.poll(unanswered).toEqual([])
     expect(unansweredParts('sum by (colour) (pd_cluster_status{type="no_such_type"})', await samplesOf(nodes))).toEqual(
       [
@@ -88,7 +88,10 @@ describe('a running cluster', () => {
   })
 })
 
-/** Commands of all kinds, also some that fail: writes at the same time, a deadlock, and requests for another region and cluster. */
+/**
+ * Sends all kinds of commands, including failing ones: concurrent writes, a deadlock, and requests for the wrong region
+ * and cluster.
+ */
 async function work(address: string, storeAddress: string): Promise<void> {
   await using client = await connect({ pd: [address] })
   const value = 'v'.repeat(1000)
@@ -124,7 +127,7 @@ async function samplesOf(nodes: readonly NodeProcess[]): Promise<Map<string, Sam
   return byName
 }
 
-/** Adds what Prometheus would record by the rules. They keep the labels of what they are made of. */
+/** Adds the series that Prometheus's recording rules would produce. They keep the labels of their inputs. */
 function recorded(samples: Map<string, Sample[]>): Map<string, Sample[]> {
   for (const { record, expr } of rules) {
     const [source] = [...samples.keys()].filter((name) => expr.includes(`(${name}[`))

@@ -25,8 +25,8 @@ const bytes = (text: string) => new TextEncoder().encode(text)
 const text = (value: Uint8Array | undefined) => new TextDecoder().decode(value)
 const clock = systemClock()
 
-describe('a leader that a partition leaves alone', () => {
-  it.skipIf(whyNot)(`serves nothing stale, and rejoins clean${skipped}`, { tags: 'long' }, async () => {
+describe('a leader isolated by a partition', () => {
+  it.skipIf(whyNot)(`serves no stale reads and rejoins cleanly${skipped}`, { tags: 'long' }, async () => {
     const directory = await mkdtemp(join(tmpdir(), 'stratakv-partition-'))
     const command = await bundleCommand()
     using network = new CutNetwork(storeCount, 77)
@@ -83,7 +83,7 @@ async function served(pdAddress: string, network: CutNetwork): Promise<void> {
     expect(text((await read()).value)).toBe('old')
 
     network.cut(host)
-    // It is asked all the time, from before the others have noticed to long after.
+    // Query it continuously, from before the others notice the partition until long after.
     let isNewAcknowledged = false
     let isOver = false
     const stale: string[] = []
@@ -104,10 +104,10 @@ async function served(pdAddress: string, network: CutNetwork): Promise<void> {
     isNewAcknowledged = true
     await sleep(clock, 2000)
     network.heal(host)
-    // What it took alone was nobody's: refused when it hears of its successor.
+    // The write it accepted while isolated was never committed, and is rejected once it learns of the new leader.
     expect((await lost).regionError).toBeDefined()
     expect(text(await after.raw.get('k'))).toBe('new')
-    // Whether it follows or leads again by now, it knows.
+    // It has the latest value, whether it is now a follower or the leader again.
     for (;;) {
       const { value, regionError } = await read()
       if (regionError?.notLeader?.leader !== undefined || text(value) === 'new') break

@@ -66,8 +66,8 @@ moves under way    4 balance-leader
 `)
 })
 
-describe('the state of a cluster', () => {
-  it('is what its placement driver says, with the time that moves will take', async () => {
+describe('the cluster status', () => {
+  it("reflects PD's state, with an estimate for the pending operators", async () => {
     const sample = await sampleDriver({ placement: { maxReplicas: 2 } })
     const pd = inProcessPd(sample.pd)
     await sample.pd.bootstrap(storeMeta(1, { labels: [{ key: 'zone', value: 'a' }] }), region(2, wholeRange))
@@ -79,7 +79,7 @@ describe('the state of a cluster', () => {
     const listening = [1, 2].map((id) => sample.pd.openRegionHeartbeats(id, () => {}))
     for (const each of regions) await listening[0]!.report(report(each))
     await pd.change('POST', '/schedulers', { name: 'evict-leader-scheduler', store_id: 1 })
-    // Two leaders leave, a second apart, and two are still there.
+    // Two leaders are transferred a second apart, and two remain.
     for (const each of regions.slice(0, 2)) {
       await sample.clock.advance(1000)
       await listening[1]!.report(report(each, { leader: each.peers[1]!, term: 6 }))
@@ -100,7 +100,7 @@ describe('the state of a cluster', () => {
     await sample.pd.close()
   })
 
-  it('has no estimate before two moves have ended', () => {
+  it('has no estimate until two operators have finished', () => {
     expect(secondsLeft(100, [1000])).toBeUndefined()
     expect(secondsLeft(0, [1000, 2000])).toBeUndefined()
     expect(secondsLeft(100, [1000, 1100, 1200])).toBe(10)

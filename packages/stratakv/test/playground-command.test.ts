@@ -44,7 +44,7 @@ async function putAndGet(node: NodeProcess, value: string): Promise<void> {
 const dataOf = (node: NodeProcess) => /data +(\S+?),? /.exec(node.greeting)![1]!
 
 describe('a playground', () => {
-  it('keeps its data in a folder of its own, and leaves none behind', async () => {
+  it('uses a temporary directory and removes it on exit', async () => {
     await using node = await start()
     await putAndGet(node, 'v')
     const data = dataOf(node)
@@ -54,7 +54,7 @@ describe('a playground', () => {
     expect(existsSync(data)).toBe(false)
   })
 
-  it('keeps it for good in the folder that it is given', { tags: 'long' }, async () => {
+  it('keeps its data in the directory given by --dir', { tags: 'long' }, async () => {
     const data = join(directory, 'data')
     {
       await using node = await start('--dir', data)
@@ -67,7 +67,7 @@ describe('a playground', () => {
     expect(await rawGet(store, await findRoute(pd), 'k')).toBe('kept')
   })
 
-  it('takes a configuration file, over which flags win', { tags: 'long' }, async () => {
+  it('accepts a configuration file, which flags override', { tags: 'long' }, async () => {
     const file = join(directory, 'node.toml')
     await writeFile(file, '[log]\nlevel = "info"\n[server]\naddr = "127.0.0.1:1"\n')
     await using node = await start('--memory', '--config', file)
@@ -76,12 +76,12 @@ describe('a playground', () => {
     expect(stderr).toContain('shut down cleanly')
   })
 
-  it('refuses what a flag does not take, by name', { tags: 'long' }, async () => {
-    expect(await refusal('--stores', 'many')).toContain('--stores takes a whole number from 1')
-    expect(await refusal('--base-port', '70000')).toContain('--base-port takes a whole number from 0 to 65533')
+  it('rejects invalid flag values and names the flag', { tags: 'long' }, async () => {
+    expect(await refusal('--stores', 'many')).toContain('for --stores: expected an integer from 1')
+    expect(await refusal('--base-port', '70000')).toContain('for --base-port: expected an integer from 0 to 65533')
     expect(await refusal('--stores', '3', '--base-port', '65530')).toContain('from 0 to 65529')
-    expect(await refusal('--memory', '--dir', directory)).toContain('--dir takes nothing beside --memory')
-    expect(await refusal('--memory', '--faults', '--fault-seed', '-1')).toContain('--fault-seed takes a whole number')
+    expect(await refusal('--memory', '--dir', directory)).toContain('for --dir: expected no directory when --memory is set')
+    expect(await refusal('--memory', '--faults', '--fault-seed', '-1')).toContain('for --fault-seed: expected an integer')
   })
 })
 
@@ -102,7 +102,7 @@ describe('a playground of three stores', () => {
   }
   const text = (value: Uint8Array | undefined) => new TextDecoder().decode(value)
 
-  it('says where they are once every region has its replicas, and keeps them in a folder each', {
+  it('prints their addresses once every region is replicated, and gives each its own directory', {
     tags: 'long',
   }, async () => {
     const data = join(directory, 'data')
@@ -119,13 +119,13 @@ describe('a playground of three stores', () => {
     expect(text(await client.raw.get('k'))).toBe('v')
   })
 
-  it('goes on serving when one of their processes is killed', { tags: 'long' }, async () => {
+  it('keeps serving when one store process is killed', { tags: 'long' }, async () => {
     await using node = await start('--stores', '3', '--processes')
     await using client = await connect(node.pd)
     await client.raw.put('k', 'v')
     const processes = [...node.greeting.matchAll(/process (\d+)/g)].map(([, id]) => Number(id))
     expect(processes).toHaveLength(3)
-    // Whichever leads: with the first of them gone there may be an election, with the client's patience for it.
+    // If the killed store was the leader, the client retries through the election.
     process.kill(processes[0]!, 'SIGKILL')
     expect(text(await client.raw.get('k'))).toBe('v')
     await client.raw.put('k', 'w')
@@ -134,8 +134,8 @@ describe('a playground of three stores', () => {
   })
 })
 
-describe('a playground that fails on purpose', () => {
-  it('tells its seed, and where rules go; they come by flag and by HTTP', async () => {
+describe('a playground with fault injection', () => {
+  it('prints its seed and faults URL, and accepts rules by flag and over HTTP', async () => {
     await using node = await start('--memory', '--fault', 'RawPut: NotLeader times 1', '--fault-seed', '42')
     const url = /faults +(http:\S+), seed 42/.exec(node.greeting)![1]!
     expect(await (await fetch(url)).json()).toMatchObject({ seed: 42, rules: [{ text: 'RawPut: NotLeader times 1' }] })
@@ -156,13 +156,13 @@ describe('a playground that fails on purpose', () => {
     }
   })
 
-  it('is off unless asked for', async () => {
+  it('is disabled by default', async () => {
     await using node = await start('--memory')
     expect(node.greeting).not.toContain('faults')
     expect((await fetch(new URL('/faults', node.metricsUrl))).status).toBe(404)
   })
 
-  it('refuses a wrong rule before it serves, and to be reached by other machines', { tags: 'long' }, async () => {
+  it('rejects an invalid rule at startup, and rejects exposure to other machines', { tags: 'long' }, async () => {
     expect(await refusal('--memory', '--fault', 'RawPut: NotLeader 200%')).toContain('fault rule: probability takes')
     const file = join(directory, 'node.toml')
     await writeFile(file, '[server]\nstatus-addr = "0.0.0.0:0"\n[embedded-pd]\naddr = "127.0.0.1:0"\n')

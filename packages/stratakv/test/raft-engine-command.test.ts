@@ -1,5 +1,4 @@
-// These tests run the commands as processes. The work behind the commands is tested in packages/raft-engine.
-// @module-tag long
+// These tests run the commands as processes. The underlying logic is tested in packages/raft-engine. @module-tag long
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { cp, mkdtemp, open, readdir, readFile, rm, stat, truncate } from 'node:fs/promises'
@@ -13,7 +12,7 @@ import { bundleCommand } from './support/command-bundle.ts'
 
 let command: string
 let directory: string
-/** Directory of an undamaged log: entries 1 to 30 of three regions, in several files. */
+/** Directory of an intact log: entries 1 to 30 of three regions, in several files. */
 let whole: string
 
 const openLog = (directory: string, options = {}) =>
@@ -82,7 +81,7 @@ async function contentsOf(path: string): Promise<Record<string, string>> {
 }
 
 describe('stratakv raft-engine dump', () => {
-  it('prints a line an item, and JSON for programs', () => {
+  it('prints one line per item, or JSON', () => {
     const { status, stdout, stderr } = run('dump', whole, '--regions', '3')
     expect([status, stderr]).toEqual([0, ''])
     const lines = stdout.trimEnd().split('\n')
@@ -105,7 +104,7 @@ describe('stratakv raft-engine dump', () => {
     })
   })
 
-  it('ends with 1 when something cannot be read, and says where', async () => {
+  it('exits with 1 and reports the location of unreadable data', async () => {
     const log = await copyOf('dump-damaged')
     const [first] = await appendFiles(log)
     // The checksum of the first batch's items.
@@ -116,18 +115,18 @@ describe('stratakv raft-engine dump', () => {
     expect(stdout).toMatch(/\d+ {2}FAULT checksum: checksum of the items is [0-9a-f]{8}, not [0-9a-f]{8}\n/)
   })
 
-  it('ends when nobody reads any more', () => {
+  it('exits when its output pipe is closed', () => {
     const pipeline = `'${process.execPath}' '${command}' raft-engine dump '${whole}' --json --payloads | head -n 1`
     const { status, stdout, stderr } = spawnSync('sh', ['-c', pipeline], { encoding: 'utf8' })
     expect([status, stderr]).toEqual([0, ''])
     expect(JSON.parse(stdout)).toMatchObject({ type: 'file' })
   })
 
-  it('ends with 2 for what is no log, and for regions that are none', () => {
+  it('exits with 2 for a path without a log and for invalid region IDs', () => {
     for (const [flags, text] of [
       [['dump', directory], /^error: no log files at /],
       [['dump', join(directory, 'none')], /^error: no such file or directory/],
-      [['dump', whole, '--regions', '1,x'], /^error: --regions takes region ids/],
+      [['dump', whole, '--regions', '1,x'], /^error: invalid value "1,x" for --regions: expected region IDs/],
     ] as const) {
       const { status, stdout, stderr } = run(...flags)
       expect([status, stdout]).toEqual([2, ''])
@@ -137,7 +136,7 @@ describe('stratakv raft-engine dump', () => {
 })
 
 describe('stratakv raft-engine check', () => {
-  it('ends with 0 for a log that is whole, and leaves it as it was', async () => {
+  it('exits with 0 for an intact log and leaves it unchanged', async () => {
     const before = await contentsOf(whole)
     const { status, stdout, stderr } = run('check', whole)
     expect([status, stderr]).toEqual([0, ''])
@@ -145,7 +144,7 @@ describe('stratakv raft-engine check', () => {
     expect(await contentsOf(whole)).toEqual(before)
   })
 
-  it('ends with 1 for damage and for the holes that it makes, and changes nothing', async () => {
+  it('exits with 1 for corruption and the resulting holes, and changes nothing', async () => {
     const log = await copyOf('check-damaged')
     const files = await appendFiles(log)
     await flip(files[1]!, 100)
@@ -158,7 +157,7 @@ describe('stratakv raft-engine check', () => {
     expect(await contentsOf(log)).toEqual(before)
   })
 
-  it('ends with 2 when it cannot look', () => {
+  it('exits with 2 when the log cannot be checked', () => {
     const { status, stdout, stderr } = run('check', join(directory, 'none'), '--json')
     expect(status).toBe(2)
     expect(JSON.parse(stdout)).toMatchObject({ error: { code: 'FS_NOT_FOUND' } })
@@ -167,11 +166,11 @@ describe('stratakv raft-engine check', () => {
 })
 
 describe('stratakv raft-engine repair', () => {
-  it('has nothing to do for a log that is whole', () => {
+  it('has nothing to do for an intact log', () => {
     expect(run('repair', whole, '--apply')).toEqual({ status: 0, stdout: 'nothing to do\n', stderr: '' })
   })
 
-  it('plans, and does it when it is told to', async () => {
+  it('prints a plan, and executes it with --apply', async () => {
     const log = await copyOf('repair-torn')
     const last = (await appendFiles(log)).at(-1)!
     const bytes = (await readFile(last)).length
@@ -179,31 +178,31 @@ describe('stratakv raft-engine repair', () => {
     const before = await contentsOf(log)
     const plan = run('repair', log)
     expect(plan.status).toBe(1)
-    expect(plan.stdout).toMatch(/at \d+: cut off \d+ bytes \(short: .*\)\n1 to change; --apply does it\n$/)
+    expect(plan.stdout).toMatch(/at \d+: truncate \d+ bytes \(short: .*\)\n1 to change; run again with --apply\n$/)
     expect(await contentsOf(log)).toEqual(before)
 
     const done = run('repair', log, '--apply')
     expect(done.status).toBe(0)
-    expect(done.stdout).toContain(`changed ${last}, as it was: ${last}.bak\ndone\n`)
+    expect(done.stdout).toContain(`modified ${last}, original saved as ${last}.bak\ndone\n`)
     expect((await readFile(`${last}.bak`)).length).toBe(bytes - 3)
     expect(run('check', log).status).toBe(0)
     const engine = await openLog(log, { recoveryMode: 'absolute-consistency' })
     expect(engine.lastIndex(1)).toBe(30)
-    // The compaction was in the batch that was cut off.
+    // The compaction was in the batch that was truncated.
     expect(engine.firstIndex(3)).toBe(1)
     await engine.close()
   })
 
-  it('asks for a rule where there is a hole, and goes by it', async () => {
+  it('requires a rule for a hole, and applies it', async () => {
     const log = await copyOf('repair-hole')
     const files = await appendFiles(log)
     await flip(files[1]!, 71)
     const undecided = run('repair', log, '--apply')
     expect(undecided.status).toBe(1)
     expect(undecided.stdout).toMatch(
-      /region 1 goes on at \d+ behind \d+: give a rule, such as --rule 'hole:drop-incoming regions=1'\n/,
+      /region 1 has a hole between indexes \d+ and \d+: add a rule, such as --rule 'hole:drop-incoming regions=1'\n/,
     )
-    expect(undecided.stdout).toMatch(/3 to decide; nothing was changed\n$/)
+    expect(undecided.stdout).toMatch(/3 unresolved; nothing was changed\n$/)
     const rules = ['--rule', 'hole:drop-incoming regions=1,2', '--rule', 'hole:drop-existing']
     const done = run('repair', log, '--apply', '--json', ...rules)
     expect(done.status).toBe(0)
@@ -211,7 +210,7 @@ describe('stratakv raft-engine repair', () => {
     expect(changed).toHaveLength(planned.length)
     expect(run('check', log).status).toBe(0)
     const engine = await openLog(log)
-    // What is before the hole is kept of two regions, what is behind it of the third.
+    // Two regions keep the entries before the hole, and the third keeps those after it.
     expect(engine.firstIndex(1)).toBe(1)
     expect(engine.lastIndex(1)).toBeLessThan(30)
     expect(engine.lastIndex(2)).toBe(engine.lastIndex(1))
@@ -219,7 +218,7 @@ describe('stratakv raft-engine repair', () => {
     await engine.close()
   })
 
-  it('refuses rules that are none, and a log that is in use', async () => {
+  it('rejects invalid rules and a log that is in use', async () => {
     const wrong = run('repair', whole, '--rule', 'hole')
     expect([wrong.status, wrong.stderr]).toEqual([2, expect.stringMatching(/^error: repair rule "hole": /)])
     const log = await copyOf('repair-in-use')
@@ -236,7 +235,7 @@ describe('stratakv raft-engine repair', () => {
 })
 
 describe('stratakv raft-engine convert', () => {
-  it('makes a log of version 1, which reads the same, and back', async () => {
+  it('converts to version 1 and back with identical contents', async () => {
     const [v1, v2] = [join(directory, 'v1'), join(directory, 'v2')]
     const first = run('convert', whole, v1, '--format-version', '1')
     expect([first.status, first.stderr]).toEqual([0, ''])
@@ -253,7 +252,7 @@ describe('stratakv raft-engine convert', () => {
     for (const [name, hex] of back) expect(hex, name).toBe(source[name])
   })
 
-  it('refuses a target that is there, a damaged log, and no version', async () => {
+  it('rejects an existing target, a corrupted log, and an invalid version', async () => {
     const log = await copyOf('convert-damaged')
     const [first] = await appendFiles(log)
     await flip(first!, 100)
@@ -275,7 +274,7 @@ describe('stratakv raft-engine convert', () => {
 describe('stratakv raft-engine stress', () => {
   const quick = ['--batches', '50', '--entry-size', '64B', '--target-file-size', '64KiB', '--purge-threshold', '1MiB']
 
-  it('writes to a new folder, and prints figures', async () => {
+  it('writes to a new directory and prints statistics', async () => {
     const log = join(directory, 'stress')
     const { status, stdout, stderr } = run(
       'stress',
@@ -295,7 +294,7 @@ describe('stratakv raft-engine stress', () => {
     expect(JSON.parse(run('check', log, '--json').stdout)).toMatchObject({ entryCount: 2500, findings: [] })
   })
 
-  it('prints the figures so far when it is interrupted, and leaves a log that is whole', async () => {
+  it('prints partial statistics when interrupted, and leaves an intact log', async () => {
     const log = join(directory, 'stress-interrupted')
     const child = spawn(process.execPath, [command, 'raft-engine', 'stress', log, '--time', '10m', '--json'])
     let stdout = ''
@@ -303,7 +302,7 @@ describe('stratakv raft-engine stress', () => {
       stdout += chunk
     })
     const exited = once(child, 'exit')
-    // It has written when a file of the log is longer than its header.
+    // Writing has started once a log file is longer than its header.
     const hasWritten = async () => {
       const status = await stat(join(log, '0000000000000001.raftlog')).catch(() => undefined)
       return (status?.size ?? 0) > 1000
@@ -318,11 +317,11 @@ describe('stratakv raft-engine stress', () => {
     expect(report).toMatchObject({ batchCount: write.latency.count, findings: [] })
   })
 
-  it('does not write to a log unless it is told to', async () => {
+  it('does not write to an existing log without --reuse-data', async () => {
     const log = await copyOf('stress-in-the-way')
     const before = await contentsOf(log)
     const refused = run('stress', log, ...quick)
-    expect([refused.status, refused.stderr]).toEqual([1, expect.stringMatching(/holds a log: take another folder/)])
+    expect([refused.status, refused.stderr]).toEqual([1, expect.stringMatching(/already contains a log: use another directory/)])
     expect(await contentsOf(log)).toEqual(before)
     const flags = [...quick, '--purge-rewrite-threshold', '1MiB', '--format-version', '1', '--seed', '7', '--json']
     const taken = run('stress', log, '--reuse-data', ...flags, '--write-without-sync', '--payloads', 'repeated')
@@ -335,9 +334,9 @@ describe('stratakv raft-engine stress', () => {
   })
 
   it.each([
-    ['--time', 'soon', /--time takes a duration/],
-    ['--entry-size', 'big', /--entry-size takes a size/],
-    ['--write-ops-per-thread', '-1', /--write-ops-per-thread takes a whole number/],
+    ['--time', 'soon', /--time: expected a duration/],
+    ['--entry-size', 'big', /--entry-size: expected a size/],
+    ['--write-ops-per-thread', '-1', /--write-ops-per-thread: expected an integer/],
     ['--regions', '4', /batchRegionCount: 5 regions in a batch/],
     ['--force-compact-factor', '1', /compactFactor: 1 is not between/],
     ['--purge-threshold', '1MiB', /raft-engine.purge-threshold is 1048576/],

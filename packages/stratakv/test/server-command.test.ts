@@ -27,7 +27,7 @@ afterEach(() => rm(directory, { recursive: true }))
 const start = (...flags: string[]) =>
   NodeProcess.start({ command, flags: [...anyPorts, '--data-dir', dataDir, ...flags] })
 const run = (...flags: string[]) => NodeProcess.run({ command, flags })
-/** Ends with code 1 and one line that says why. */
+/** Expects exit code 1 and a one-line error. */
 async function refusal(...flags: string[]): Promise<string> {
   const { code, stdout, stderr } = await run(...flags)
   expect([code, stdout], stderr).toEqual([1, ''])
@@ -35,7 +35,7 @@ async function refusal(...flags: string[]): Promise<string> {
   return stderr
 }
 
-/** Sequential writes over one connection until it breaks; the keys that were acknowledged. */
+/** Writes sequentially over one connection until it breaks. Returns the acknowledged keys. */
 async function writeUntilBroken(node: NodeProcess, callerCount: number, onAcknowledged: (count: number) => void) {
   const store = new RpcClient(node.store)
   using pd = new RpcClient(node.pd)
@@ -75,7 +75,7 @@ async function expectAll(node: NodeProcess, keys: readonly string[]): Promise<vo
 }
 
 describe('a second node', { tags: 'long' }, () => {
-  it('on the same folder is refused with the reason; the first goes on', async () => {
+  it('on the same directory is rejected with the reason, and the first keeps running', async () => {
     await using first = await start()
     const text = await refusal(...anyPorts, '--data-dir', dataDir)
     expect(text).toContain(`data directory ${dataDir} is in use by`)
@@ -85,7 +85,7 @@ describe('a second node', { tags: 'long' }, () => {
     expect(await first.stop('SIGTERM')).toMatchObject({ code: 0 })
   })
 
-  it('may have the folder as soon as the first was killed', async () => {
+  it('can use the directory as soon as the first is killed', async () => {
     await using first = await start()
     await first.stop('SIGKILL')
     await using second = await start()
@@ -93,13 +93,13 @@ describe('a second node', { tags: 'long' }, () => {
   })
 })
 
-describe('a taken port', () => {
+describe('a port in use', () => {
   for (const [flag, key] of [
     ['--addr', 'server.addr'],
     ['--pd-addr', 'embedded-pd.addr'],
     ['--status-addr', 'server.status-addr'],
   ] as const) {
-    it(`is named, with ${key} to change it`, async () => {
+    it(`is reported together with ${key}`, async () => {
       const server = createServer()
       await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
       const address = `127.0.0.1:${(server.address() as { port: number }).port}`
@@ -117,11 +117,11 @@ describe('a configuration', { tags: 'long' }, () => {
     return ['--config', path, ...anyPorts, '--data-dir', dataDir] as const
   }
 
-  it('that is not TOML is refused with its line', async () => {
+  it('with invalid TOML is rejected with the line number', async () => {
     expect(await refusal(...(await withFile('[storage]\nreserve-space = = 1\n')))).toMatch(/node\.toml: line 2, column/)
   })
 
-  it('with a wrong value is refused with key, value and what it takes', async () => {
+  it('with an invalid value is rejected with the key, the value and what is expected', async () => {
     const cases = [
       [
         'log.level = 5',
@@ -133,12 +133,12 @@ describe('a configuration', { tags: 'long' }, () => {
     for (const [toml, text] of cases) expect(await refusal(...(await withFile(toml)))).toContain(text)
   })
 
-  it('that is not there is refused by name', async () => {
+  it('that does not exist is rejected with its path', async () => {
     const path = join(directory, 'missing.toml')
     expect(await refusal('--config', path)).toContain(`configuration file ${path}: ENOENT`)
   })
 
-  it('with an unknown key warns with the nearest and starts; flags beat the file', async () => {
+  it('with an unknown key logs a suggestion and starts; flags override the file', async () => {
     const flags = await withFile(
       '[storage]\nreserve-spac = "1GiB"\ndata-dir = "/nowhere/at/all"\n[log]\nformat = "json"\n',
     )
@@ -150,14 +150,14 @@ describe('a configuration', { tags: 'long' }, () => {
       .map((line) => JSON.parse(line) as { level: string; message: string })
     expect(lines[0]!.level).toBe('WARN')
     expect(lines[0]!.message).toBe(
-      'configuration key storage.reserve-spac is unknown and ignored; did you mean storage.reserve-space?',
+      'ignoring unknown configuration key storage.reserve-spac; did you mean storage.reserve-space?',
     )
     expect(await readFile(join(dataDir, 'STRATAKV'), 'utf8')).toMatch(
       /^\{"product":"stratakv","format":3,"engine":"level","clusterId":"\d+","parts":\["kv","pd","raft-engine"\],"createdBy":".+","lastOpenedBy":".+","crc32":"[0-9a-f]{8}"\}\n$/,
     )
   })
 
-  it('printed by `stratakv config` is one that the node takes', async () => {
+  it('printed by `stratakv config` is accepted by the node', async () => {
     const { status, stdout } = spawnSync(process.execPath, [command, 'config'], { encoding: 'utf8' })
     expect(status).toBe(0)
     const uncommented = stdout.replace(/^# ([a-z0-9.-]+ = )/gm, '$1')
@@ -168,9 +168,9 @@ describe('a configuration', { tags: 'long' }, () => {
   })
 })
 
-describe('the end', () => {
+describe('shutdown', () => {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
-    it(`by ${signal} during load is clean, and everything acknowledged is there afterwards`, async () => {
+    it(`by ${signal} under load is clean and loses no acknowledged write`, async () => {
       await using node = await start()
       const keys = await writeUntilBroken(node, 32, (count) => {
         if (count === 500) node.signal(signal)
@@ -186,7 +186,7 @@ describe('the end', () => {
     })
   }
 
-  it('by SIGKILL during load, again and again, loses nothing that was acknowledged, and time goes on', {
+  it('by repeated SIGKILL under load loses no acknowledged write, and timestamps keep increasing', {
     tags: 'long',
   }, async () => {
     const keys = new Set<string>()
@@ -212,13 +212,14 @@ describe('the end', () => {
     await node.stop('SIGTERM')
   })
 
-  it('comes at once with a second signal, of whichever kind', { tags: 'long' }, async () => {
+  it('is immediate on a second signal of either kind', { tags: 'long' }, async () => {
     for (const [second, code] of [
       ['SIGINT', 130],
       ['SIGTERM', 143],
     ] as const) {
       await using node = await start()
-      // A call that never ends holds the clean shutdown up for its grace period: the second signal comes before.
+      // A call that never finishes delays the graceful shutdown for its grace period, so the second signal arrives
+      // first.
       using pd = new RpcClient(node.pd)
       const stream = pd.stream(pdMethods.tso)
       await findRoute(pd)
@@ -230,8 +231,8 @@ describe('the end', () => {
   })
 })
 
-describe('the greeting', () => {
-  it('may go unread: the node serves all the same, and ends cleanly', { tags: 'long' }, async () => {
+describe('the startup banner', () => {
+  it('may hit a closed pipe: the node still serves and exits cleanly', { tags: 'long' }, async () => {
     const flags = [...anyPorts, '--data-dir', dataDir, '--log-level', 'debug']
     const { code, stderr } = await NodeProcess.runUnread({ command, flags }, 'SIGTERM')
     expect(stderr).toContain('shut down cleanly')
@@ -251,7 +252,7 @@ describe('--memory', () => {
     await expect(readFile(join(dataDir, 'STRATAKV'))).rejects.toThrow('ENOENT')
   })
 
-  it('serves the figures of the process beside its own', async () => {
+  it('serves process metrics alongside its own', async () => {
     const flags = [...anyPorts, '--memory', '--status-addr', '127.0.0.1:0']
     await using node = await NodeProcess.start({ command, flags })
     const metrics = await (await fetch(node.metricsUrl)).text()
@@ -260,7 +261,7 @@ describe('--memory', () => {
     }
   })
 
-  it('says what is wrong before it is ready, as an exit code too', async () => {
+  it('reports startup errors with a message and an exit code', async () => {
     const failed = await start('--log-level', 'loud').catch((error: unknown) => error)
     expect(failed).toBeInstanceOf(NotReadyError)
     expect((failed as NotReadyError).exit.stderr).toContain('log.level')

@@ -3,18 +3,18 @@ import { quoted, unfinishedWord, wordsOf } from '../src/shell/shell-line.ts'
 
 const textsOf = (line: string) => wordsOf(line).map(({ text }) => text)
 
-it('splits a line into words, and keeps blanks in quotes and the escapes of keys', () => {
+it('splits a line into words, preserving quoted spaces and key escapes', () => {
   expect(textsOf('  put  a\\x00b "two words" ')).toEqual(['put', 'a\\x00b', 'two words'])
   expect(textsOf(`put '"' "a \\"b\\""`)).toEqual(['put', '"', 'a "b"'])
   expect(textsOf('')).toEqual([])
 })
 
-it('reads back every key that it has quoted', () => {
+it('round-trips every quoted key', () => {
   for (const key of ['city/ulm', 'two words', 'a "quote"', "it's", 'a\\x00b', ''])
     expect(textsOf(quoted(key))).toEqual([key])
 })
 
-it('knows what the last word may become', () => {
+it('identifies the word to complete', () => {
   expect(unfinishedWord('ge')).toEqual({ kind: 'command', text: 'ge', typed: 'ge' })
   expect(unfinishedWord('get ')).toEqual({ kind: 'key', text: '', typed: '' })
   expect(unfinishedWord('get ci')).toEqual({ kind: 'key', text: 'ci', typed: 'ci' })

@@ -17,8 +17,8 @@ beforeAll(async () => {
 const bytes = (text: string) => new TextEncoder().encode(text)
 const text = (value: Uint8Array) => new TextDecoder().decode(value)
 
-describe('a leader that was stopped past its lease', () => {
-  it('answers nothing stale when it wakes', { tags: 'long' }, async () => {
+describe('a leader that was suspended past its lease', () => {
+  it('serves no stale reads when it resumes', { tags: 'long' }, async () => {
     await using cluster = await NodeProcess.start({
       command,
       subcommand: 'playground',
@@ -48,9 +48,9 @@ describe('a leader that was stopped past its lease', () => {
 
       process.kill(leaderProcess, 'SIGSTOP')
       stopped = leaderProcess
-      // They wait in its socket until it wakes, and are then the first that it sees.
+      // The requests queue in its socket and are the first that it sees when it resumes.
       const reads = Array.from({ length: 50 }, () => direct.call(tikvMethods.rawGet, get))
-      // Elsewhere an election passes; whoever asks the placement driver then does not even try the one that is stopped.
+      // The other stores elect a new leader, so a client that queries PD then never contacts the suspended store.
       while ((await placementDriver.regionByKey(bytes('k')))?.leader?.storeId === leader!.storeId) {
         await sleep(deps.clock, 50)
       }
@@ -60,7 +60,7 @@ describe('a leader that was stopped past its lease', () => {
       for (const { value, regionError } of await Promise.all(reads)) {
         if (regionError === undefined) expect(text(value)).toBe('new')
       }
-      // And it takes part again: whatever it was asked later, it knows.
+      // It rejoins the region and sees the later writes.
       for (;;) {
         const { value, regionError } = await direct.call(tikvMethods.rawGet, get)
         if (regionError?.notLeader !== undefined || text(value) === 'new') break

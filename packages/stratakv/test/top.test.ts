@@ -5,7 +5,7 @@ import { afterKey, firstChoice, keysIn } from '../src/top/top-keys.ts'
 import { topText } from '../src/top/top-text.ts'
 import { topView } from '../src/top/top-view.ts'
 
-/** A store that has answered so many gets in 1 ms or less, and so many in up to 4 ms. */
+/** A store that has served `fast` gets within 1 ms and `slow` gets within 4 ms. */
 function store(id: number, counts: readonly [fast: number, slow: number] | undefined): StoreMeasure {
   const metrics =
     counts &&
@@ -25,7 +25,7 @@ tikv_scheduler_throttle_flow ${id === 1 ? 2 ** 21 : 0}
     leaderCount: 5,
     regionCount: 9,
     available: '1TiB',
-    metrics: metrics ?? 'it is away',
+    metrics: metrics ?? 'unreachable',
   }
 }
 
@@ -38,20 +38,20 @@ const view = topView(
   measure(3000, store(1, [1990, 10]), store(2, [4, 0]), store(3, undefined)),
 )
 
-it('works out rates from two looks, and none for a store that has restarted or is away', () => {
+it('computes rates from two samples, except for restarted or unreachable stores', () => {
   expect(view).toMatchObject({ seconds: 2, commandsPerSecond: 500, commands: [{ type: 'kv_get', perSecond: 500 }] })
   expect(view.p99Ms).toBeCloseTo(1)
   expect(view.stores[0]).toMatchObject({ commandsPerSecond: 500, cpu: 0.495, writeLimitBytesPerSecond: 2 ** 21 })
   expect(view.stores[1]).not.toHaveProperty('commandsPerSecond')
-  expect(view.stores[2]).toMatchObject({ problem: 'it is away', leaderCount: 5 })
+  expect(view.stores[2]).toMatchObject({ problem: 'unreachable', leaderCount: 5 })
 })
 
-it('fits every width: the columns that say least are left out first', () => {
+it('fits any width by dropping the least important columns first', () => {
   const wide = topText(view, firstChoice, { width: 200, height: 50 })
   expect(wide[0]).toBe(
-    '500 commands/s   p99 1 ms   0 failures/s   0 wait for locks   writes are slowed down on 1 stores',
+    '500 commands/s   p99 1 ms   0 failures/s   0 lock waits   writes throttled on 1 stores',
   )
-  expect(wide[1]).toBe('store 3 shows no figures: it is away')
+  expect(wide[1]).toBe('no metrics from store 3: unreachable')
   expect(wide[3]).toMatch(/^STORE +COMMANDS\/S↓ .* WRITE LIMIT +FREE$/)
   expect(wide[4]).toMatch(/^1 10.0.0.1:20160 +500 .* 2 MiB\/s +1TiB$/)
   for (let width = 1; width < 120; width++) {
@@ -62,7 +62,7 @@ it('fits every width: the columns that say least are left out first', () => {
   expect(topText(view, { table: 'stores', column: 9 }, { width: 32, height: 9 })[3]).toBe('STORE             FREE↓')
 })
 
-it('is used by keys: they switch tables, sort, and end it', () => {
+it('handles keys that switch tables, sort and quit', () => {
   expect(afterKey(firstChoice, '\t')).toEqual({ table: 'commands', column: 1 })
   expect(afterKey({ table: 'commands', column: 2 }, '>')).toEqual({ table: 'commands', column: 0 })
   expect(afterKey(firstChoice, 'x')).toBe(firstChoice)

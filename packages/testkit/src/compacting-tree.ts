@@ -11,9 +11,9 @@ import {
 export interface CompactingTreeOptions {
   /** Size of a full memtable, and of the file at level 0 that it becomes. */
   readonly memtableBytes: number
-  /** What the disk takes from flushes and compaction in a second. */
+  /** Disk write throughput available to flushes and compaction. */
   readonly bytesPerSecond: number
-  /** Size of all distinct keys with their values: no level gets larger. Default: every write has a new key. */
+  /** Total size of all distinct keys and their values, which caps each level. By default, every write has a new key. */
   readonly dataBytes?: number
 }
 
@@ -38,9 +38,9 @@ const compactingTreeOptionsCheck = is.object<CompactingTreeOptions>({
 })
 
 /**
- * The debt of an LSM tree that is written to, without its data: a model of LevelDB with random keys (`db/version_set.cc`, `db/db_impl.cc`).
- * One thread writes full memtables to level 0 and compacts the level that is furthest above its size. Its disk can be made slower, stopped
- * and released, so that tests and the simulator can see what flow control does.
+ * Models the compaction backlog of an LSM tree under writes, without storing data. It follows LevelDB with random keys
+ * (`db/version_set.cc`, `db/db_impl.cc`): one thread flushes full memtables to level 0 and compacts the level that most
+ * exceeds its target size. Tests and the simulator can slow down, stop and resume its disk to exercise flow control.
  */
 export class CompactingTree implements FlowSignals {
   readonly brakes = brakes
@@ -71,7 +71,7 @@ export class CompactingTree implements FlowSignals {
     return this.#flushing > 0 || this.#level0Files >= brakes.level0Files.stop
   }
 
-  /** Takes a write, unless the tree {@link isStopped}. Returns whether it did. */
+  /** Accepts a write unless the tree {@link isStopped}, and returns whether it did. */
   write(bytes: number): boolean {
     if (this.isStopped) return false
     if (this.#memtable >= this.#memtableBytes) {
@@ -115,14 +115,15 @@ export class CompactingTree implements FlowSignals {
     ]
   }
 
-  /** Bytes that will be written until all levels have their sizes, if nothing else is added. */
+  /** Bytes that compaction must write to bring all levels to their target sizes, assuming no further writes. */
   get #pendingBytes(): number {
     let arriving = this.#level0Files < level0Trigger ? 0 : this.#level0Files * this.#memtableBytes
     let pending = arriving === 0 ? 0 : arriving + this.#levels[0]!
     for (let at = 0; at < this.#levels.length - 1; at++) {
       const size = this.#levels[at]! + arriving
       arriving = Math.max(0, size - maxSize(at))
-      // Each byte that leaves meets (next level / this level) bytes below it, and this level shrinks meanwhile: hence the logarithm.
+      // Each byte moved down overlaps (next level / this level) bytes, and this level shrinks in the process, hence
+      // the logarithm.
       if (arriving > 0) pending += arriving + this.#levels[at + 1]! * Math.log(size / maxSize(at))
     }
     return pending

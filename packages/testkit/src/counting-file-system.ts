@@ -2,7 +2,10 @@ import { checkArgument, type FileSystem, is } from '@stratakv/core'
 import { type FileCall, type FileOperation, fileOperations, InterceptedFileSystem } from './intercepted-file-system.ts'
 
 export interface CountingFileSystemOptions {
-  /** How many of the newest entries the log keeps at least. Older ones are dropped when it has twice as many. Default 100,000. */
+  /**
+   * Minimum number of recent entries that the log keeps. Older ones are dropped when it reaches twice this size.
+   * Default: 100,000.
+   */
   readonly maxLogCount?: number
 }
 
@@ -18,8 +21,8 @@ export type FileEvent =
   | { readonly moment: 'note'; readonly text: string }
 
 /**
- * A wrapper that counts the calls of a file system and logs them. With {@link note} a test can add its own events to the log, for example
- * to check that data was synced before a client was answered.
+ * A wrapper that counts the calls of a file system and logs them. With {@link note} a test can add its own events to
+ * the log, for example to check that data was synced before a response was sent.
  */
 export interface CountingFileSystem extends FileSystem {
   readonly inner: FileSystem
@@ -101,7 +104,7 @@ class Counting extends InterceptedFileSystem implements CountingFileSystem {
 
   #add(event: FileEvent): void {
     this.#log.push(event)
-    // Many entries are dropped at once, because dropping one for each call would be slow.
+    // Drop entries in bulk, because dropping one per call would be slow.
     if (this.#log.length >= 2 * this.#maxLogCount) this.#log = this.#log.slice(-this.#maxLogCount)
   }
 }

@@ -13,8 +13,8 @@ interface Edge {
 }
 
 /**
- * The dependencies between transactions, found from their lists alone. Snapshot isolation allows only cycles in which two anti-dependencies
- * follow each other directly (Fekete et al., "Making snapshot isolation serializable", theorem 2.1).
+ * The dependency graph of transactions, inferred from their list reads alone. Snapshot isolation allows only cycles
+ * with two consecutive anti-dependencies (Fekete et al., "Making snapshot isolation serializable", theorem 2.1).
  */
 export class DependencyGraph {
   readonly #edges = new Map<number, Edge[]>()
@@ -35,10 +35,7 @@ export class DependencyGraph {
     this.#dropEdgesOutsideCycles()
   }
 
-  /**
-   * Returns one forbidden cycle, or nothing. If there are several, it is of the kind that comes first in the order write cycle to long
-   * fork.
-   */
+  /** Returns at most one forbidden cycle. Precedence: write cycle, circular information flow, read skew, long fork. */
   anomalies(): Anomaly[] {
     const kinds: readonly (readonly [AnomalyType, (kind: Dependency) => boolean])[] = [
       ['write-cycle', (kind) => kind === 'ww'],
@@ -58,7 +55,7 @@ export class DependencyGraph {
     if (from !== to && this.#edges.has(to)) this.#edges.get(from)?.push({ to, kind })
   }
 
-  /** In most histories hardly any edge is part of a cycle, and searches that follow the others take most of the time. */
+  /** In most histories few edges are part of a cycle, and following the others would dominate the search time. */
   #dropEdgesOutsideCycles(): void {
     const followers = new Map([...this.#edges].map(([id, edges]) => [id, edges.map(({ to }) => to)]))
     const components = strongComponents(followers)

@@ -1,10 +1,11 @@
 /**
- * Resolves when all promises have settled that do not wait for a timer, a file or a socket. It waits for one turn of the event loop,
- * because the microtask queue is empty then. A fixed number of `await`s could end in the middle of a long promise chain.
+ * Resolves once all promises that are not waiting for a timer, a file or a socket have settled. It waits for one event
+ * loop iteration, which drains the microtask queue; a fixed number of `await`s could stop in the middle of a long
+ * promise chain.
  */
 export function settled(): Promise<void> {
   if (typeof setImmediate === 'function') return new Promise((resolve) => setImmediate(resolve))
-  // Browsers have no setImmediate. A message to itself is the fastest way to wait for a turn of the event loop there.
+  // Browsers have no setImmediate. There, a MessageChannel is the fastest way to wait for an event loop iteration.
   return new Promise((resolve) => {
     const { port1, port2 } = new MessageChannel()
     port1.addEventListener('message', () => {

@@ -19,19 +19,24 @@ import {
 import { type FileCall, InterceptedFileSystem } from './intercepted-file-system.ts'
 
 export interface FaultyFileSystemOptions {
-  /** Decides which calls fail where a rule has a `chance`, how much a failed write writes, and which bit is wrong. */
+  /**
+   * Decides which calls fail for rules with a `probability`, how much a failed write writes, and which bit is flipped.
+   */
   readonly random: Random
-  /** Rules that are in force from the start. */
+  /** Rules that are active from the start. */
   readonly rules?: readonly FileFaultRule[]
 }
 
-/** A wrapper that makes calls of a file system fail by rules. Without rules it only passes calls on. */
+/** A file system wrapper that injects faults according to rules. Without rules, it only forwards calls. */
 export interface FaultyFileSystem extends FileSystem {
   readonly inner: FileSystem
-  /** The rules in force. For each call they are asked in this order, until one makes the call fail; the rest do not count that call. */
+  /**
+   * The active rules. Each call is matched against them in this order until one fires; the remaining rules do not count
+   * that call.
+   */
   readonly armed: readonly ArmedFileFault[]
   arm(rule: FileFaultRule): ArmedFileFault
-  /** Lists the rules, one on each line, with how often each has fired. */
+  /** Lists the rules, one per line, with how often each has fired. */
   toString(): string
 }
 

@@ -13,7 +13,7 @@ import {
   type Timer,
 } from '@stratakv/core'
 
-/** What is known about a call when a fault is chosen for it. */
+/** The call for which a fault is being chosen. */
 export interface RpcCallSeen {
   readonly address: string
   /** Path of the method, e.g. `/tikvpb.Tikv/KvGet`. */
@@ -22,23 +22,26 @@ export interface RpcCallSeen {
   readonly request: unknown
 }
 
-/** What goes wrong with a unary call. Times are measured by the clock of {@link faultyRpc}. */
+/** A fault to inject into a unary call. Times are measured on the clock of {@link faultyRpc}. */
 export type RpcFault =
-  /** The request gets lost: the server never receives it, and the call fails with UNAVAILABLE. */
+  /** The request is lost: the server never receives it, and the call fails with UNAVAILABLE. */
   | { readonly type: 'lose-request' }
-  /** The answer gets lost: the server handles the request, but the call fails with UNAVAILABLE. */
+  /** The response is lost: the server handles the request, but the call fails with UNAVAILABLE. */
   | { readonly type: 'lose-answer' }
-  /** The call fails with UNAVAILABLE at once, but the server receives the request `delayMs` later. */
+  /** The call fails with UNAVAILABLE immediately, but the server receives the request `delayMs` later. */
   | { readonly type: 'arrive-late'; readonly delayMs: number }
-  /** The request takes `requestMs` to reach the server, and the answer takes `answerMs` to come back. */
+  /** The request is delayed by `requestMs`, and the response by `responseMs`. */
   | { readonly type: 'delay'; readonly requestMs: number; readonly answerMs: number }
   /** The caller gets `response`, and the server never receives the request. `response` must be a new message for each call. */
   | { readonly type: 'answer'; readonly response: unknown }
 
 export interface FaultyRpcOptions {
-  /** Chooses the fault of each unary call, before the call is made. `undefined`: nothing goes wrong. */
+  /** Chooses the fault for each unary call before it is sent. Returns `undefined` for no fault. */
   fault(call: RpcCallSeen): RpcFault | undefined
-  /** Chooses after how many messages from the server a stream breaks with UNAVAILABLE. `undefined`: it does not break. */
+  /**
+   * Chooses the number of server messages after which a stream breaks with UNAVAILABLE. Returns `undefined` for no
+   * fault.
+   */
   breakStreamAfter?(call: RpcCallSeen): number | undefined
 }
 
@@ -53,7 +56,7 @@ const faultyRpcOptionsCheck = is.object<FaultyRpcOptions>({
   breakStreamAfter: is.optional(is.function),
 })
 
-/** Wraps an {@link Rpc} so that calls fail when `options` say so. All other calls are passed on. */
+/** Wraps an {@link Rpc} to inject the faults that `options` choose. All other calls are forwarded. */
 export function faultyRpc(inner: Rpc, deps: { readonly clock: Clock }, options: FaultyRpcOptions): FaultyRpc {
   checkArgument('inner', inner, is.rpc)
   checkArgument('deps', deps, depsCheck)
@@ -130,7 +133,7 @@ class Faulty implements FaultyRpc {
   #sendLate(delayMs: number, call: () => MaybePromise<unknown>): void {
     const timer = this.#clock.after(delayMs, () => {
       this.#late.delete(timer)
-      // The caller has had its error, so the answer is ignored.
+      // The caller has already received its error, so the response is ignored.
       void (async () => call())().catch(() => {})
     })
     this.#late.add(timer)
@@ -161,9 +164,9 @@ class Faulty implements FaultyRpc {
         if (error === undefined) resolve()
         else reject(error)
       }
-      const onAbort = () => end(new RpcStatusError(rpcStatus.cancelled, 'the call was cancelled on its way'))
+      const onAbort = () => end(new RpcStatusError(rpcStatus.cancelled, 'the call was cancelled in flight'))
       const timer = this.#clock.after(isTooLong ? timeoutMs : delayMs, () =>
-        end(isTooLong ? new RpcStatusError(rpcStatus.deadlineExceeded, 'the deadline passed on the way') : undefined),
+        end(isTooLong ? new RpcStatusError(rpcStatus.deadlineExceeded, 'the deadline passed in flight') : undefined),
       )
       signal?.addEventListener('abort', onAbort)
       if (signal?.aborted) onAbort()

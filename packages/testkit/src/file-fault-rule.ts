@@ -1,39 +1,43 @@
 import { assert, below, fraction, is, type Random } from '@stratakv/core'
 import type { FileCall, FileOperation } from './intercepted-file-system.ts'
 
-/** What goes wrong with a call. */
+/** A fault to inject into a file system call. */
 export type Fault =
   /**
-   * The call fails and does nothing, except that `write` and `append` may write their first bytes before. The error has the class that fits
-   * the errno, e.g. NoSpaceError for `ENOSPC`, and FileIoError for all others.
+   * The call fails without effect, except that `write` and `append` may first write a prefix of their data. The error
+   * class matches the errno, e.g. NoSpaceError for `ENOSPC`, and defaults to FileIoError.
    */
   | { readonly type: 'error'; readonly errno: string }
-  /** A `write` or `append` writes some of its 512-byte sectors, not only the first ones, and then fails with EIO. */
+  /** A `write` or `append` writes a random subset of its 512-byte sectors, and then fails with EIO. */
   | { readonly type: 'torn-write' }
   /** A `read` returns fewer bytes, as if the file ended early. */
   | { readonly type: 'short-read' }
-  /** A `read` returns one wrong bit. */
+  /** A `read` returns data with one bit flipped. */
   | { readonly type: 'flip-bit' }
-  /** A `sync` or `syncDirectory` does nothing but succeeds. Use it to find out whether a test of durability would notice. */
+  /**
+   * A `sync` or `syncDirectory` reports success without doing anything. Use it to verify that a durability test would
+   * notice.
+   */
   | { readonly type: 'lie' }
 
 /**
- * Tells which calls fail, and how. `on` and `path` select calls, `nth` and `times` choose some of them, and `chance` decides about each.
+ * Specifies which calls fail, and how. `on` and `path` match calls, `nth` and `times` select a range of the matches,
+ * and each selected call fails with `probability`.
  */
 export interface FileFaultRule {
   readonly on: FileOperation | readonly FileOperation[]
-  /** Selects calls by their path. For a rename or link, the old or the new path must match. Absent: all paths. */
+  /** Matches calls by path. For a rename or link, either path may match. Default: all paths. */
   readonly path?: RegExp
-  /** The first matching call that fails, counted from 1. Default 1. */
+  /** The first matching call that fails, counted from 1. Default: 1. */
   readonly nth?: number
-  /** How many matching calls fail, beginning with the `nth`. Absent: all. */
+  /** How many matching calls fail, starting with the `nth`. Default: all. */
   readonly times?: number
-  /** Probability that a chosen call fails, in (0, 1]. Default 1. */
+  /** Probability that a selected call fails, in (0, 1]. Default: 1. */
   readonly chance?: number
   readonly fault: Fault
 }
 
-/** A rule that is in force, with its counts. */
+/** An active rule, with its counters. */
 export interface ArmedFileFault {
   readonly rule: FileFaultRule
   readonly matchedCount: number
@@ -51,7 +55,7 @@ const faultOperations: Readonly<Record<Exclude<Fault['type'], 'error'>, readonly
   lie: ['sync', 'syncDirectory'],
 }
 
-/** A rule that is in force. It counts the calls that match and decides which of them fail. */
+/** An active rule. It counts the matching calls and decides which of them fail. */
 export class RuleState implements ArmedFileFault {
   readonly rule: FileFaultRule
   readonly #operations: readonly FileOperation[]
@@ -64,15 +68,15 @@ export class RuleState implements ArmedFileFault {
     this.#disarm = disarm
     this.#operations = typeof rule.on === 'string' ? [rule.on] : rule.on
     const { nth = 1, times = 1, chance = 1, fault } = rule
-    assert(Number.isInteger(nth) && nth >= 1, 'nth counts from 1')
-    assert(Number.isInteger(times) && times >= 1, 'a fault happens at least once')
-    assert(chance > 0 && chance <= 1, 'chance is in (0, 1]')
-    assert(this.#operations.length > 0, 'a rule names an operation')
+    assert(Number.isInteger(nth) && nth >= 1, 'nth must be an integer >= 1')
+    assert(Number.isInteger(times) && times >= 1, 'times must be an integer >= 1')
+    assert(chance > 0 && chance <= 1, 'probability must be in (0, 1]')
+    assert(this.#operations.length > 0, 'a rule must name at least one operation')
     if (fault.type !== 'error') {
       const possible = faultOperations[fault.type]
       assert(
         this.#operations.every((operation) => possible.includes(operation)),
-        `${fault.type} happens on ${possible.join(' and ')} only`,
+        `${fault.type} applies only to ${possible.join(' and ')}`,
       )
     }
   }
@@ -112,8 +116,8 @@ export class RuleState implements ArmedFileFault {
     const what = fault.type === 'error' ? fault.errno : fault.type
     const where = `${this.#operations.join(' or ')} of ${path ?? 'any path'}`
     const count = times === undefined ? 'from then on' : times === 1 ? 'once' : `${times} times`
-    const odds = chance < 1 ? `, with chance ${chance}` : ''
-    return `${what} on ${where}, call ${nth} and ${count}${odds} (matched ${this.#matchedCount}, fired ${this.#firedCount})`
+    const odds = chance < 1 ? `, with probability ${chance}` : ''
+    return `${what} on ${where}, at call ${nth}, ${count}${odds} (matched ${this.#matchedCount}, fired ${this.#firedCount})`
   }
 }
 

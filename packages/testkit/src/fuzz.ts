@@ -11,25 +11,25 @@ import {
 } from '@stratakv/core'
 import { mutate } from './mutate.ts'
 
-/** A decoder to test with damaged input, and what counts as a correct reaction of it. */
+/** A decoder to fuzz, and the behavior expected of it. */
 export interface FuzzTarget<T = unknown> {
   /** Name in the form `package/what`. */
   readonly name: string
-  /** Valid inputs to begin with, at least one, and best one of each kind that the decoder knows. */
+  /** The seed corpus: at least one valid input, ideally one of each kind that the decoder supports. */
   seeds(random: SeededRandom): readonly Uint8Array[]
-  /** Decodes an input, or refuses it by throwing one of `refusals`. Any other error is a finding. */
+  /** Decodes an input, or rejects it by throwing one of `expectedErrors`. Any other error is a finding. */
   decode(input: Uint8Array): T
-  /** Errors with which the decoder may refuse an input. */
+  /** The errors with which the decoder may reject an input. */
   readonly refusals: readonly (abstract new (
     ...args: never[]
   ) => Error)[]
-  /** Checks what was decoded from an accepted input, e.g. that encoding gives the input back. If it throws, that is a finding. */
+  /** Checks the result of an accepted input, e.g. that it round-trips. If this throws, that is a finding. */
   check?(decoded: T, input: Uint8Array): void
-  /** Length of the longest input that is tried. Default 2 KiB. */
+  /** Maximum input length. Default: 2 KiB. */
   readonly maxInputBytes?: number
 }
 
-/** A finding: the decoder or the check failed on this input with an error that is not allowed, which is the `cause`. */
+/** A finding: the decoder or the check threw an unexpected error (the `cause`) on this input. */
 export class FuzzFindingError extends StrataError {
   readonly code = 'TESTKIT_FUZZ_FINDING'
   readonly target: string
@@ -45,24 +45,33 @@ export class FuzzFindingError extends StrataError {
 export interface FuzzReport {
   readonly runCount: number
   readonly acceptedCount: number
-  /** Number of different ways in which inputs were accepted or refused, at most 65,536. */
+  /** Number of distinct outcomes, accepted or rejected, up to 65,536. */
   readonly outcomeCount: number
 }
 
 export interface FuzzOptions {
   readonly seed: number
   readonly runCount: number
-  /** Called before each input is tried, e.g. for a watchdog that must tell on which input the decoder hangs. */
+  /** Called before each input is run, e.g. so that a watchdog can report the input on which the decoder hangs. */
   readonly onInput?: (input: Uint8Array) => void
 }
 
-/** Inputs with a new outcome are kept and damaged further. This is how many are kept; after that, each new one replaces a random one. */
+/**
+ * Maximum corpus size. Inputs with a new outcome join the corpus for further mutation; at the limit, each replaces a
+ * random entry.
+ */
 const maxCorpusCount = 4096
 const inputBytesDefault = 2048
-/** Most outcomes that are remembered. There can be as many as inputs, when a decoded value has names that come from the input. */
+/**
+ * Maximum number of tracked outcomes. Without a limit there could be one per input, if decoded property names come from
+ * the input.
+ */
 const maxOutcomeCount = 65_536
 const maxOutcomeChars = 400
-/** Of the accepted inputs only those with a new outcome and every 16th are checked, because a check takes ten times as long as decoding. */
+/**
+ * Only accepted inputs with a new outcome, and every 16th other one, are checked, because a check takes ten times as
+ * long as decoding.
+ */
 const checkEvery = 16
 
 const targetCheck = is.implementing('FuzzTarget', 'seeds', 'decode')
@@ -73,7 +82,7 @@ const fuzzOptionsCheck = is.object<FuzzOptions>({
 })
 
 /**
- * Tries a decoder with the target's valid inputs, and then with damaged copies. Inputs that had a new outcome are damaged further.
+ * Runs a decoder on the target's seed inputs and then on mutated copies. Inputs with a new outcome are mutated further.
  *
  * @throws FuzzFindingError at the first finding
  */
@@ -106,7 +115,7 @@ export function fuzz<T>(target: FuzzTarget<T>, options: FuzzOptions): FuzzReport
 }
 
 /**
- * Tries one input and checks the result.
+ * Runs one input and checks the result.
  *
  * @throws FuzzFindingError
  */
@@ -139,7 +148,10 @@ function decodeOnce<T>(
   return { outcome: `ok ${shapeOf(decoded, 2)}`.slice(0, maxOutcomeChars), check }
 }
 
-/** The text of a refusal without its numbers and quotations, so that the same fault at two places counts as one outcome. */
+/**
+ * Strips numbers and quoted strings from an error message, so that the same error at different offsets counts as one
+ * outcome.
+ */
 function outcomeOf(error: Error): string {
   return `${error.name} ${error.message
     .replace(/".*"/gs, '""')

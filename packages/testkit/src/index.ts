@@ -1,6 +1,6 @@
 /**
- * Tools for testing code that uses the interfaces of `@stratakv/core`: a clock that the test moves, random numbers from a seed, disks and
- * connections that fail on purpose, a fuzzer for decoders, and a check of transaction histories. Nothing here is for production.
+ * Test utilities for code that uses the interfaces of `@stratakv/core`: a simulated clock, seeded random numbers, fault
+ * injection for file systems and RPC, a fuzzer for decoders, and a transaction history checker. Not for production use.
  *
  * @packageDocumentation
  */

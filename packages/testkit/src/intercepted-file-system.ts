@@ -13,8 +13,8 @@ import {
 } from '@stratakv/core'
 
 /**
- * All operations of FileSystem and File, as rules and logs name them. A write with `sync` counts as two operations, `write` and then
- * `sync`, and is passed on as two calls. So each of them can fail, and a test can cut the power between them.
+ * The operations of FileSystem and File, as named in rules and logs. A write with `sync` is forwarded as two
+ * operations, `write` and then `sync`, so that each can fail and a test can cut the power between them.
  */
 export const fileOperations = [
   'open',
@@ -40,7 +40,7 @@ export const fileOperations = [
 
 export type FileOperation = (typeof fileOperations)[number]
 
-/** A call that is about to be passed on to the wrapped file system. */
+/** A call that is about to be forwarded to the wrapped file system. */
 export interface FileCall {
   readonly operation: FileOperation
   /** For a rename or link, the existing path. */
@@ -57,10 +57,13 @@ export interface FileCall {
   readonly offset?: number
 }
 
-/** Handles a call: `run` passes it on to the wrapped file system. The function may do something before, after or instead of that. */
+/**
+ * Handles a call. `run` forwards it to the wrapped file system, and the interceptor may act before, after or instead of
+ * that.
+ */
 export type Interceptor = <T>(call: FileCall, run: () => Promise<T>) => Promise<T>
 
-/** A file system that gives every call to `intercept`. The other wrappers of this package are built on it. */
+/** A file system that routes every call through `intercept`. The other wrappers of this package are built on it. */
 export class InterceptedFileSystem implements FileSystem {
   readonly inner: FileSystem
   readonly #intercept: Interceptor
@@ -126,7 +129,10 @@ export class InterceptedFileSystem implements FileSystem {
 class InterceptedFile implements File {
   readonly #inner: File
   readonly #intercept: Interceptor
-  /** Number of running writes with `sync`. Each makes two calls on the wrapped file, which must not be closed between them. */
+  /**
+   * Number of in-flight writes with `sync`. Each makes two calls on the wrapped file, which must not be closed between
+   * them.
+   */
   #syncedWriteCount = 0
   #whenSynced: (() => void) | undefined
   #closing = false
@@ -191,7 +197,7 @@ class InterceptedFile implements File {
     await this.#pass('close', {}, () => this.#inner.close())
   }
 
-  /** Passes a call on, unless this file was closed. The wrapped file may still be open then. */
+  /** Forwards a call unless this file is closed. The wrapped file may still be open at that point. */
   #around<T>(
     operation: FileOperation,
     details: Pick<FileCall, 'target' | 'chunks' | 'offset'>,

@@ -31,12 +31,12 @@ import {
 } from '@stratakv/core'
 
 export interface LocalKvOptions {
-  /** The caller must close it. Keys are stored as they are, without the `z` of data keys. */
+  /** The caller must close it. Keys are stored without the `z` data prefix. */
   readonly engine: KvEngine
   readonly storeId: StoreId
   /** The regions of this store. Each has one peer, which is on this store. */
   readonly regions: readonly Region[]
-  /** Largest size of one write: its keys and values, and 16 bytes for each change. Default: no limit. */
+  /** Maximum size of one write: its keys and values, plus 16 bytes per change. Default: no limit. */
   readonly maxEntryBytes?: number
   readonly locks?: MemoryLocks
 }
@@ -58,7 +58,7 @@ export const localKvOptionsCheck = is.object<LocalKvOptions>({
  * peer of TiKV (components/raftstore/src/store/fsm/peer.rs, pre-propose checks), so that clients get the same region errors.
  */
 export class LocalKv implements Kv {
-  /** May be replaced at any time, as by a split. The data does not move. */
+  /** May be replaced at any time, e.g. to simulate a split. The data does not move. */
   regions: readonly Region[]
   /** Never changes, because there are no elections. TiKV's regions begin with the same term. */
   readonly term: Term = 5
@@ -90,7 +90,8 @@ export class LocalKv implements Kv {
     try {
       await this.#apply(changes)
     } catch (error) {
-      // A write with a range delete goes to the engine in several parts, and some of them may have been written before one was refused.
+      // A write with a range delete reaches the engine in several parts, so some may have been written before one was
+      // rejected.
       const isOneBatch = changes.every(({ type }) => type !== 'delete-range')
       if (isOneBatch && error instanceof EnginePoisonedError) {
         throw new StoreStoppedError(this.#storeId, { cause: error })
@@ -118,7 +119,7 @@ export class LocalKv implements Kv {
       pending.push(this.#engine.deleteRange(change.cf, change.start, change.end, { sync: true }))
     }
     writeBatch()
-    // The engine keeps the order of the calls. A single promise is returned as it is, because this should be fast in benchmarks.
+    // The engine preserves call order. A single promise is returned directly, to keep benchmarks fast.
     return pending.length === 1 ? pending[0]! : Promise.all(pending).then(() => {})
   }
 

@@ -22,7 +22,7 @@ import {
 } from '@stratakv/core'
 import { LocalKv, type LocalKvOptions, localKvOptionsCheck } from './local-kv.ts'
 
-/** Where a region is led: on this store, or on another one that exists only in the test's mind. */
+/** Where a region's leader is: on this store, or on another, simulated store. */
 type Place = 'here' | 'elsewhere'
 
 interface LocalRegion {
@@ -31,26 +31,27 @@ interface LocalRegion {
   /** Index of the newest write. */
   index: LogIndex
   ledAt: Place
-  /** True when the region was led anywhere. */
+  /** True once the region has had a leader on any store. */
   wasLed: boolean
 }
 
 /**
- * Regions without Raft that a test can split, merge, and give to another store and back. It tells every `RegionObserver` what happens, in
- * the order of a real store, so that an observer can be tested without one.
+ * Regions without Raft that a test can split, merge, and transfer to another store and back. It notifies each
+ * `RegionObserver` in the same order as a real store, so observers can be tested without one.
  *
- * All regions are led here at first. While another store leads a region, requests to it get a NotLeaderError here, and {@link elsewhere}
- * serves them. Both have the same engine. Writes and changes of regions happen one after the other, in the order of the calls.
+ * This store initially leads all regions. While another store leads a region, requests here fail with NotLeaderError,
+ * and {@link elsewhere} serves them. Both share the same engine. Writes and region changes are serialized in call
+ * order.
  */
 export class LocalRegions implements Kv {
-  /** The regions as the store that leads them serves them, while that is another one. It has no locks in memory. */
+  /** The other store, which serves the regions that this one does not lead. It has no in-memory locks. */
   readonly elsewhere: Kv
   readonly #kv: LocalKv
   readonly #regions = new Map<RegionId, LocalRegion>()
-  /** Regions that are being handed over. */
+  /** Regions with a leader transfer or merge in progress. */
   readonly #leaving = new Set<RegionId>()
   #observers: readonly RegionObserver[] = []
-  /** Resolves when the last step that was begun has ended. */
+  /** Resolves once the most recently queued step has finished. */
   #last: Promise<unknown> = Promise.resolve()
 
   constructor(options: LocalKvOptions) {
@@ -67,7 +68,9 @@ export class LocalRegions implements Kv {
     return this.#kv.regions
   }
 
-  /** Tells `observer` which regions are led here, and from now on what happens to all regions. Returns a function that ends this. */
+  /**
+   * Registers `observer` and notifies it of the regions that this store leads. Returns a function that unregisters it.
+   */
   observe(observer: RegionObserver): () => void {
     for (const { region, term, ledAt } of this.#regions.values()) {
       if (ledAt === 'here') observer.onBeginLeading?.(region, term, false)
@@ -86,36 +89,39 @@ export class LocalRegions implements Kv {
     return this.#write(context, changes, onStage, 'here')
   }
 
-  /** Offers the region's leadership to another store, which takes it. Rejects with what an observer rejects with. */
+  /** Transfers the region's leadership to another store. Rejects if an observer rejects. */
   transferAway(regionId: RegionId): Promise<void> {
     return this.#handOver(regionId, () => this.#depose(regionId))
   }
 
-  /** Offers the region's leadership to another store, which does not take it. */
+  /** Starts a leader transfer that the other store never completes. */
   offerInVain(regionId: RegionId): Promise<void> {
     return this.#handOver(regionId, () => {})
   }
 
-  /** Another store is elected, and this one had no time to prepare. */
+  /** Elects another store without a leader transfer, so observers get no advance notice. */
   loseLeadership(regionId: RegionId): Promise<void> {
     return this.#step(() => this.#depose(regionId))
   }
 
-  /** This store is elected in the place of another. */
+  /** Elects this store in place of another. */
   winLeadership(regionId: RegionId): Promise<void> {
     return this.#step(() => {
-      assert(this.#get(regionId).ledAt === 'elsewhere', 'another store leads the region')
+      assert(this.#get(regionId).ledAt === 'elsewhere', 'another store must lead the region')
       this.#elect(regionId)
     })
   }
 
-  /** Cuts the region at `splitKey`. As in TiKV, the region keeps what is behind the key, and a new region gets the rest. */
+  /**
+   * Splits the region at `splitKey`. As in TiKV, the original region keeps the right part, and a new region gets the
+   * left.
+   */
   split(regionId: RegionId, splitKey: Uint8Array, ids: SplitIds): Promise<void> {
     return this.#step(() => {
       const parent = this.#get(regionId)
       const { region, ledAt } = parent
-      assert(keyInRange(splitKey, region.startKey, region.endKey), 'the key is in the region')
-      assert(compareBytes(splitKey, region.startKey) > 0, 'both regions get keys')
+      assert(keyInRange(splitKey, region.startKey, region.endKey), 'the split key must be in the region')
+      assert(compareBytes(splitKey, region.startKey) > 0, 'the split key must be greater than the start key')
       const epoch = { ...region.epoch, version: region.epoch.version + 1 }
       const peers = region.peers.map((peer, at) => ({ ...peer, id: ids.peerIds[at]! }))
       const created: Region = { ...region, id: ids.regionId, endKey: splitKey, epoch, peers }
@@ -126,7 +132,7 @@ export class LocalRegions implements Kv {
     })
   }
 
-  /** Merges the region `sourceId`, which is led here, into its neighbour `targetId`. */
+  /** Merges the region `sourceId`, which this store leads, into the adjacent region `targetId`. */
   merge(sourceId: RegionId, targetId: RegionId): Promise<void> {
     return this.#handOver(sourceId, () => {
       this.#raiseVersion(sourceId)
@@ -134,7 +140,7 @@ export class LocalRegions implements Kv {
       const target = this.#get(targetId)
       const { region } = target
       const isBehind = compareBytes(region.endKey, source.startKey) === 0 && source.startKey.length > 0
-      assert(isBehind || compareBytes(source.endKey, region.startKey) === 0, 'the regions are neighbours')
+      assert(isBehind || compareBytes(source.endKey, region.startKey) === 0, 'the regions must be adjacent')
       const range = isBehind ? { endKey: source.endKey } : { startKey: source.startKey }
       const version = Math.max(source.epoch.version, region.epoch.version) + 1
       this.#tell((observer) => observer.onEndLeading?.(source))
@@ -152,11 +158,13 @@ export class LocalRegions implements Kv {
     })
   }
 
-  /** This store has missed `changes`, which the region's leader on another store has written, and gets them by a Raft snapshot. */
+  /**
+   * Simulates a Raft snapshot that contains `changes`, which the leader on another store wrote and this store missed.
+   */
   restore(regionId: RegionId, changes: readonly Modify[]): Promise<void> {
     return this.#step(async () => {
       const restored = this.#get(regionId)
-      assert(restored.ledAt === 'elsewhere', 'a leader gets no Raft snapshot')
+      assert(restored.ledAt === 'elsewhere', 'a leader cannot receive a Raft snapshot')
       await this.#kv.write({ regionId }, changes)
       restored.index++
       this.#tellChange({ type: 'snapshot', region: restored.region })
@@ -174,7 +182,7 @@ export class LocalRegions implements Kv {
     onStage: ((stage: WriteStage) => void) | undefined,
     place: Place,
   ): Promise<void> {
-    // A request without an epoch is for the region as it is now, and not as it will be when its turn comes.
+    // A request without an epoch targets the region as it is now, not as it will be when the write executes.
     const epoch = context.epoch ?? this.#regions.get(context.regionId)?.region.epoch
     return this.#step(async () => {
       const written = this.#admit(context, place)
@@ -194,7 +202,7 @@ export class LocalRegions implements Kv {
     return asked
   }
 
-  /** Runs `change` after everything that was begun before. */
+  /** Runs `change` after all previously queued steps. */
   #step(change: () => void | Promise<void>): Promise<void> {
     const done = this.#last.then(change)
     this.#last = done.catch(() => {})
@@ -203,9 +211,10 @@ export class LocalRegions implements Kv {
 
   async #handOver(regionId: RegionId, giveAway: () => void): Promise<void> {
     const { region, term } = this.#admit({ regionId }, 'here')
-    assert(!this.#leaving.has(regionId), 'a region is handed over once at a time')
+    assert(!this.#leaving.has(regionId), 'only one handover per region may be in progress')
     this.#leaving.add(regionId)
-    // Refused if the region is led anew before the write's turn. A real leader has it in its log by then, before anything of the next one.
+    // Rejected if the region is re-elected before the write executes. A real leader would have appended it by then,
+    // ahead of the next leader's entries.
     const write = (changes: readonly Modify[]) => this.write({ regionId, term }, changes)
     try {
       await Promise.all(this.#observers.map(async (observer) => observer.beforeHandOver?.(region, write)))
@@ -223,7 +232,7 @@ export class LocalRegions implements Kv {
 
   #depose(regionId: RegionId): void {
     const deposed = this.#get(regionId)
-    assert(deposed.ledAt === 'here', 'this store leads the region')
+    assert(deposed.ledAt === 'here', 'this store must lead the region')
     deposed.ledAt = 'elsewhere'
     deposed.term++
     this.#tell((observer) => observer.onEndLeading?.(deposed.region))
@@ -238,7 +247,7 @@ export class LocalRegions implements Kv {
     this.#tell((observer) => observer.onBeginLeading?.(elected.region, elected.term, isFirst))
   }
 
-  /** A merge of the region is prepared, or rolled back. */
+  /** Simulates preparing or rolling back a merge of the region. */
   #raiseVersion(regionId: RegionId): void {
     const raised = this.#get(regionId)
     const { confVer, version } = raised.region.epoch

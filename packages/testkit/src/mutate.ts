@@ -15,8 +15,8 @@ const strikingRuns: readonly Uint8Array[] = [
 ]
 
 /**
- * Returns a damaged copy of `input`, which belongs to the caller and has at most `maxBytes` bytes. It has one to eight changes: a flipped
- * bit, another byte, an extreme number, a piece that is removed, repeated or taken from `other`, or an early end.
+ * Returns a new, mutated copy of `input` with at most `maxBytes` bytes. It has one to eight mutations: a flipped bit, a
+ * replaced byte, an extreme number, a slice that is removed, repeated or taken from `other`, or a truncation.
  */
 export function mutate(random: Random, input: Uint8Array, other: Uint8Array, maxBytes: number): Uint8Array {
   checkArgument('random', random, is.random)
@@ -24,7 +24,7 @@ export function mutate(random: Random, input: Uint8Array, other: Uint8Array, max
   checkBytes('other', other)
   checkArgument('maxBytes', maxBytes, is.anyNumber)
   let bytes: Uint8Array = input.slice(0, maxBytes)
-  // Mostly one or two changes, because a decoder stops at the first one that it refuses.
+  // Usually one or two mutations, because a decoder stops at the first one that it rejects.
   const changeCount = 1 + (below(random, 4) === 0 ? below(random, 8) : below(random, 2))
   for (let change = 0; change < changeCount; change++) bytes = changeOnce(random, bytes, other)
   return bytes.length > maxBytes ? bytes.subarray(0, maxBytes) : bytes

@@ -39,10 +39,10 @@ const scenarioCommandCheck = is.having<ScenarioCommand>({
 const commandsCheck = is.arrayOf(scenarioCommandCheck)
 
 /**
- * Reads a scenario file, in the format of cockroachdb/datadriven. The file consists of blocks with blank lines between them. A block is a
- * command, lines of input, a line `----`, and the expected output up to a blank line. If the output itself has blank lines, two lines
- * `----` stand before it and two after it. A command that ends with a backslash continues on the next line. Between blocks, lines that
- * begin with `#` are comments.
+ * Parses a scenario file in the format of cockroachdb/datadriven. The file consists of blocks separated by blank lines.
+ * A block is a command, input lines, a `----` line, and the expected output up to the next blank line. Output that
+ * contains blank lines is enclosed in double `----` lines. A command that ends with a backslash continues on the next
+ * line. Between blocks, lines that start with `#` are comments.
  * @throws ScenarioSyntaxError
  */
 export function parseScenarioFile(text: string): ScenarioCommand[] {
@@ -60,7 +60,7 @@ export function parseScenarioFile(text: string): ScenarioCommand[] {
     while (head.endsWith('\\') && at < lines.length) head = `${head.slice(0, -1)} ${lines[at++]!.trim()}`
     const input: string[] = []
     while (at < lines.length && lines[at] !== rule) input.push(lines[at++]!)
-    if (at === lines.length) throw new ScenarioSyntaxError(line, `there is no line ${rule} after ${head}`)
+    if (at === lines.length) throw new ScenarioSyntaxError(line, `missing ${rule} line after ${head}`)
     at++
     const isFenced = lines[at] === rule
     if (isFenced) at++
@@ -70,7 +70,7 @@ export function parseScenarioFile(text: string): ScenarioCommand[] {
       output.push(lines[at++]!)
     }
     if (isFenced && at === lines.length)
-      throw new ScenarioSyntaxError(line, `the output has no end: two lines ${rule} are missing`)
+      throw new ScenarioSyntaxError(line, `unterminated output: expected two ${rule} lines`)
     if (isFenced) at += 2
     const [name, ...rest] = tokensOf(head, line)
     commands.push({
@@ -130,7 +130,7 @@ function tokensOf(head: string, line: number): ScenarioArgument[] {
     end = token.lastIndex
   }
   if (tokens.length === 0 || head.slice(end).trim() !== '') {
-    throw new ScenarioSyntaxError(line, `cannot read ${head.slice(end).trim()} as a command or argument`)
+    throw new ScenarioSyntaxError(line, `cannot parse ${head.slice(end).trim()} as a command or argument`)
   }
   return tokens
 }

@@ -16,9 +16,9 @@ export class SeedFailedError extends StrataError {
 }
 
 /**
- * Runs `body` for the seeds 1 to `count`, one after another, and stops at the first that fails. The environment variable `STRATA_SEED`
- * chooses other seeds: `17` runs only that one, `1000..1999` this range with both ends. `STRATA_QUICK` divides `count`: with `10`, only the
- * first tenth of the seeds runs.
+ * Runs `body` for the seeds 1 to `count`, one after another, and stops at the first that fails. The environment
+ * variable `STRATA_SEED` overrides the seeds: `17` runs only that one, and `1000..1999` runs that inclusive range.
+ * `STRATA_QUICK` divides `count`: with `10`, only the first tenth of the seeds runs.
  *
  * @throws SeedFailedError, which names the seed and the command that replays it
  */
@@ -43,14 +43,14 @@ function seedRange(count: number): [first: number, last: number] {
   const { STRATA_SEED: chosen = '', STRATA_QUICK: quick = '' } = typeof process === 'undefined' ? {} : process.env
   if (chosen === '') return [1, quick === '' ? count : Math.ceil(count / Number(quick))]
   const found = /^(\d+)(?:\.\.(\d+))?$/.exec(chosen)
-  assert(found !== null, `STRATA_SEED is a seed (17) or a range (1000..1999), not ${chosen}`)
+  assert(found !== null, `STRATA_SEED must be a seed (17) or a range (1000..1999), got ${chosen}`)
   const first = Number(found[1])
   const last = Number(found[2] ?? found[1])
-  assert(Number.isSafeInteger(last) && first <= last, `STRATA_SEED ${chosen} names no seed`)
+  assert(Number.isSafeInteger(last) && first <= last, `STRATA_SEED ${chosen} is an empty or invalid range`)
   return [first, last]
 }
 
-/** The file that called this one, relative to the current directory. Undefined if the stack does not tell. */
+/** The file that called this one, relative to the current directory. Undefined if the stack trace does not show it. */
 function callerFile(stack: string | undefined): string | undefined {
   const paths = (stack ?? '')
     .split('\n')

@@ -2,7 +2,7 @@ import { assert, type Clock, checkArgument, type Instant, is, StrataError, type 
 import { settled } from './event-loop.ts'
 
 export interface SimulatedClockOptions {
-  /** Wall time at the start, in whole milliseconds since the Unix epoch. Default 2023-01-01. */
+  /** Initial wall-clock time, in integer milliseconds since the Unix epoch. Default: 2023-01-01. */
   readonly unixMs?: number
 }
 
@@ -13,18 +13,21 @@ export interface PendingTimer {
 }
 
 /**
- * A clock that stands still until the test moves it. `now()` starts at 0.
+ * A clock that advances only when the test advances it. `now()` starts at 0.
  *
- * Between two timers, the clock waits for promises only. Work on real threads, files or sockets takes real time, which the clock does not
- * notice. Keep such work out of simulated tests, or await it before you move the clock.
+ * Between timers, the clock waits only for promises. It does not wait for work on real threads, files or sockets, so
+ * keep such work out of simulated tests, or await it before advancing the clock.
  */
 export interface SimulatedClock extends Clock {
   /**
-   * Moves the clock by `ms` and fires the timers that are due, the earliest first, and timers for the same time in the order in which they
-   * were started. Before the next timer fires, all promises that can settle have settled, as in real time. Calls must not overlap.
+   * Advances the clock by `ms` and fires the due timers by deadline, breaking ties by creation order. As in real time,
+   * all promises that can settle do so before the next timer fires. Calls must not run concurrently.
    */
   advance(ms: number): Promise<void>
-  /** Moves the clock to the next timer and fires all timers for that time. Returns false, and does nothing, if there is no timer. */
+  /**
+   * Advances the clock to the next timer and fires all timers for that time. Returns false, and does nothing, if there
+   * is no timer.
+   */
   advanceToNext(): Promise<boolean>
   /**
    * Fires timers until `promise` settles, and returns its result. @throws StillPendingError when it does not settle within `withinMs`, or
@@ -35,7 +38,7 @@ export interface SimulatedClock extends Clock {
   stepWall(ms: number): void
   /** All timers that have not fired, in the order in which they will. */
   pendingTimers(): readonly PendingTimer[]
-  /** To be called at the end of a test. @throws TimersPendingError when a timer has neither fired nor been cancelled */
+  /** Call this at the end of a test. @throws TimersPendingError when a timer has neither fired nor been cancelled */
   assertIdle(): void
 }
 
@@ -45,7 +48,7 @@ export class TimersPendingError extends StrataError {
   readonly timers: readonly PendingTimer[]
   constructor(now: Instant, timers: readonly PendingTimer[]) {
     const due = timers.map((timer) => `${timer.firesAt} (armed at ${timer.armedAt})`).join(', ')
-    super(`the clock stands at ${now} ms and these timers never fired: ${due}; advance it, or cancel them`)
+    super(`timers are still pending at ${now} ms: ${due}; advance the clock or cancel them`)
     this.timers = timers
   }
 }
@@ -79,7 +82,7 @@ export function simulatedClock(options: SimulatedClockOptions = {}): SimulatedCl
   const timers: ArmedTimer[] = []
 
   function arm(delayMs: number, fire: () => void): Timer {
-    assert(!Number.isNaN(delayMs), 'a delay is a number')
+    assert(!Number.isNaN(delayMs), 'the delay must not be NaN')
     const timer: ArmedTimer = { armedAt: now, firesAt: now + Math.max(0, delayMs), order: armedCount++, fire }
     let at = timers.length
     while (at > 0 && timers[at - 1]!.firesAt > timer.firesAt) at--
@@ -92,9 +95,12 @@ export function simulatedClock(options: SimulatedClockOptions = {}): SimulatedCl
     }
   }
 
-  /** Fires the timers that are due by `target`, one at a time, while `goOn` returns true. Then moves the clock to `target`. */
+  /**
+   * Fires the timers that are due by `target`, one at a time, while `shouldContinue` returns true. Then moves the clock
+   * to `target`.
+   */
   async function move(target: number, goOn: () => boolean): Promise<void> {
-    assert(!moving, 'two advances of one simulated clock overlap')
+    assert(!moving, 'a simulated clock must not be advanced concurrently')
     moving = true
     try {
       await settled()

@@ -10,12 +10,13 @@ export interface HistoryTxn {
   readonly id: number
   readonly startTs: Timestamp
   /**
-   * What the client was told. `aborted` means that the transaction certainly had no effect. `unknown`: it may have been committed or not.
+   * The outcome reported to the client. `aborted` means that the transaction definitely had no effect, and `unknown`
+   * that it may or may not have committed.
    */
   readonly outcome: 'committed' | 'aborted' | 'unknown'
-  /** Commit timestamp of a committed transaction. Absent if it only read. */
+  /** Commit timestamp of a committed transaction. Omitted if it was read-only. */
   readonly commitTs?: Timestamp
-  /** The lists that the transaction read, by key. Reads after its own writes to a key are left out. */
+  /** The lists that the transaction read, by key. Reads after its own writes to a key are omitted. */
   readonly reads: ReadonlyMap<string, readonly number[]>
   /** How often the transaction appended its id, by key. */
   readonly appends: ReadonlyMap<string, number>
@@ -37,7 +38,7 @@ export type AnomalyType =
   | 'intermediate-read'
   /** A transaction wrote several keys, and a reader saw its write to one key but not to another (fractured read). */
   | 'partial-read'
-  /** Two lists of the same key disagree: neither is the beginning of the other. */
+  /** Two lists of the same key disagree: neither is a prefix of the other. */
   | 'incompatible-order'
   /** A write of a committed transaction is not in the final list. */
   | 'lost-write'
@@ -60,10 +61,10 @@ export type AnomalyType =
 
 export interface Anomaly {
   readonly type: AnomalyType
-  /** Ids of the transactions that take part. */
+  /** IDs of the transactions involved. */
   readonly txns: readonly number[]
   readonly key?: string
-  /** Explains the anomaly to a reader. */
+  /** A human-readable explanation. */
   readonly detail: string
 }
 

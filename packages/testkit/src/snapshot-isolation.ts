@@ -3,10 +3,11 @@ import { DependencyGraph } from './dependency-graph.ts'
 import { type Anomaly, type History, type HistoryTxn, historyCheck } from './snapshot-history.ts'
 
 /**
- * Finds all ways in which a history breaks snapshot isolation. An empty result means that it does not. The check looks only at the lists
- * and at the timestamps that clients were told. Write skew is no anomaly, because snapshot isolation allows it.
+ * Finds all violations of snapshot isolation in a history, using only the lists and the timestamps reported to clients.
+ * Write skew is not an anomaly, because snapshot isolation allows it.
  *
- * A transaction with the outcome `unknown` counts as committed if its writes are in some list, else as aborted.
+ * A transaction with the outcome `unknown` counts as committed if its writes appear in any list, and otherwise as
+ * aborted.
  */
 export function snapshotIsolationAnomalies(history: History): Anomaly[] {
   checkArgument('history', history, historyCheck)
@@ -33,7 +34,7 @@ export function snapshotIsolationAnomalies(history: History): Anomaly[] {
 class Judged {
   readonly history: History
   readonly byId: ReadonlyMap<number, HistoryTxn>
-  /** The longest list of each key, which tells the order of its writers. */
+  /** The longest list of each key, which determines the order of its writers. */
   readonly orders: ReadonlyMap<string, readonly number[]>
   /** The transactions that took effect: committed ones, and those with an unknown outcome whose writes are in some list. */
   readonly effective: readonly HistoryTxn[]
@@ -75,7 +76,7 @@ function* garbage({ history, byId }: Judged): Iterable<Anomaly> {
     const { key, list } = seen
     const excess = list.find((id) => countOf(list, id) > (byId.get(id)?.appends.get(key) ?? Number.POSITIVE_INFINITY))
     if (excess !== undefined) {
-      yield { type: 'garbage-read', txns: [excess, ...readerIds(seen)], key, detail: `too much of ${excess}` }
+      yield { type: 'garbage-read', txns: [excess, ...readerIds(seen)], key, detail: `${excess} appears too often` }
     }
     const unknown = list.find((id) => !byId.get(id)?.appends.has(key))
     if (unknown !== undefined) {
@@ -89,7 +90,7 @@ function* intermediateReads({ history, byId }: Judged): Iterable<Anomaly> {
     const { key, list } = seen
     const cut = list.find((id) => countOf(list, id) < (byId.get(id)?.appends.get(key) ?? 0))
     if (cut === undefined) continue
-    yield { type: 'intermediate-read', txns: [cut, ...readerIds(seen)], key, detail: `not all of ${cut} is there` }
+    yield { type: 'intermediate-read', txns: [cut, ...readerIds(seen)], key, detail: `only some writes of ${cut} are visible` }
   }
 }
 
@@ -112,7 +113,7 @@ function* incompatibleOrders({ history, orders }: Judged): Iterable<Anomaly> {
     const order = orders.get(key)!
     const at = list.findIndex((id, index) => order[index] !== id)
     if (at < 0) continue
-    const detail = `${list[at]} and ${order[at]} both stand at position ${at}`
+    const detail = `${list[at]} and ${order[at]} both appear at position ${at}`
     yield { type: 'incompatible-order', txns: [list[at]!, order[at]!, ...readerIds(seen)], key, detail }
   }
 }
@@ -141,7 +142,7 @@ function* lostUpdates({ effective }: Judged): Iterable<Anomaly> {
           type: 'lost-update',
           txns: [other, id],
           key,
-          detail: `both read it as ${read.at(-1) ?? 'empty'} left it`,
+          detail: `both read version ${read.at(-1) ?? 'empty'}`,
         }
     }
   }
@@ -156,7 +157,7 @@ function* partialReads({ effective, byId }: Judged): Iterable<Anomaly> {
         (key) => reader.reads.get(key)?.includes(id) === false,
       )
       if (missed === undefined) continue
-      yield { type: 'partial-read', txns: [id, reader.id], key: missed, detail: `${id} was seen elsewhere, not here` }
+      yield { type: 'partial-read', txns: [id, reader.id], key: missed, detail: `${id} is visible on another key but not on this one` }
     }
   }
 }
@@ -173,7 +174,7 @@ function* timestampFaults({ effective, byId, orders }: Judged): Iterable<Anomaly
       if (txn?.commitTs === undefined || txn === before) continue
       if (before?.commitTs !== undefined && before.commitTs >= txn.commitTs) {
         const type = before.commitTs === txn.commitTs ? 'wrong-timestamp' : 'wrong-commit-order'
-        const detail = `${before.commitTs} stands before ${txn.commitTs}`
+        const detail = `${before.commitTs} is listed before ${txn.commitTs}`
         yield { type, txns: [before.id, id], key, detail }
       }
       before = txn

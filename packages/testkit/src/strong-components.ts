@@ -1,9 +1,9 @@
 /**
- * Numbers the strongly connected components of a graph: two nodes have the same number when each can be reached from the other. So every
- * cycle lies within one component. `followers` has all nodes, each with those that its edges lead to.
+ * Labels the strongly connected components of a graph: two nodes get the same label if each is reachable from the
+ * other, so every cycle is within one component. `successors` maps every node to the targets of its edges.
  */
 export function strongComponents(followers: ReadonlyMap<number, readonly number[]>): Map<number, number> {
-  // Kosaraju's algorithm. Nodes are searched backwards in the reverse of the order in which a search forwards leaves them.
+  // Kosaraju's algorithm: search the transposed graph in reverse postorder of a forward search.
   const leaders = new Map<number, number[]>([...followers.keys()].map((node) => [node, []]))
   for (const [node, next] of followers) for (const follower of next) leaders.get(follower)!.push(node)
   const left: number[] = []
@@ -15,7 +15,7 @@ export function strongComponents(followers: ReadonlyMap<number, readonly number[
   return components
 }
 
-/** Visits what can be reached from `start` and was not seen before, depth first. `leave` is told of a node after all that follow it. */
+/** Visits the unseen nodes reachable from `start`, depth first, and calls `onFinish` in postorder. */
 function visit(
   start: number,
   edges: ReadonlyMap<number, readonly number[]>,
@@ -24,7 +24,7 @@ function visit(
 ): void {
   if (seen.has(start)) return
   seen.add(start)
-  // A stack of its own, because a history is longer than the stack of calls can be.
+  // Use an explicit stack, because a long history would overflow the call stack.
   const path = [{ node: start, nextAt: 0 }]
   for (let place = path.at(-1); place !== undefined; place = path.at(-1)) {
     const next = edges.get(place.node)![place.nextAt++]

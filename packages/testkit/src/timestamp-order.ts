@@ -1,8 +1,10 @@
 import { checkArgument, is, type Timestamp } from '@stratakv/core'
 
-/** An answered request for timestamps, as its caller saw it. */
+/** A completed TSO request, as seen by its caller. */
 export interface TakenTimestamps {
-  /** When the request was made, and when its answer came. All moments of a history are different, and later ones are greater. */
+  /**
+   * When the request was sent and when its response arrived. All times in a history must be distinct and increasing.
+   */
   readonly invokedAt: number
   readonly returnedAt: number
   /** The last of `count` consecutive timestamps. */
@@ -19,8 +21,9 @@ const takenTimestampsCheck = is.having<TakenTimestamps>({
 const takenCheck = is.arrayOf(takenTimestampsCheck)
 
 /**
- * Checks the promise of a placement driver: no timestamp is given out twice, and a request that is made after another was answered gets
- * greater timestamps, whoever asks and whoever answers. Returns the first violation, for people; `undefined` when there is none.
+ * Checks PD's TSO guarantee: no timestamp is allocated twice, and a request that starts after another has completed
+ * gets greater timestamps, across all clients and PD members. Returns a description of the first violation, or
+ * `undefined` if there is none.
  */
 export function timestampViolation(taken: readonly TakenTimestamps[]): string | undefined {
   checkArgument('taken', taken, takenCheck)
@@ -33,13 +36,13 @@ export function timestampViolation(taken: readonly TakenTimestamps[]): string | 
       if (greatest === undefined || byReturn[at]!.last > greatest.last) greatest = byReturn[at]!
     }
     if (greatest !== undefined && firstOf(request) <= greatest.last) {
-      return `timestamp ${firstOf(request)} was asked for at ${request.invokedAt}, after ${greatest.last} had been given out at ${greatest.returnedAt}`
+      return `timestamp ${firstOf(request)} was requested at ${request.invokedAt}, after ${greatest.last} had been allocated at ${greatest.returnedAt}`
     }
   }
   const byValue = [...taken].sort((left, right) => (left.last < right.last ? -1 : 1))
   for (let next = 1; next < byValue.length; next++) {
     if (firstOf(byValue[next]!) <= byValue[next - 1]!.last)
-      return `timestamp ${byValue[next - 1]!.last} was given out twice`
+      return `timestamp ${byValue[next - 1]!.last} was allocated twice`
   }
   return undefined
 }

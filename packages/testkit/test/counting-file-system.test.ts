@@ -9,7 +9,7 @@ function line(event: FileEvent): string {
   return `${event.operation} ${event.moment}${event.byteCount > 0 ? ` ${event.byteCount}` : ''}`
 }
 
-it('shows in one log whether the sync came before the acknowledgement', async () => {
+it('logs syncs and notes in order', async () => {
   const fs = countingFileSystem(memoryDisk())
   const file = await fs.open('/a', 'create-new')
   fs.reset()
@@ -19,7 +19,7 @@ it('shows in one log whether the sync came before the acknowledgement', async ()
   expect(fs.log.map(line)).toEqual(['append start 3', 'append done 3', 'sync start', 'sync done', 'note acknowledged'])
 })
 
-it('shows a synced write as the two calls that it is', async () => {
+it('logs a synced write as two calls', async () => {
   const fs = countingFileSystem(memoryDisk())
   const file = await fs.open('/a', 'create-new')
   fs.reset()
@@ -27,7 +27,7 @@ it('shows a synced write as the two calls that it is', async () => {
   expect(fs.log.map(line)).toEqual(['write start 3', 'write done 3', 'sync start', 'sync done'])
 })
 
-it('counts calls that succeeded, and bytes that moved', async () => {
+it('counts successful calls and transferred bytes', async () => {
   const fs = countingFileSystem(memoryDisk())
   const file = await fs.open('/a', 'create-new')
   await file.writeAt([new Uint8Array(10), new Uint8Array(5)], 0)

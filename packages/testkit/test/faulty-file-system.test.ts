@@ -25,7 +25,7 @@ async function contentOf(fs: FileSystem, path: string): Promise<Uint8Array> {
 }
 
 describe('a rule', () => {
-  it('chooses by operation, path and count', async () => {
+  it('matches by operation, path and count', async () => {
     const { fs } = faulty(1, { on: ['sync', 'truncate'], path: /\.log$/, nth: 2, times: 2, fault: eio })
     const log = await fs.open('/1.log', 'create')
     const other = await fs.open('/1.dat', 'create')
@@ -42,7 +42,7 @@ describe('a rule', () => {
     }
     expect(outcomes).toEqual(['done', 'done', 'EIO', 'done', 'EIO', 'done'])
     expect(String(fs)).toBe(
-      'faulty file system\n  EIO on sync or truncate of /\\.log$/, call 2 and 2 times (matched 4, fired 2)',
+      'faulty file system\n  EIO on sync or truncate of /\\.log$/, at call 2, 2 times (matched 4, fired 2)',
     )
   })
 
@@ -64,7 +64,7 @@ describe('a rule', () => {
     expect([armed.matchedCount, armed.firedCount, fs.armed.length]).toEqual([1, 1, 0])
   })
 
-  it('fires by chance, the same way for the same seed', async () => {
+  it('fires with a probability, deterministically for a seed', async () => {
     const run = async (seed: number) => {
       const { fs } = faulty(seed, { on: 'stat', chance: 0.5, fault: eio })
       const outcomes: unknown[] = []
@@ -77,7 +77,7 @@ describe('a rule', () => {
     expect(await run(3)).toContain('done')
   })
 
-  it('gives errors their type', async () => {
+  it('throws the error class that matches the errno', async () => {
     const codes: unknown[] = []
     for (const errno of ['ENOSPC', 'EDQUOT', 'ENOENT', 'EEXIST', 'EROFS']) {
       const { fs } = faulty(1, { on: 'open', fault: { type: 'error', errno } })
@@ -86,7 +86,7 @@ describe('a rule', () => {
     expect(codes).toEqual(['FS_NO_SPACE', 'FS_NO_SPACE', 'FS_NOT_FOUND', 'FS_EXISTS', 'FS_IO'])
   })
 
-  it('is refused where it means nothing', () => {
+  it('is rejected if it is invalid', () => {
     const wrong: FileFaultRule[] = [
       { on: 'read', fault: { type: 'torn-write' } },
       { on: ['read', 'write'], fault: { type: 'short-read' } },
@@ -101,7 +101,7 @@ describe('a rule', () => {
 })
 
 describe('a failing write', () => {
-  it('leaves any prefix', async () => {
+  it('writes a random prefix', async () => {
     const sizes = new Set<number>()
     for (let seed = 0; seed < 200; seed++) {
       const { fs, disk } = faulty(seed, { on: ['write', 'append'], fault: { type: 'error', errno: 'ENOSPC' } })
@@ -114,7 +114,7 @@ describe('a failing write', () => {
     expect([...sizes].sort()).toEqual([0, 1, 2, 3])
   })
 
-  it('leaves any sectors when torn', async () => {
+  it('writes random sectors when torn', async () => {
     const seen = new Set<string>()
     for (let seed = 0; seed < 200; seed++) {
       const { fs, disk } = faulty(seed, { on: 'write', nth: 2, fault: { type: 'torn-write' } })
@@ -144,7 +144,7 @@ describe('a failing read', () => {
     expect(await file.readAt(new Uint8Array(4), 100)).toBe(0)
   })
 
-  it('has one wrong bit when flipped, and the disk none', async () => {
+  it('flips one bit of the result but not on disk', async () => {
     const { fs, disk } = faulty(1)
     const file = await fs.open('/a', 'create')
     await file.append([new Uint8Array(100)])
@@ -160,7 +160,7 @@ describe('a failing read', () => {
 })
 
 describe('a synced write', () => {
-  it('fails at its sync, with its bytes on the disk and not certain', async () => {
+  it('can fail at its sync, leaving its bytes written but not durable', async () => {
     const { fs, disk } = faulty(1, { on: 'sync', fault: eio })
     const file = await fs.open('/a', 'create')
     await fs.syncDirectory('/')
@@ -179,7 +179,7 @@ describe('a synced write', () => {
     expect(disk.syncs.fileCount).toBe(0)
   })
 
-  it('is over before a close that came in its middle is', async () => {
+  it('completes before a concurrent close', async () => {
     const { fs, disk } = faulty(1)
     const file = await fs.open('/a', 'create')
     const order: string[] = []
@@ -195,7 +195,7 @@ describe('a synced write', () => {
 })
 
 describe('a sync', () => {
-  it('that lies loses what a power cut takes', async () => {
+  it('that falsely succeeds loses data in a power cut', async () => {
     const { fs, disk } = faulty(1)
     const file = await fs.open('/a', 'create')
     await fs.syncDirectory('/')

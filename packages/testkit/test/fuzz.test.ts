@@ -6,7 +6,7 @@ class RefusedError extends StrataError {
   readonly code = 'TEST_REFUSED'
 }
 
-/** A decoder for bytes behind their length, with a bug that the test chooses. */
+/** A decoder for length-prefixed bytes, with a bug that the test chooses. */
 function target(flaw: 'none' | 'wrong-class' | 'loses-a-byte'): FuzzTarget<Uint8Array> {
   return {
     name: `test/${flaw}`,
@@ -37,21 +37,21 @@ function finding(run: () => unknown): FuzzFindingError {
 }
 
 describe('fuzz', () => {
-  it('finds nothing in a sound decoder, and reaches both answers', () => {
+  it('finds nothing in a correct decoder, and both accepts and rejects inputs', () => {
     const report = fuzz(target('none'), { seed: 1, runCount: 20_000 })
     expect(report.acceptedCount).toBeGreaterThan(1000)
     expect(report.acceptedCount).toBeLessThan(20_000)
-    expect(report.outcomeCount).toBe(3) // refused, empty, and some bytes
+    expect(report.outcomeCount).toBe(3) // rejected, empty, and some bytes
   })
 
-  it('finds an exception that is no refusal, with the input that causes it', () => {
+  it('finds an unexpected exception, with the input that causes it', () => {
     const { code, input } = finding(() => fuzz(target('wrong-class'), { seed: 1, runCount: 20_000 }))
     expect(code).toBe('TESTKIT_FUZZ_FINDING')
     expect(input[0]).toBe(0xff)
     expect(() => tryInput(target('wrong-class'), input)).toThrow(/out of bounds/)
   })
 
-  it('finds what is accepted and wrong', () => {
+  it('finds an input that is accepted but decoded incorrectly', () => {
     const { input } = finding(() => fuzz(target('loses-a-byte'), { seed: 1, runCount: 200_000 }))
     expect(input[0]).toBe(7)
   })

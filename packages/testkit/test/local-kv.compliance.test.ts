@@ -24,8 +24,8 @@ const regions: Record<string, Region> = {
 }
 
 const failures: Record<string, (write: () => Promise<void>) => Promise<void>> = {
-  'the engine takes no more writes': async () => {
-    throw new EnginePoisonedError('one failed before')
+  'the engine rejects writes': async () => {
+    throw new EnginePoisonedError('an earlier write failed')
   },
   'the engine has the changes, and its sync fails': async (write) => {
     await write()
@@ -33,7 +33,7 @@ const failures: Record<string, (write: () => Promise<void>) => Promise<void>> = 
   },
 }
 
-/** Makes all writes of the engine fail at `step`. Returns a function that ends this. */
+/** Makes all writes of the engine fail at `step`. Returns a function that restores them. */
 function failWrites(engine: KvEngine, step: string): () => void {
   const write = engine.write.bind(engine)
   engine.write = (batch, options) => failures[step]!(() => write(batch, options))

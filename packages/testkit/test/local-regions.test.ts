@@ -25,7 +25,7 @@ function open() {
   return { regions, heard }
 }
 
-it('an election that nobody announced ends the leadership at once, and with it what was decided in old terms', async () => {
+it('an unannounced election ends the leadership immediately, and rejects writes from old terms', async () => {
   const { regions, heard } = open()
   const { term } = regions.snapshot({ regionId: 1 })
   await regions.loseLeadership(1)
@@ -42,7 +42,7 @@ it('a merge that is rolled back leaves the region where it was, with a new epoch
   expect(regions.regions).toEqual([{ ...region, epoch: { confVer: 1, version: 3 } }])
 })
 
-it('refuses what an observer writes before a hand-over if another store has led the region meanwhile', async () => {
+it('rejects the handover write of an observer if another store has been leader in the meantime', async () => {
   const { regions } = open()
   const key = new TextEncoder().encode('a')
   regions.observe({ beforeHandOver: (_, write) => write([{ type: 'put', cf: 'lock', key, value: key }]) })

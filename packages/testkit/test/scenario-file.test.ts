@@ -20,13 +20,13 @@ describe('a scenario file', () => {
     expect(second).toMatchObject({ line: 8, name: 'next', arguments: [{ key: 'more' }], expected: 'a\n\nb\n' })
   })
 
-  it('that is none says in which line', () => {
+  it('reports the line of a syntax error', () => {
     expect(() => parseScenarioFile('add\nno rule\n')).toThrow(ScenarioSyntaxError)
     expect(() => parseScenarioFile('\n\nadd (\n----\n')).toThrow(/line 3/)
     expect(() => parseScenarioFile('add\n----\n----\nno end\n')).toThrow(/no end/)
   })
 
-  it('runs up to the first command that prints something else', async () => {
+  it('runs until the first command whose output differs', async () => {
     const commands = parseScenarioFile('say a\n----\na\n\nsay b\n----\nc\n\nsay d\n----\nd\n')
     const run = (command: { arguments: readonly { key: string }[] }) => command.arguments[0]!.key
     const mismatch = await runScenario(commands, run)

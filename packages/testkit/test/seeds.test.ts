@@ -21,7 +21,7 @@ async function seedsRun(count: number): Promise<number[]> {
 }
 
 describe('forSeeds', () => {
-  it('runs the first seeds, each with dice of its own', async () => {
+  it('runs the first seeds, each with its own RNG', async () => {
     const firsts: number[] = []
     await forSeeds(3, async (seed, random) => {
       expect(random.seed).toBe(seed)
@@ -30,7 +30,7 @@ describe('forSeeds', () => {
     expect(firsts).toEqual([1, 2, 3].map((seed) => seededRandom(seed).uint32()))
   })
 
-  it('runs what the environment asks for instead', async () => {
+  it('runs the seeds in STRATA_SEED instead', async () => {
     vi.stubEnv('STRATA_SEED', '17')
     expect(await seedsRun(3)).toEqual([17])
     vi.stubEnv('STRATA_SEED', '1000..1003')
@@ -41,7 +41,7 @@ describe('forSeeds', () => {
     }
   })
 
-  it('runs a part of them, and at least one, when the run is to be quick', async () => {
+  it('runs a fraction of the seeds, and at least one, with STRATA_QUICK', async () => {
     vi.stubEnv('STRATA_QUICK', '10')
     expect(await seedsRun(20)).toEqual([1, 2])
     expect(await seedsRun(3)).toEqual([1])
@@ -49,7 +49,7 @@ describe('forSeeds', () => {
     expect(await seedsRun(20)).toEqual([1, 2, 3, 4, 5])
   })
 
-  it('stops at the first failure and says how to replay it', async () => {
+  it('stops at the first failure and reports how to replay it', async () => {
     const cause = new RangeError('the eighth is wrong')
     const run: number[] = []
     const error = await forSeeds(20, (seed) => {
@@ -65,7 +65,7 @@ describe('forSeeds', () => {
     expect(message).toContain(replayCommand)
   })
 
-  it('makes its replay command work', async () => {
+  it('produces a working replay command', async () => {
     const failing = (seed: number) => {
       if (seed === 8) throw new Error('wrong')
     }

@@ -3,7 +3,7 @@ import { StillPendingError, simulatedClock, TimersPendingError } from '@stratakv
 import { describe, expect, it } from 'vitest'
 
 describe('advance', () => {
-  it('fires by due time, then by arming, at exactly the due time', async () => {
+  it('fires timers exactly at their deadlines, breaking ties by creation order', async () => {
     const clock = simulatedClock()
     const fired: string[] = []
     const arm = (name: string, delayMs: number) => clock.after(delayMs, () => fired.push(`${name}@${clock.now()}`))
@@ -38,7 +38,7 @@ describe('advance', () => {
     expect(seen).toEqual(['fast@10', 'slow@15', 'fast@20', 'slow@30', 'fast@30', 'slow@45'])
   })
 
-  it('arms what was started before the call, however many awaits away', async () => {
+  it('includes timers started by pending promise chains, however long', async () => {
     const clock = simulatedClock()
     let woken = false
     const work = (async () => {
@@ -51,7 +51,7 @@ describe('advance', () => {
     await work
   })
 
-  it('moves nothing by itself', async () => {
+  it('does not advance by itself', async () => {
     const clock = simulatedClock()
     let fired = false
     clock.after(0, () => {
@@ -63,7 +63,7 @@ describe('advance', () => {
     expect(fired).toBe(true)
   })
 
-  it('refuses to go back, and to overlap', async () => {
+  it('rejects negative and concurrent advances', async () => {
     const clock = simulatedClock()
     expect(() => clock.advance(-1)).toThrow(AssertionError)
     const first = clock.advance(10)
@@ -72,7 +72,7 @@ describe('advance', () => {
     expect(clock.now()).toBe(10)
   })
 
-  it('passes on what a timer throws, and goes on after it', async () => {
+  it('propagates an error from a timer, and stays usable', async () => {
     const clock = simulatedClock()
     clock.after(5, () => {
       throw new RangeError('from the timer')
@@ -115,7 +115,7 @@ describe('settle', () => {
     expect([result, clock.now(), late]).toEqual(['done', 10, false])
   })
 
-  it('gives a rejection as it is', async () => {
+  it('propagates a rejection', async () => {
     const clock = simulatedClock()
     const failing = sleep(clock, 10).then(() => {
       throw new RangeError('no')
@@ -123,7 +123,7 @@ describe('settle', () => {
     await expect(clock.settle(failing, 100)).rejects.toBeInstanceOf(RangeError)
   })
 
-  it('says so when time alone will not do', async () => {
+  it('throws if the promise does not settle in time', async () => {
     const clock = simulatedClock()
     await expect(clock.settle(new Promise(() => {}), 100)).rejects.toBeInstanceOf(StillPendingError)
     const slow = sleep(clock, 200)
@@ -135,7 +135,7 @@ describe('settle', () => {
 })
 
 describe('wall time', () => {
-  it('goes with the clock and steps when told', async () => {
+  it('follows the clock, and can be stepped', async () => {
     const clock = simulatedClock({ unixMs: 1_000_000 })
     await clock.advance(1.75)
     expect(clock.unixMs()).toBe(1_000_001)
@@ -144,7 +144,7 @@ describe('wall time', () => {
   })
 })
 
-describe('a forgotten timer', () => {
+describe('a leaked timer', () => {
   it('is reported with when it was armed and when it would fire', async () => {
     const clock = simulatedClock()
     clock.assertIdle()

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 interface TxnSketch {
   readonly id: number
   readonly start?: number
-  /** Absent: aborted. */
+  /** Omitted for an aborted transaction. */
   readonly commit?: number | 'unknown'
   readonly reads?: Record<string, number[]>
   readonly appends?: readonly string[]
@@ -169,31 +169,31 @@ describe('what it forbids', () => {
     expect(typesIn(found)).toEqual(['incompatible-order'])
   })
 
-  it('garbage: an id that nobody wrote, and one that is there twice', () => {
+  it('garbage: an ID that no transaction wrote, and a duplicated one', () => {
     const nobody = history({ x: [7] }, { id: 1, commit: 11, reads: { x: [] } })
     expect(typesIn(nobody)).toEqual(['garbage-read'])
     const twice = history({ x: [1, 1] }, { id: 1, commit: 11, appends: ['x'] })
     expect(typesIn(twice)).toEqual(['garbage-read'])
   })
 
-  it('a write that was acknowledged and is gone', () => {
+  it('a lost acknowledged write', () => {
     const found = history({ x: [] }, { id: 1, commit: 11, appends: ['x'] })
     expect(typesIn(found)).toEqual(['lost-write'])
   })
 
-  it('a read that misses a commit before its start, or sees one behind it', () => {
+  it('a read that misses a commit before its start, or sees one after it', () => {
     const misses = history({ x: [1] }, { id: 1, commit: 11, appends: ['x'] }, { id: 2, start: 12, reads: { x: [] } })
     expect(typesIn(misses)).toEqual(['wrong-snapshot'])
     const foresees = history({ x: [1] }, { id: 1, commit: 15, appends: ['x'] }, { id: 2, start: 12, reads: { x: [1] } })
     expect(typesIn(foresees)).toEqual(['wrong-snapshot'])
   })
 
-  it('a commit exactly at the start of a reader is before it', () => {
+  it('a commit exactly at the start timestamp of a reader is visible to it', () => {
     const misses = history({ x: [1] }, { id: 1, commit: 12, appends: ['x'] }, { id: 2, start: 12, reads: { x: [] } })
     expect(typesIn(misses)).toEqual(['wrong-snapshot'])
   })
 
-  it('a list in another order than the commit timestamps', () => {
+  it('a list whose order differs from that of the commit timestamps', () => {
     const found = history(
       { x: [1, 2] },
       { id: 1, start: 5, commit: 30, appends: ['x'] },
@@ -202,7 +202,7 @@ describe('what it forbids', () => {
     expect(typesIn(found)).toEqual(['wrong-commit-order'])
   })
 
-  it('timestamps that cannot be', () => {
+  it('impossible timestamps', () => {
     const early = history({ x: [1] }, { id: 1, start: 12, commit: 11, appends: ['x'] })
     expect(typesIn(early)).toEqual(['wrong-timestamp'])
     const shared = history(

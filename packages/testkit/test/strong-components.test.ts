@@ -30,7 +30,7 @@ describe('strong components', () => {
     }
   })
 
-  it('take long chains', () => {
+  it('handle long chains', () => {
     const count = 200_000
     const followers = new Map(Array.from({ length: count }, (_, node) => [node, [(node + 1) % count]]))
     expect(new Set(strongComponents(followers).values()).size).toBe(1)

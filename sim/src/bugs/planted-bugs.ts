@@ -1,7 +1,7 @@
 import type { SeedOptions } from '../run-seed.ts'
 
 export interface CodeChange {
-  /** A source file below `packages/`. Default: that of the bug. */
+  /** A source file below `packages/`. Default: the bug's `file`. */
   readonly file?: string
   /** Must occur exactly once in the file. */
   readonly find: string
@@ -14,14 +14,14 @@ export interface PlantedBug extends CodeChange {
   readonly summary: string
   readonly file: string
   readonly more?: readonly CodeChange[]
-  /** Narrows the search of `--bugs`. Absent: random seeds with nothing forced must find the bug. */
+  /** Narrows the search of `--bugs`. If omitted, random seeds with nothing forced must find the bug. */
   readonly hunt?: SeedOptions
 }
 
 export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'apply-loop-spins',
-    summary: 'ApplyLoop.applied() waits in a loop of microtasks for tasks that nobody has started',
+    summary: 'ApplyLoop.applied() waits in a loop of microtasks for tasks that were never started',
     file: 'raftstore/src/store/apply-loop.ts',
     find: 'const count = this.#decidedCount\n    this.start()',
     replacement: 'this.start(); const count = this.#decidedCount',
@@ -92,7 +92,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'skip-fsync',
-    summary: 'the Raft log is written and not synced before it is answered for',
+    summary: 'the Raft log is acknowledged without being synced',
     file: 'raftstore/src/store/log-writer.ts',
     find: '.write(changes, { sync: true })',
     replacement: '.write(changes, { sync: false })',
@@ -100,7 +100,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'apply-before-commit',
-    summary: 'a leader takes for committed what it has in its own log',
+    summary: 'a leader treats everything in its own log as committed',
     file: 'raft/src/raft-core.ts',
     find: 'const index = jointCommitted(this.voters, (id) => this.progress(id)?.match)',
     replacement: 'const index = this.log.lastIndex',
@@ -116,7 +116,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'long-lease',
-    summary: 'a lease holds eight times as long as the others keep from electing',
+    summary: 'a lease lasts eight times too long, beyond the election timeout',
     file: 'raft/src/lease.ts',
     find: 'sentAt + this.#lengthMs',
     replacement: 'sentAt + 8 * this.#lengthMs',
@@ -132,7 +132,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'deposed-read',
-    summary: 'whoever takes itself for the leader reads, however long ago it heard from the others',
+    summary: 'a leader serves lease reads after its lease has expired',
     file: 'raft/src/lease.ts',
     find: 'return term === this.#term && now < this.#until',
     replacement: 'return term === this.#term',
@@ -148,7 +148,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'write-in-new-term',
-    summary: 'a command writes in whatever term it is by then, although it has read in an earlier one',
+    summary: 'a command writes in the current term, although it read in an earlier one',
     file: 'storage/src/command-scheduler.ts',
     find: 'epoch: snapshot.region?.epoch, term: snapshot.term }',
     replacement: 'epoch: snapshot.region?.epoch }',
@@ -156,7 +156,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'refusal-after-proposal',
-    summary: 'a write that Raft has taken, and that may still be applied, is refused with a region error',
+    summary: 'a write that Raft has accepted and may still apply is rejected with a region error',
     file: 'raftstore/src/replica/proposer.ts',
     find: 'return new WriteOutcomeUnknownError(this.#deps.regionId, reason, cause === undefined ? undefined : { cause })',
     replacement: 'return new NotLeaderError(this.#deps.regionId, undefined)',
@@ -164,7 +164,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'failure-for-unknown',
-    summary: 'a client is told that its write has failed, where nobody knows',
+    summary: 'a write with an unknown outcome is reported to the client as failed',
     file: 'server/src/edge/answer.ts',
     find: 'throw withoutAnswer(error)',
     replacement: 'return failures.command(error)',
@@ -172,7 +172,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'unanswered-proposals',
-    summary: 'what a deposed leader has proposed is never answered',
+    summary: 'the proposals of a deposed leader are never settled',
     file: 'raftstore/src/replica/proposals.ts',
     find: 'return proposal.index === index ? proposal.term !== term : proposal.index > index && proposal.term < term',
     replacement: 'return false',
@@ -180,7 +180,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'close-waits-for-quorum',
-    summary: 'a store that is told to end waits for other stores for as long as they are away',
+    summary: 'a store that is shutting down waits indefinitely for unreachable stores',
     file: 'server/src/compose-node.ts',
     find: 'void raftStore.close().catch(() => {})',
     replacement: '',
@@ -188,7 +188,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'close-waits-for-safe-point',
-    summary: 'a store that is told to end waits for the answer of a placement driver that is away',
+    summary: 'a store that is shutting down waits for a response from an unreachable PD',
     file: 'storage/src/gc/gc-worker.ts',
     find: 'await this.#sweeping',
     replacement: 'await this.polling; await this.#sweeping',
@@ -197,7 +197,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'impatient-start',
-    summary: 'a store that finds no placement driver at its start gives up',
+    summary: 'a store exits if PD is unreachable at startup',
     file: 'server/src/pd-connection.ts',
     find: 'if (!(error instanceof PdUnavailableError))',
     replacement: '',
@@ -214,7 +214,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'locks-left-behind',
-    summary: 'a region is handed over without the pessimistic locks that its leader has in memory',
+    summary: "a leader transfer or merge drops the leader's in-memory pessimistic locks",
     file: 'pessimistic-lock/src/lock-table.ts',
     find: 'const writes = lockRecords(leaving.entries).map(write)',
     replacement: 'const writes = []',
@@ -240,7 +240,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'unbounded-max-ts',
-    summary: 'a read in the future moves later commits there, where no reader sees them',
+    summary: 'a read at a future timestamp pushes later commits into the future, where no reader sees them',
     file: 'storage/src/storage.ts',
     find: 'createConcurrencyManager(deps)',
     replacement: 'createConcurrencyManager()',
@@ -298,7 +298,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'lost-refund',
     summary:
-      'a write that has failed stays charged, so flow control slows clients down for writes that never took place',
+      'a failed write stays charged, so flow control throttles clients for writes that never happened',
     file: 'storage/src/command-scheduler.ts',
     find: 'this.#deps.admission.refund(task.refundableBytes)',
     replacement: '',
@@ -354,7 +354,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'deposed-timestamps',
     summary:
-      'a member of the placement driver that takes itself for the leader gives out timestamps, although another may lead',
+      'a PD member allocates timestamps after its lease has expired, although another may be the leader',
     file: 'pd-scheduler/src/member/member-node.ts',
     find: 'return this.leadingTerm === term && this.#lease.isValid(term)',
     replacement: 'return this.leadingTerm === term',
@@ -363,7 +363,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'resolved-without-memory-locks',
     summary:
-      'resolved timestamps forget the locks in memory, so changes come after a timestamp that has said there are no more',
+      'resolved timestamps ignore in-memory locks, so changes commit below a resolved timestamp',
     file: 'change-feed/src/resolved-timestamps.ts',
     find: 'writes.lowest(led.region)',
     replacement: 'undefined',

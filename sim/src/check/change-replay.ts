@@ -8,12 +8,12 @@ export interface FollowedKeys {
   readonly maxBufferBytes?: number | undefined
 }
 
-/** Replays a stream of changes into a map. When the stream has missed nothing, the map is the store as it was at the checkpoint. */
+/** Replays a change stream into a map. If the stream has missed nothing, the map equals the store at the checkpoint. */
 export class ChangeReplay {
   readonly values = new Map<string, string>()
   /** All changes of each key. */
   readonly history = new Map<string, string[]>()
-  /** What was wrong with the stream itself, for people. */
+  /** Descriptions of the violations found in the stream itself. */
   readonly broken: string[] = []
   readonly #keys: FollowedKeys
   #checkpoint: Timestamp
@@ -45,8 +45,8 @@ export class ChangeReplay {
     for (const { key, value, timestamp } of changes) {
       const name = textOf(key)
       if (timestamp <= this.#checkpoint)
-        this.broken.push(`a change of ${name} at ${timestamp} came after the checkpoint ${this.#checkpoint}`)
-      else if (timestamp < last) this.broken.push(`a change of ${name} at ${timestamp} came after one at ${last}`)
+        this.broken.push(`a change of ${name} at ${timestamp} arrived after the checkpoint ${this.#checkpoint}`)
+      else if (timestamp < last) this.broken.push(`a change of ${name} at ${timestamp} arrived after one at ${last}`)
       last = timestamp
       this.history.set(name, [...(this.history.get(name) ?? []), describeChange(timestamp, value)])
       if (value === undefined) this.values.delete(name)
@@ -56,7 +56,7 @@ export class ChangeReplay {
     this.#checkpoint = checkpoint
   }
 
-  /** Ends the stream. The next call of `next` opens another one at the checkpoint, as a program does that was restarted. */
+  /** Closes the stream. The next call of `next` opens another at the checkpoint, as a restarted application would. */
   async leave(): Promise<void> {
     const batches = this.#batches
     this.#batches = undefined
@@ -79,14 +79,14 @@ export class ChangeReplay {
     }
   }
 
-  /** The keys whose value differs from what the store has, for people. */
+  /** Describes the keys whose replayed value differs from the stored one. */
   differences(stored: ReadonlyMap<string, string>): string[] {
     const keys = new Set([...stored.keys(), ...this.values.keys()])
     return [...keys]
       .filter((key) => stored.get(key) !== this.values.get(key))
       .map((key) => {
         const [told, found] = [this.values.get(key), stored.get(key)].map((value) => value?.slice(0, 20) ?? 'nothing')
-        return `at ${this.#checkpoint} the changes of ${key} end with ${told}, and the store has ${found}`
+        return `at ${this.#checkpoint} the changes of ${key} end with ${told}, but the store has ${found}`
       })
   }
 }

@@ -2,8 +2,9 @@ import { noLimits } from '@stratakv/flow-control'
 import type { SimulatedCluster } from '../world/simulated-cluster.ts'
 
 /**
- * When nobody writes and every disk is fast, clients must be free again, and flow control must have counted exactly what was written. Otherwise it
- * would slow clients down for writes that never took place. Returns what is wrong at a store.
+ * Checks that throttling has ended once writes have stopped and all disks are fast, and that flow control has charged
+ * exactly the bytes written. Otherwise it would throttle clients for writes that never happened. Returns the first
+ * problem found.
  */
 export async function unsettledFlowControl({ clock, machines }: SimulatedCluster): Promise<string | undefined> {
   await clock.advance(1000)
@@ -15,7 +16,7 @@ export async function unsettledFlowControl({ clock, machines }: SimulatedCluster
       return `${host} has written ${writtenBytes} bytes, but flow control has charged ${controller.writtenBytes}`
     }
     if (controller.limits !== noLimits) {
-      return `${host} slows its clients down: ${JSON.stringify(controller.steps.at(-1))}`
+      return `${host} still throttles writes: ${JSON.stringify(controller.steps.at(-1))}`
     }
   }
   return undefined

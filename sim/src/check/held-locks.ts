@@ -3,16 +3,16 @@ import { transferLeadership } from '../world/leadership.ts'
 import { borderKey, regionKey } from '../world/region-keys.ts'
 import type { SimulatedCluster } from '../world/simulated-cluster.ts'
 
-/** Keys of no workload. The second is behind the split key. */
+/** Keys that no workload uses. The second is after the split key. */
 const keys = ['t/held/a', 't/held/z'] as const
 const splitKey = 't/held/m'
 const maxStepMs = 20_000
 const turnCount = 2
 
 /**
- * Pessimistic locks in memory may be lost when a store fails. The transaction then fails too, so no other check sees it. But nothing fails
- * here: the cluster is whole, and regions are only transferred, split and merged. A transaction has to keep its locks through all this. So
- * another one must not get them, and the commit must succeed. Returns what was lost, for people; `undefined`: nothing.
+ * Checks that in-memory pessimistic locks survive leader transfers, splits and merges. They may be lost when a store
+ * fails, and the transaction then fails too, so no other check notices a loss. Here the cluster is healthy, so a rival
+ * must not acquire the locks and the commit must succeed. Returns a description of the loss, or `undefined`.
  */
 export async function lostLocks(cluster: SimulatedCluster, holder: TikvClient, rival: TikvClient) {
   const { clock } = cluster
@@ -28,14 +28,17 @@ export async function lostLocks(cluster: SimulatedCluster, holder: TikvClient, r
       try {
         await clock.settle(txn.commit(), maxStepMs)
       } catch (error) {
-        return `a transaction failed that had locked all its keys when ${name}: ${error}`
+        return `a transaction that held all its locks when ${name} failed to commit: ${error}`
       }
     }
   }
   return revivedLock(cluster, holder)
 }
 
-/** A transaction ends while its region is led elsewhere. When the first leader is back, it must not have the lock in memory again. */
+/**
+ * Ends a transaction while its region has another leader. When leadership returns, the first leader must not have the
+ * lock in memory again.
+ */
 async function revivedLock(cluster: SimulatedCluster, holder: TikvClient): Promise<string | undefined> {
   const { clock, machines } = cluster
   const txn = await clock.settle(holder.begin({ mode: 'pessimistic' }), maxStepMs)
@@ -58,7 +61,7 @@ async function revivedLock(cluster: SimulatedCluster, holder: TikvClient): Promi
   return keeper() && `${keeper()!.host} has a lock of a transaction that ended under another leader`
 }
 
-/** Tries to write each key, and does not wait for its lock. Returns the first key that it could lock. */
+/** Tries to lock each key without waiting. Returns the first key that it could lock. */
 async function steal(client: TikvClient): Promise<string | undefined> {
   for (const key of keys) {
     await using txn = await client.begin({ mode: 'pessimistic', lockWaitMs: 0 })
@@ -110,7 +113,7 @@ async function merge(cluster: SimulatedCluster): Promise<void> {
   })
 }
 
-/** The regions of both keys, as the placement driver knows them. */
+/** The regions of both keys, as PD knows them. */
 function regionsOf({ pd, apiVersion }: SimulatedCluster) {
   const [first, last] = keys.map((key) => pd.regions.byKey(regionKey(apiVersion, 'txn', key))!)
   return [first!, last!] as const

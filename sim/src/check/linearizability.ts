@@ -1,27 +1,28 @@
-/** One call on a register, as its caller saw it. Moments are of one counter for all callers. */
+/** One operation on a register, as its caller saw it. Times are from a logical clock that all callers share. */
 export type RegisterOperation =
   | { readonly type: 'read'; readonly invokedAt: number; readonly returnedAt: number; readonly value: string }
   | {
       readonly type: 'swap'
       readonly invokedAt: number
-      /** `undefined`: nobody knows whether it was done; it may be done at any later moment, or never. */
+      /** `undefined` if the outcome is unknown: the swap may take effect at any later time, or never. */
       readonly returnedAt: number | undefined
       readonly previous: string
       readonly value: string
     }
 
 /**
- * Whether one order of the operations, in which each stands between its call and its return, explains what everybody saw: a search by Wing
- * and Gong ("Testing and Verifying Concurrent Objects", 1993) that remembers where it has been (Lowe, "Testing for Linearizability", 2017).
+ * Searches for an order of the operations that respects their invocation and return times and explains every result.
+ * This is the algorithm of Wing and Gong ("Testing and Verifying Concurrent Objects", 1993) with memoization (Lowe,
+ * "Testing for Linearizability", 2017).
  *
- * @returns undefined when there is one; else up to where it came, for people
+ * @returns `undefined` if there is such an order; otherwise a description of how far the search got
  */
 export function isLinearizable(initial: string, history: readonly RegisterOperation[]): string | undefined {
   const operations = [...history].sort((left, right) => left.invokedAt - right.invokedAt)
   const returns = operations.map(({ returnedAt }) => returnedAt ?? Number.POSITIVE_INFINITY)
   const seen = new Set<string>()
   const isDone = new Array<boolean>(operations.length).fill(false)
-  /** Order so far, with the state before each. */
+  /** The order so far, with the state before each operation. */
   const path: { at: number; before: string }[] = []
   let state = initial
   let furthest = { count: 0, state, first: 0 }
@@ -34,7 +35,7 @@ export function isLinearizable(initial: string, history: readonly RegisterOperat
       const undone = path.pop()
       if (undone === undefined) {
         const stuck = JSON.stringify(operations.slice(furthest.first, furthest.first + 3))
-        return `${furthest.count} of ${operations.length} operations fit, the value is then ${furthest.state}; it went on with ${stuck}`
+        return `${furthest.count} of ${operations.length} operations fit, the value is then ${furthest.state}; the next operations are ${stuck}`
       }
       isDone[undone.at] = false
       state = undone.before
@@ -58,7 +59,10 @@ export function isLinearizable(initial: string, history: readonly RegisterOperat
     from = 0
   }
 
-  /** The first from `start` on that could come next: it was called before any other that must come had returned, and fits the value. */
+  /**
+   * The first operation from `start` on that could be next: it matches the value, and was invoked before any remaining
+   * operation returned.
+   */
   function candidate(start: number): number | undefined {
     let earliestReturn = Number.POSITIVE_INFINITY
     for (let at = Math.max(0, isDone.indexOf(false)); at < operations.length; at++) {
@@ -75,7 +79,7 @@ export function isLinearizable(initial: string, history: readonly RegisterOperat
     return state === (operation.type === 'read' ? operation.value : operation.previous)
   }
 
-  /** Which are done: all before the first that is not, and those after it. */
+  /** Encodes the set of linearized operations: the length of the done prefix, and the indexes done after it. */
   function signature(): string {
     const low = isDone.indexOf(false)
     if (low < 0) return 'all'

@@ -14,11 +14,14 @@ import type { StoreProcess } from '../world/simulated-store.ts'
 
 const dataFamilies: readonly ColumnFamily[] = ['default', 'lock', 'write']
 
-/** What keeps replicas from being equal now, and stores from having no more than they should; `undefined`: nothing does. */
+/**
+ * Describes the first replica that is missing or differs, or data that a store should not have; `undefined` if there is
+ * none.
+ */
 export async function unequalReplicas(cluster: SimulatedCluster): Promise<string | undefined> {
   const { regionCount, wholeCount, voterCount } = cluster.pd.replication()
   if (wholeCount < regionCount)
-    return `${regionCount - wholeCount} of ${regionCount} regions lack some of ${voterCount} voters`
+    return `${regionCount - wholeCount} of ${regionCount} regions have fewer than ${voterCount} voters`
   for (const { region } of cluster.pd.regions.scan(emptyBytes, emptyBytes, 0)) {
     let first: string | undefined
     for (const { storeId } of region.peers) {
@@ -26,7 +29,7 @@ export async function unequalReplicas(cluster: SimulatedCluster): Promise<string
       const held = running?.node.regions.find(({ id }) => id === region.id)
       if (running === undefined || held === undefined) return `region ${region.id} is not on store ${storeId}`
       if (held.epoch.version !== region.epoch.version)
-        return `region ${region.id} has another range on store ${storeId}`
+        return `region ${region.id} has a different range on store ${storeId}`
       const content = await contentOf(running.engine, region)
       first ??= content
       if (content !== first) {
@@ -42,7 +45,7 @@ export async function unequalReplicas(cluster: SimulatedCluster): Promise<string
   return undefined
 }
 
-/** What a store has that is no member's. */
+/** Describes a replica or key that a store holds without being a member of its region. */
 async function leftBehind(
   storeId: StoreId,
   { node, engine }: StoreProcess,
@@ -59,7 +62,7 @@ async function leftBehind(
       const { key } = cursor
       if (ranges.some(([start, end]) => compareBytes(start, key) <= 0 && compareBytes(key, end) < 0)) continue
       cursor.close()
-      return `store ${storeId} holds ${cf} ${toHex(key)}, which is in no region of its own`
+      return `store ${storeId} holds ${cf} ${toHex(key)}, which is outside all its regions`
     }
     cursor.close()
   }
@@ -79,10 +82,10 @@ async function contentOf(engine: KvEngine, { startKey, endKey }: Region): Promis
   return content
 }
 
-/** Lines, each of a key with its value. */
+/** Describes the first differing line of two dumps, which have one key and value per line. */
 function firstDifference(one: string, other: string): [string, string] {
   const [left, right] = [one.split('\n'), other.split('\n')]
   const at = left.findIndex((line, index) => line !== right[index])
-  const shown = (lines: readonly string[]) => `${lines.length - 1} keys and there ${lines[at] || 'nothing'}`
+  const shown = (lines: readonly string[]) => `${lines.length - 1} keys, first difference: ${lines[at] || 'nothing'}`
   return [shown(left), shown(right)]
 }

@@ -2,17 +2,17 @@ import type { Timestamp } from '@stratakv/core'
 import { type PdCallOptions, PdClient, type PdClientDeps, type PdClientOptions } from '@stratakv/grpc/pd-client'
 import { type TakenTimestamps, timestampViolation } from '@stratakv/testkit'
 
-/** Notes every timestamp that a client gets, and when it asked for it. */
+/** Records every timestamp that a client receives, with the times of its request and response. */
 export class TimestampWatch {
   readonly #taken: TakenTimestamps[] = []
   #moment = 0
 
-  /** A client of the placement driver whose timestamps are noted. */
+  /** Creates a PD client whose timestamps are recorded. */
   client(deps: PdClientDeps, options: PdClientOptions): PdClient {
     return new WatchedPdClient(this, deps, options)
   }
 
-  /** What no client may see, for people; `undefined` when there is nothing. */
+  /** Describes a uniqueness or ordering violation; `undefined` if there is none. */
   violation(): string | undefined {
     return timestampViolation(this.#taken)
   }

@@ -11,7 +11,7 @@ function configuration(name: string, chance: number, config: (random: SeededRand
 export const configurationFeatures: readonly Feature[] = [
   configuration('api-v2', 0.3, () => ({ 'storage.api-version': 2, 'storage.enable-ttl': true })),
   configuration('hibernation', 0.5, () => ({ 'raftstore.hibernate-regions': true })),
-  // A replica that was away then needs a snapshot.
+  // A replica that was down then needs a snapshot.
   configuration('short-logs', 0.5, () => ({ 'raftstore.raft-log-gc-count-limit': 30 })),
   configuration('io-pool', 0.6, (random) => ({ 'raftstore.store-io-pool-size': pick(random, [0, 2]) })),
   configuration('tikv-flow-control', 0.5, () => ({ 'storage.flow-control.policy': 'tikv-6.1' })),

@@ -6,7 +6,7 @@ import type { Feature } from './feature.ts'
 
 const maxLateMs = 3500
 
-/** Disturbances of single RPCs. They last through all rounds, on top of the faults. */
+/** Faults of individual RPCs. They last through all rounds, on top of the faults. */
 export const delayFeatures: readonly Feature[] = [
   {
     name: 'delayed-streams',

@@ -31,7 +31,7 @@ export const diskSpaceFeature: Feature = {
         fault('disk full', () => {
           leadingStore(context).disk.mood.availableBytes = below(random, reserveBytes)
         }),
-        // The gate then closes by its own count of written bytes, and opens again with each report.
+        // The gate then closes based on its own count of written bytes, and opens again with each report.
         fault('disks nearly full', () => {
           for (const { disk } of context.cluster.machines)
             disk.mood.availableBytes = reserveBytes + below(random, KiB(8))

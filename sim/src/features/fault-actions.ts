@@ -38,7 +38,7 @@ export async function pauseIsolated(context: FeatureContext, machine: Machine, m
   await cluster.clock.advance(1000)
 }
 
-/** The machine restarts by itself. */
+/** Crashes the machine, and restarts it after a random delay. */
 export function cutPower({ cluster, random }: FeatureContext, machine: Machine): void {
   machine.crash()
   cluster.clock.after(10 + below(random, 3000), () => void machine.start())

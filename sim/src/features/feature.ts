@@ -2,7 +2,7 @@ import type { SeededRandom } from '@stratakv/core'
 import type { Workload } from '../workload/workload.ts'
 import type { SimulatedCluster, SimulatedClusterOptions } from '../world/simulated-cluster.ts'
 
-/** Something that goes wrong. It lasts until the cluster is healed, or ends by itself. */
+/** An injectable fault. It lasts until the cluster is healed, or ends on its own. */
 export interface Fault {
   /** The name in reports and for `--fault`. */
   readonly name: string

@@ -32,7 +32,7 @@ class OldReadsWorkload implements Workload {
   async step({ id, client, random }: WorkloadClient): Promise<void> {
     try {
       if (id === 1 || this.#reads.length === 0) {
-        // Long values are stored apart from their write records.
+        // Long values are stored separately from their write records.
         const value = String(this.counts.done).padEnd(pick(random, [0, 300]))
         await client.txn((txn) => {
           txn.delete(pick(random, keys))

@@ -33,7 +33,7 @@ async function pauseDuringStartup({ cluster, random }: FeatureContext): Promise<
   for (const { clock } of cluster.pdMachines) clock.resume()
 }
 
-/** Mostly the leader is hit. */
+/** Usually targets the leader. */
 function memberFaults(context: FeatureContext): Fault[] {
   const { cluster, random } = context
   const victim = (below(random, 3) > 0 ? cluster.leadingPd : undefined) ?? pick(random, cluster.pdMachines)

@@ -72,7 +72,7 @@ async function startForeignPd(context: FeatureContext): Promise<void> {
   cluster.replacePdMachine(victim, victim.host)
 }
 
-/** The leader goes last, so no failed request makes a client look at the member list before then. */
+/** The leader goes last, so no failed request makes a client refresh the member list before then. */
 async function replaceAllMembers(context: FeatureContext): Promise<void> {
   const { cluster } = context
   const leader = await healthyLeader(context)

@@ -50,7 +50,8 @@ export const schedulingFeatures: readonly Feature[] = [
     }),
   },
   {
-    // Many regions merge at once, and split again at other keys before everyone has heard of the merge. Then it is quiet for a while.
+    // Many regions merge concurrently, and split again at other keys before all stores have applied the merge. An idle
+    // period follows.
     name: 'region-churn',
     kind: 'setup',
     chance: 0.1,

@@ -13,7 +13,7 @@ import {
 } from './fault-actions.ts'
 import { type Fault, type Feature, type FeatureContext, fault } from './feature.ts'
 
-/** Longer than a PD client retries before it gives up. */
+/** Longer than the retry budget of a PD client. */
 const minPdOutageMs = 12_000
 
 function family(
@@ -134,14 +134,14 @@ function isolateFromStores({ cluster }: FeatureContext, victim: StoreMachine): v
   )
 }
 
-/** Puts milliseconds between what a command reads and what it writes. */
+/** Adds milliseconds between a command's reads and its writes. */
 function slowReads({ cluster, random }: FeatureContext): void {
   for (const { disk } of cluster.machines) disk.mood.readMs = 1 + below(random, 100)
 }
 
 /**
- * Leadership goes to another store and comes back at once, again and again. A command that reads meanwhile finds itself on the leader
- * when it writes, although others have written in between.
+ * Repeatedly transfers leadership to another store and immediately back. A command that reads meanwhile is on the
+ * leader again when it writes, although others have written in between.
  */
 async function awayAndBack(context: FeatureContext): Promise<void> {
   const { cluster, random } = context

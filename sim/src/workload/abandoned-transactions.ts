@@ -31,9 +31,10 @@ interface Attempt {
 type Step = () => Promise<boolean>
 
 /**
- * Runs the commit protocol request by request, as an unreliable client does: it stalls until its locks have expired, repeats earlier
- * requests, changes its primary, and stops halfway. Real clients run into the locks and resolve them. Each transaction must end up
- * committed on all its keys at one timestamp, or on none. The keys lie in the range of the change feed.
+ * Runs the commit protocol request by request, as an unreliable client does: it stalls until its locks have expired,
+ * repeats earlier requests, changes its primary, and stops halfway. Real clients run into the locks and resolve them.
+ * Each transaction must end up committed on all its keys at one timestamp, or on none. The keys are in the range of the
+ * change feed.
  */
 export class AbandonedTransactionsWorkload implements Workload {
   readonly name = 'abandoned transactions'
@@ -159,7 +160,7 @@ export class AbandonedTransactionsWorkload implements Workload {
       attempt.outcome = 'committed'
       return true
     }
-    // The stray lock is what a failed statement leaves behind. It names a primary that the transaction has given up.
+    // The stray lock is what a failed statement leaves behind. It names a primary that the transaction has abandoned.
     const locks = mode === 'pessimistic' ? [lock(stray, secondary), ...keys.map((key) => lock(key, primary))] : []
     return [...locks, ...keys.map(prewrite), ...keys.map(commit)]
   }

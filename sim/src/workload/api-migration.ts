@@ -13,7 +13,7 @@ const deleted = Number.POSITIVE_INFINITY
 const tidbRowPrefix = fromHex('7480000000000000055F72')
 const longValue = 'v'.repeat(300)
 
-/** A raw key that only counts up, and ends as `deleted`. So a late or duplicated request cannot take it back. */
+/** A raw key that only counts up, and ends as `deleted`. So a late or duplicated request cannot revert it. */
 interface Counter {
   readonly key: Uint8Array
   acknowledged: number
@@ -130,7 +130,7 @@ export class ApiMigrationWorkload implements Workload {
     const next = below(random, 40) === 0 ? deleted : seen + 1
     counter.attempted = Math.max(counter.attempted, next)
     if (next === deleted) await client.raw.delete(counter.key, { atomic: true })
-    // A swap that fails has met a greater value.
+    // A failed swap has found a greater value.
     else await client.raw.compareAndSwap(counter.key, { previous: String(seen), value: String(next) })
     counter.acknowledged = Math.max(counter.acknowledged, next)
   }

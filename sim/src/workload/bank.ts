@@ -8,8 +8,8 @@ const startBalance = 100
 const total = accountCount * startBalance
 
 /**
- * Transactions that move money: whoever looks at all accounts at once sees the same sum, at every moment. Pessimistic ones lock both accounts
- * first. Each mode has accounts of its own.
+ * Transactions that transfer money: every snapshot of all accounts must have the same sum. Pessimistic ones lock both
+ * accounts first. Each mode has its own accounts.
  */
 export class BankWorkload implements Workload {
   readonly name: string
@@ -55,7 +55,8 @@ export class BankWorkload implements Workload {
   }
 
   /**
-   * Each other look is a scan from the first key on: it passes regions that begin and end at raw keys. Each third look asks followers.
+   * Every second check scans from the first key, so it crosses regions that have raw keys as boundaries. Every third
+   * check reads from followers.
    */
   async #look(client: TikvClient): Promise<void> {
     const readFrom = ++this.#lookCount % 3 === 0 ? 'follower' : 'leader'
@@ -92,5 +93,5 @@ function move(
   txn.put(to!, `${balanceOf(target) + amount}`)
 }
 
-/** An account that is not there holds nothing, which the sum then shows. */
+/** A missing account counts as 0, which shows up in the sum. */
 const balanceOf = (value: Uint8Array | undefined): number => (value === undefined ? 0 : Number(textOf(value)))

@@ -77,7 +77,7 @@ export class ChangeStreamWorkload implements Workload {
     )
   }
 
-  /** Long values are stored apart from the records that commit them. */
+  /** Long values are stored separately from the records that commit them. */
   #newValue(random: SeededRandom): string {
     return `v${++this.#valueCount}${below(random, 4) === 0 ? '.'.repeat(300) : ''}`
   }

@@ -5,7 +5,10 @@ import { textOf, type Workload, type WorkloadClient } from './workload.ts'
 
 const keyCount = 3
 
-/** Transactions that add one: in the end a counter holds what was acknowledged, and at most what may have been done on top. It never falls. */
+/**
+ * Transactions that increment counters. A final value must be at least the number of acknowledged increments, and
+ * exceed it by at most those with an unknown outcome. A counter never decreases.
+ */
 export class CounterWorkload implements Workload {
   readonly name = 'counter'
   readonly clientCount = 2
@@ -32,7 +35,7 @@ export class CounterWorkload implements Workload {
       this.#acknowledged[at]!++
       this.counts.done++
       if (seen < least)
-        this.#broken.push(`counter ${at} was read as ${seen} after ${least} additions were acknowledged`)
+        this.#broken.push(`counter ${at} was read as ${seen} after ${least} increments were acknowledged`)
     } catch (error) {
       if (mayBeDone(error)) {
         this.#unknown[at]!++

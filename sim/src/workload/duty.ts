@@ -6,9 +6,9 @@ import { maxLockWaitMs, textOf, type Workload, type WorkloadClient } from './wor
 const pairCount = 2
 
 /**
- * Pairs of people of whom one must be on duty. Whoever wants to leave locks both rows, looks at the other one, and writes only their own. If
- * the lock of the row that is only looked at did not hold, both could leave at once: write skew. Rows are locked one after the other in any
- * order, so that deadlocks happen.
+ * The on-call write skew test: at least one of each pair must be on duty. To go off duty, a transaction locks both
+ * rows, reads the other one, and writes only its own. If the lock on the row that is only read did not hold, both could
+ * go off duty concurrently. Rows are locked one at a time in random order, to provoke deadlocks.
  */
 export class DutyWorkload implements Workload {
   readonly name = 'duty'

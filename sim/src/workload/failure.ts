@@ -1,10 +1,10 @@
 import { ClientError } from '@stratakv/client'
 import { StrataError } from '@stratakv/core'
 
-/** Whether a write that failed may have been done all the same. @throws what a client must not throw */
+/** True if a failed write may have taken effect anyway. Rethrows errors that a client must never throw. */
 export function mayBeDone(error: unknown): boolean {
   if (error instanceof ClientError) return error.isUndetermined
-  // The placement driver could not be asked.
+  // PD was unreachable.
   if (error instanceof StrataError && error.code.startsWith('PD_')) return false
   throw error
 }

@@ -3,8 +3,9 @@ import { mayBeDone } from './failure.ts'
 import { textOf, type Workload, type WorkloadClient } from './workload.ts'
 
 /**
- * Raw puts of keys that are written once: what was acknowledged must be there in the end, with its content, and nothing that nobody wrote.
- * The keys lie between those of transactions, so that regions hold both and split at either.
+ * Raw puts of keys that are written once. In the end every acknowledged key must exist with its value, and no other key
+ * unless its write had an unknown outcome. The keys are interleaved with transactional ones, so that regions hold both
+ * kinds and split at either.
  */
 export class LedgerWorkload implements Workload {
   readonly name = 'ledger'
@@ -17,7 +18,7 @@ export class LedgerWorkload implements Workload {
   async prepare(): Promise<void> {}
 
   async step({ id, client, random }: WorkloadClient): Promise<void> {
-    // First part: a random one of the alphabet, so that regions that are split at letters all have some.
+    // Start with a random letter, so that the keys spread over regions that are split at letters.
     const letter = String.fromCharCode(0x61 + (random.uint32() % 16))
     const key = `t/ledger/${letter}/${id}/${++this.#keyCount}`
     const value = `${key}:${'x'.repeat(random.uint32() % 200)}`
@@ -43,10 +44,10 @@ export class LedgerWorkload implements Workload {
     }
     for (const [key, value] of this.#acknowledged) {
       if (found.get(key) !== value)
-        broken.push(`${key} was acknowledged, and is ${found.has(key) ? 'another' : 'lost'}`)
+        broken.push(`${key} was acknowledged, but is ${found.has(key) ? 'different' : 'lost'}`)
     }
     for (const [key, value] of found) {
-      if (this.#tried.get(key) !== value) broken.push(`${key} is there, which nobody wrote, or was told to have failed`)
+      if (this.#tried.get(key) !== value) broken.push(`${key} exists, but was never written or its write was reported as failed`)
     }
     return broken
   }

@@ -5,10 +5,13 @@ import { mayBeDone } from './failure.ts'
 import { textOf, type Workload, type WorkloadClient } from './workload.ts'
 
 const keyCount = 10
-/** Lists grow for as long as a run goes on; each read brings the whole. */
+/** Lists grow throughout a run and each read returns the whole list, so their length is capped. */
 const maxListLength = 400
 
-/** Transactions that read lists and append their own id to some: the lists tell in which order they came (Kingsbury and Alvaro, "Elle"). */
+/**
+ * Transactions that read lists and append their own id to some. The lists reveal the order of the transactions
+ * (Kingsbury and Alvaro, "Elle").
+ */
 export class ListAppendWorkload implements Workload {
   readonly name = 'list-append'
   readonly clientCount = 2

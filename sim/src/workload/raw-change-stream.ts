@@ -6,12 +6,15 @@ import { textOf, type Workload, type WorkloadClient } from './workload.ts'
 
 const prefix = 'r/feed/'
 const keysPerWriter = 8
-/** Stores fetch the timestamps of raw writes ahead. So a write can have a lower one than a client got before it, but not by more than this. */
+/**
+ * Stores prefetch the timestamps of raw writes. A write can therefore have a lower timestamp than one that a client
+ * obtained earlier, but by no more than this.
+ */
 const maxFetchedAheadMs = 60_000
-/** After one batch in this many the reader goes, and another one goes on from its checkpoint. */
+/** After one batch in this many, the reader restarts from its checkpoint. */
 const batchesPerReader = 40
 
-/** An acknowledged write. It came before `timestamp`, which was given out after it. */
+/** An acknowledged write. `timestamp` was allocated after the acknowledgement. */
 interface AcknowledgedWrite {
   readonly key: string
   /** The writes of a key are numbered. Its deletion is the last one, with the number Infinity. */
@@ -20,8 +23,9 @@ interface AcknowledgedWrite {
 }
 
 /**
- * Raw writes in API V2, and one client that follows their changes. Nobody can read raw keys as they were. So each key has one writer, which counts its
- * writes: at each checkpoint the changes must have come as far as what was acknowledged before, and they never go back.
+ * Raw writes in API V2, and one client that follows their changes. Raw keys cannot be read at a past timestamp, so each
+ * key has one writer that numbers its writes. At each checkpoint the stream must have reached every write acknowledged
+ * before it, and the numbers must never decrease.
  */
 export class RawChangeStreamWorkload implements Workload {
   readonly name = 'raw change stream'
@@ -31,11 +35,14 @@ export class RawChangeStreamWorkload implements Workload {
   readonly #broken: string[] = []
   /** The last write of each key that was seen in the stream. */
   readonly #seen = new Map<string, number>()
-  /** What a checkpoint has not reached yet, in the order of the timestamps of each writer. */
+  /** Writes that no checkpoint has reached yet, in timestamp order for each writer. */
   #acknowledged: AcknowledgedWrite[] = []
   #replay!: ChangeReplay
   #writeCount = 0
-  /** A write whose outcome is unknown may still take effect later. Its key then gets no more writes, and this number makes a new one. */
+  /**
+   * A write whose outcome is unknown may still take effect later. Its key then gets no more writes, and this counter
+   * names a new key.
+   */
   #keyCount = 0
   readonly #keys = new Map<string, string>()
   /** Keys that may have been deleted. */

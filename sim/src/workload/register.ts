@@ -7,14 +7,18 @@ import { textOf, type Workload, type WorkloadClient } from './workload.ts'
 const keyCount = 6
 
 /**
- * Raw reads and compare-and-swaps of few keys, judged by linearizability. A third of the reads ask followers. Every value is written once, so that a swap whose answer was lost
- * and which the client tried again takes effect once at most: plain puts may not be judged so, as their second try may overwrite what came after.
+ * Raw reads and compare-and-swaps on a few keys, checked for linearizability. A third of the reads go to followers.
+ * Every value is written once, so a swap that is retried after a lost response takes effect at most once. Plain puts
+ * cannot be checked this way, because a retry may overwrite a later write.
  */
 export class RegisterWorkload implements Workload {
   readonly name = 'register'
-  /** More than one must read where another writes, for a stale read to show. */
+  /** Several clients must read what another writes for a stale read to show. */
   readonly clientCount = 4
-  /** Each key is read on however long a call on another waits: who is left alone with one leader must not be busy with those it cannot reach. */
+  /**
+   * One loop per key, so that a client partitioned together with one leader keeps reading from it instead of waiting
+   * for unreachable ones.
+   */
   readonly strandCount = keyCount
   readonly counts = { done: 0, failed: 0, unknown: 0 }
   readonly #histories = new Map<string, RegisterOperation[]>()

@@ -5,15 +5,16 @@ import { maxLockWaitMs, textOf, type Workload, type WorkloadClient } from './wor
 
 const seriesCount = 2
 
-/** One attempt to take a ticket. Attempts that are not here surely had no effect. */
+/** One attempt to take a ticket. Attempts that are not recorded definitely had no effect. */
 interface Attempt {
   readonly ticket: string
   readonly isAcknowledged: boolean
 }
 
 /**
- * Pessimistic transactions that take the next number of a series: they lock the counter, add one, and write their start timestamp on the
- * ticket with that number. In the end each ticket up to the counter is there, no transaction has two, and nobody has lost theirs.
+ * Pessimistic transactions that take the next number of a series: they lock the counter, increment it, and write their
+ * start timestamp to the ticket with that number. In the end every ticket up to the counter must exist, no transaction
+ * may have two, and no acknowledged ticket may be lost.
  */
 export class TicketWorkload implements Workload {
   readonly name = 'ticket'
@@ -59,24 +60,24 @@ export class TicketWorkload implements Workload {
       const [ticket, startTs] = [textOf(key), textOf(value)]
       found.set(ticket, startTs)
       const attempt = this.#attempts.get(BigInt(startTs))
-      if (attempt === undefined) broken.push(`${ticket} has transaction ${startTs}, which was told to have failed`)
+      if (attempt === undefined) broken.push(`${ticket} belongs to transaction ${startTs}, which was reported as failed`)
       else if (attempt.ticket !== ticket)
-        broken.push(`transaction ${startTs} took ${attempt.ticket}, and has ${ticket} too`)
+        broken.push(`transaction ${startTs} took ${attempt.ticket}, but has ${ticket} too`)
     }
     for (const [startTs, { ticket, isAcknowledged }] of this.#attempts) {
       const owner = found.get(ticket)
       if (isAcknowledged && owner !== `${startTs}`)
-        broken.push(`${ticket} of transaction ${startTs} is lost: ${owner ?? 'nobody'} has it`)
+        broken.push(`${ticket} of transaction ${startTs} is lost: ${owner ?? 'no transaction'} has it`)
     }
     let ticketCount = 0
     for (let series = 0; series < seriesCount; series++) {
       const last = numberIn(await snapshot.get(counterOf(series)))
       ticketCount += last
       for (let number = 1; number <= last; number++) {
-        if (!found.has(ticketOf(series, number))) broken.push(`${ticketOf(series, number)} is missing of ${last}`)
+        if (!found.has(ticketOf(series, number))) broken.push(`${ticketOf(series, number)} is missing, although the counter is ${last}`)
       }
     }
-    if (found.size !== ticketCount) broken.push(`there are ${found.size} tickets, and the counters say ${ticketCount}`)
+    if (found.size !== ticketCount) broken.push(`there are ${found.size} tickets, but the counters add up to ${ticketCount}`)
     return broken
   }
 }

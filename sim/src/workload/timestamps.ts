@@ -1,7 +1,10 @@
 import type { TikvClient } from '@stratakv/client'
 import type { Workload, WorkloadClient } from './workload.ts'
 
-/** Clients that only ask for timestamps. So they ask on when they reach no store, and whichever member of the placement driver they reach. */
+/**
+ * Clients that only request timestamps, so they keep going when no store is reachable, against whichever PD member they
+ * can reach.
+ */
 export class TimestampWorkload implements Workload {
   readonly name = 'timestamps'
   readonly clientCount = 3
@@ -18,7 +21,7 @@ export class TimestampWorkload implements Workload {
     }
   }
 
-  /** Nothing by itself: `TimestampWatch` sees the timestamps of all clients. */
+  /** Checks nothing: `TimestampChecker` covers the timestamps of all clients. */
   async check(): Promise<string[]> {
     return []
   }

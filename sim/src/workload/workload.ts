@@ -1,42 +1,47 @@
 import type { TikvClient } from '@stratakv/client'
 import { below, type Clock, type SeededRandom, sleep } from '@stratakv/core'
 
-/** Longest wait of pessimistic transactions for each other. Short, so that clients do not spend a round behind a lock that nobody removes. */
+/**
+ * Lock wait timeout of pessimistic transactions. Short, so that clients do not spend a whole round waiting for an
+ * abandoned lock.
+ */
 export const maxLockWaitMs = 5000
 
 /** One client of a workload. */
 export interface WorkloadClient {
   /** From 1. */
   readonly id: number
-  /** Which of the things that its process does at once, from 0. */
+  /** Index of this loop among the client's concurrent loops, from 0. */
   readonly strand: number
   readonly client: TikvClient
   readonly clock: Clock
   readonly random: SeededRandom
 }
 
-/** What clients do, and how it is seen from outside whether the cluster kept its promises. */
+/** The operations that clients run, and a black-box check of the cluster's guarantees. */
 export interface Workload {
   readonly name: string
   readonly clientCount: number
-  /** What each of them does at once, one where it is left out: a call that waits for one store keeps no other from going to the next. */
+  /**
+   * Concurrent loops per client, so that a call that waits for one store does not block calls to others. Default: 1.
+   */
   readonly strandCount?: number
-  /** Calls that came to their end, however. */
+  /** Finished operations, by outcome. */
   readonly counts: { done: number; failed: number; unknown: number }
-  /** Once, before anything goes wrong. */
+  /** Runs once, before any fault. */
   prepare(client: TikvClient): Promise<void>
-  /** One operation. Throws only what must never happen. */
+  /** Runs one operation. Throws only on a violation. */
   step(by: WorkloadClient): Promise<void>
   /**
    * Consumes part of a finite backlog before `check`, and resolves to false once it is empty. Each call has a deadline
    * of its own, so that a stall fails the seed and a long backlog does not.
    */
   catchUp?(client: TikvClient): Promise<boolean>
-  /** When all is well again and nobody calls any more: what was broken, for people. */
+  /** Runs when the cluster is healed and idle. Returns descriptions of the violations. */
   check(client: TikvClient): Promise<string[]>
 }
 
-/** One operation after another, until it is over. */
+/** Runs operations sequentially until `isOver` returns true. */
 export async function runClient(workload: Workload, by: WorkloadClient, isOver: () => boolean): Promise<void> {
   while (!isOver()) {
     await workload.step(by)

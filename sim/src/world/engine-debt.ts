@@ -7,7 +7,10 @@ import type { ProcessClock } from './process-clock.ts'
 const memtableBytes = KiB(16)
 const waitMs = 5
 
-/** What a simulated engine owes: it compacts as fast as the disk of its machine lets it, and makes writers wait when it is too far behind. */
+/**
+ * The compaction backlog of a simulated engine. It compacts as fast as the machine's disk allows, and stalls writes
+ * when it is too far behind.
+ */
 export class EngineDebt implements FlowSignals {
   readonly #disk: MachineDisk
   readonly #clock: ProcessClock
@@ -34,7 +37,7 @@ export class EngineDebt implements FlowSignals {
     return this.#tree.debts()
   }
 
-  /** Resolves when the engine can take the batch. */
+  /** Resolves when the engine can accept the batch. */
   async take(batch: readonly KeyChange[]): Promise<void> {
     const bytes = batch.reduce(
       (sum, change) => sum + change.key.length + ('value' in change ? change.value.length : 0),

@@ -10,7 +10,10 @@ export const recordHeaderBytes = 8
 
 const kinds = { put: 1, delete: 2, range: 3 } as const
 
-/** Not for an empty batch. Header, then for each change: kind, column family, and two byte strings, each behind its length. */
+/**
+ * Encodes a header, then for each change its kind, its column family and two length-prefixed byte strings. The batch
+ * must not be empty.
+ */
 export function encodeRecord(record: EngineRecord, checksum: Checksum): Uint8Array {
   const changes =
     record.type === 'write'
@@ -41,7 +44,7 @@ export function encodeRecord(record: EngineRecord, checksum: Checksum): Uint8Arr
   return bytes
 }
 
-/** `undefined`: no whole record stands there. */
+/** Returns `undefined` if there is no complete record at `offset`. */
 export function decodeRecord(
   bytes: Uint8Array,
   offset: number,
@@ -50,7 +53,7 @@ export function decodeRecord(
   const view = new DataView(bytes.buffer, bytes.byteOffset)
   const start = offset + recordHeaderBytes
   const end = start + view.getUint32(offset)
-  // Where an append was lost and a later one was not stand zeros, whose checksum is 0: no record is empty.
+  // A lost append followed by a surviving one leaves zeros, whose checksum is 0. No real record is empty.
   if (end === start || end > bytes.length || checksum.crc32c(bytes.subarray(start, end)) !== view.getUint32(offset + 4))
     return undefined
   const batch: KeyChange[] = []

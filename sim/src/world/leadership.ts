@@ -2,8 +2,9 @@ import type { Peer, Region } from '@stratakv/core'
 import type { SimulatedCluster } from './simulated-cluster.ts'
 
 /**
- * Orders a region's leader to hand it over. This goes past the scheduler, which gives a region no second order so soon. Waits until the
- * placement driver knows the new leader, or `maxWaitMs` have passed. Returns false if the order could not be sent.
+ * Sends a transfer-leader step directly to a region's leader, bypassing the scheduler, which would not create a second
+ * operator so soon. Waits until PD knows the new leader, or for `maxWaitMs`. Returns false if the step could not be
+ * sent.
  */
 export async function transferLeadership(
   { pd, clock }: SimulatedCluster,

@@ -23,17 +23,18 @@ import { type ReadWait, SlowSnapshot } from './slow-snapshot.ts'
 export interface LoggedEngineDeps {
   readonly fileSystem: FileSystem
   readonly checksum: Checksum
-  /** Makes reads of snapshots late. Absent: they answer at once. */
+  /** Delays snapshot reads. Default: no delay. */
   readonly readWait?: ReadWait
-  /** Makes writes wait when compaction is behind. Absent: they never do. */
+  /** Stalls writes when compaction is behind. Default: no stalls. */
   readonly debt?: EngineDebt
 }
 
 /**
- * The engine of a simulated store: all data in memory, every change in a log on a disk, so that a power cut takes from it what it
- * takes from LevelDB, whose files a simulated disk cannot hold. Opening it reads the log, drops a torn end, and writes the data anew.
+ * The engine of a simulated store. It keeps all data in memory and every change in a write-ahead log, so that a power
+ * cut loses what it would lose from LevelDB, which cannot run on a simulated disk. Opening it replays the log, drops a
+ * torn tail, and rewrites the log.
  *
- * @throws EngineCorruptionError, and what the disk throws
+ * @throws EngineCorruptionError, and disk errors
  */
 export async function openLoggedEngine(deps: LoggedEngineDeps, directory: string): Promise<KvEngine> {
   const { fileSystem } = deps
@@ -70,7 +71,7 @@ async function replay({ fileSystem, checksum }: LoggedEngineDeps, path: string, 
     throw new EngineCorruptionError(path, `${readBytes} of ${bytes.length} bytes could be read`)
   for (let at = 0; at + recordHeaderBytes <= bytes.length; ) {
     const decoded = decodeRecord(bytes, at, checksum)
-    // The end that a power cut has torn: nobody was told that it is there.
+    // A tail torn by a power cut. It was never acknowledged as durable.
     if (decoded === undefined) return
     await apply(memory, decoded.record)
     at = decoded.end
@@ -99,7 +100,7 @@ class LoggedEngine implements KvEngine {
   readonly #checksum: Checksum
   readonly #readWait: ReadWait | undefined
   readonly flowSignals?: EngineDebt
-  /** Appends go one after another. */
+  /** Serializes appends. */
   #tail: Promise<void> = Promise.resolve()
   #poison: Error | undefined
   #closing: Promise<void> | undefined
@@ -160,7 +161,7 @@ class LoggedEngine implements KvEngine {
 
   async #log(record: EngineRecord, sync: boolean): Promise<void> {
     this.#checkOpen()
-    // Encoded at once: the buffers are the caller's again when this fails.
+    // Encode immediately, because the caller may reuse its buffers if this fails.
     const bytes = encodeRecord(record, this.#checksum)
     const appended = this.#tail.then(async () => {
       if (record.type === 'write') await this.flowSignals?.take(record.batch)

@@ -14,23 +14,26 @@ import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { type FileCall, type FileOperation, InterceptedFileSystem } from '@stratakv/testkit'
 import type { ProcessClock } from './process-clock.ts'
 
-/** How the disk of one machine behaves just now. */
+/** The current behavior of one machine's disk. */
 export interface DiskMood {
-  /** What a sync takes, on average. */
+  /** Mean sync latency. */
   syncMs: number
-  /** Chance that a write or sync fails with EIO or ENOSPC. */
+  /** Probability that a write or sync fails with EIO or ENOSPC. */
   failing: number
-  /** Chance that a sync fails with EIO although the bytes are durable: the process cannot tell this from a real failure. */
+  /**
+   * Probability that a sync fails with EIO although the bytes are durable: the process cannot distinguish this from a
+   * real failure.
+   */
   failingLate: number
-  /** What a read of the engine takes, on average. */
+  /** Mean latency of an engine read. */
   readMs: number
-  /** What compaction of the engine may write. 0: it stands still. */
+  /** Compaction throughput. 0 stalls compaction. */
   compactionBytesPerSecond: number
-  /** The free space that the disk reports. It does not limit writes: ENOSPC comes from `failing`. */
+  /** The free space that the disk reports. It does not limit writes: ENOSPC comes from `errorRate`. */
   availableBytes: number
 }
 
-/** A disk without trouble. */
+/** A disk without faults. */
 export const soundDisk: DiskMood = {
   syncMs: 0.5,
   failing: 0,
@@ -43,7 +46,7 @@ export const soundDisk: DiskMood = {
 const changing: ReadonlySet<FileOperation> = new Set(['write', 'append', 'allocate', 'sync', 'syncDirectory', 'rename'])
 const syncing: ReadonlySet<FileOperation> = new Set(['sync', 'syncDirectory'])
 
-/** The disk of one machine. It outlives the processes that use it, as a power cut leaves it. */
+/** The disk of one machine. It outlives the processes that use it, in the state in which a power cut leaves it. */
 export class MachineDisk {
   readonly #world: Clock
   readonly #random: SeededRandom
@@ -56,7 +59,7 @@ export class MachineDisk {
     this.#disk = createMemoryDisk({ random: random.fork('disk') })
   }
 
-  /** As one process sees it. A killed process has no answer to its last calls, which may have been carried out. */
+  /** The file system of one process. The last calls of a killed process never return, but may have been executed. */
   openedBy(clock: ProcessClock): FileSystem {
     const disk = this.#disk
     return new InterceptedFileSystem(disk, async (call, run) => {
@@ -75,19 +78,19 @@ export class MachineDisk {
     })
   }
 
-  /** How long one read of the engine waits for the disk; `undefined`: not at all. */
+  /** The delay of one engine read; `undefined` if there is none. */
   reading(clock: ProcessClock): Promise<void> | undefined {
     if (this.mood.readMs === 0) return undefined
     return sleep(clock, this.mood.readMs * 2 * fraction(this.#random))
   }
 
-  /** The power goes: what was not synced is kept, lost or torn. The process must have been killed. */
+  /** Simulates a power cut: unsynced data is kept, lost or torn. The process must have been killed. */
   cutPower(): void {
     this.#disk = this.#disk.clonePowerCut(this.#random)
   }
 
   #failure(call: FileCall): Error {
-    // A full disk refuses what needs room; it does not fail a sync.
+    // A full disk fails operations that need space, but not a sync.
     if (!syncing.has(call.operation) && below(this.#random, 3) === 0) return new NoSpaceError(call.path)
     return new FileIoError(call.path, call.operation, 'EIO')
   }

@@ -3,14 +3,14 @@ import { below, type Clock, fraction, type SeededRandom } from '@stratakv/core'
 /** A machine on the network: `store-1`, `client-2`, `pd`. */
 export type Host = string
 
-/** How the network behaves just now. */
+/** The current behavior of the network. */
 export interface NetworkMood {
-  /** One way, on average. */
+  /** Mean one-way latency. */
   latencyMs: number
-  /** Chances, from 0 to 1. */
+  /** Probabilities, from 0 to 1. */
   dropping: number
   doubling: number
-  /** That a message takes a hundred times as long, so that later ones overtake it. */
+  /** Probability that a message takes a hundred times as long, so that later ones overtake it. */
   straggling: number
 }
 
@@ -24,7 +24,7 @@ export interface RpcFaults {
   lateCopies?: ((path: string) => readonly number[] | undefined) | undefined
 }
 
-/** Decides how each message fares. What it carries is no business of its. */
+/** Decides whether and when each message is delivered, regardless of its content. */
 export class Network {
   readonly clock: Clock
   readonly #random: SeededRandom
@@ -38,12 +38,12 @@ export class Network {
     this.#random = random
   }
 
-  /** What is said from one side to the other is lost, in that direction. */
+  /** Drops all messages from `from` to `to`, in that direction only. */
   cut(from: readonly Host[], to: readonly Host[]): void {
     for (const source of from) for (const target of to) this.#cut.add(`${source}>${target}`)
   }
 
-  /** Both ways. */
+  /** Drops all messages between the two sides. */
   part(side: readonly Host[], other: readonly Host[]): void {
     this.cut(side, other)
     this.cut(other, side)
@@ -65,7 +65,7 @@ export class Network {
     return fraction(this.#random) < this.mood.doubling ? [this.delayMs(), this.delayMs()] : [this.delayMs()]
   }
 
-  /** What one message takes. */
+  /** Draws the latency of one message. */
   delayMs(): number {
     const factor = fraction(this.#random) < this.mood.straggling ? 100 : 1
     return this.mood.latencyMs * factor * (0.2 + below(this.#random, 160) / 100)

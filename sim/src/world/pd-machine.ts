@@ -21,7 +21,7 @@ export interface PdMachineDeps {
 
 export interface PdMachineOptions {
   readonly host: Host
-  /** The hosts of all members. Absent: this placement driver is alone. */
+  /** The hosts of all members. If omitted, PD is standalone. */
   readonly group?: readonly Host[]
   readonly clock: ProcessClockOptions
 }
@@ -34,7 +34,7 @@ interface PdProcess {
 
 export const pdAddressOf = (host: Host): string => `${host}:2379`
 
-/** One machine of the placement driver: all of it, or one member of a group. */
+/** One PD machine: a standalone PD, or one member of a group. */
 export class PdMachine {
   readonly host: Host
   readonly disk: MachineDisk
@@ -47,7 +47,7 @@ export class PdMachine {
   #isRetired = false
   /** The join list for the next start. `undefined`: standalone. */
   group: readonly Host[] | undefined
-  /** Why the process did not start, or stopped by itself. */
+  /** The errors with which the process failed to start or stopped. */
   readonly failures: Error[] = []
 
   constructor(deps: PdMachineDeps, options: PdMachineOptions) {
@@ -64,7 +64,7 @@ export class PdMachine {
     return this.#clock
   }
 
-  /** The placement driver, if it runs here, and leads if it has other members. */
+  /** The PD instance, if it is running here and is standalone or the leader. */
   get current(): EmbeddedPlacementDriver | undefined {
     return this.#running?.current()
   }
@@ -73,13 +73,13 @@ export class PdMachine {
     return this.#running?.member
   }
 
-  /** Ends the process. The next one starts with an empty data directory. */
+  /** Kills the process. The next one starts with an empty data directory. */
   wipe(): void {
     this.crash()
     this.#wipeCount++
   }
 
-  /** Ends the process for good. */
+  /** Kills the process permanently. */
   retire(): void {
     this.end()
     this.#isRetired = true
@@ -99,14 +99,14 @@ export class PdMachine {
     }
   }
 
-  /** The power goes on this machine. */
+  /** Simulates a power cut on this machine. */
   crash(): void {
     if (this.#clock.isKilled) return
     this.end()
     this.disk.cutPower()
   }
 
-  /** The process is gone. */
+  /** Kills the process. */
   end(): void {
     this.#clock.kill()
     this.#running?.stopServing()

@@ -1,15 +1,16 @@
 import { type Clock, type Instant, sleep, type Timer } from '@stratakv/core'
 
 export interface ProcessClockOptions {
-  /** Of this machine's monotonic clock: 1.01 runs one percent fast. */
+  /** Speed of this machine's monotonic clock: 1.01 runs one percent fast. */
   readonly rate: number
-  /** What its wall clock is ahead by; may be negative. */
+  /** How far its wall clock is ahead; may be negative. */
   readonly wallOffsetMs: number
 }
 
 /**
- * The time of one process on one machine, over the time of the world. Whatever happens to a process comes in by its timers (also
- * what its disk and network have to tell), so it can be stopped like one: while it is paused nothing happens, and after `kill` never again.
+ * The clock of one process, derived from the simulation's global clock. Every event reaches a process through its
+ * timers, including disk and network completions, so the clock controls the process: nothing runs while it is paused,
+ * or ever again after `kill`.
  */
 export class ProcessClock implements Clock {
   readonly #world: Clock
@@ -17,7 +18,7 @@ export class ProcessClock implements Clock {
   readonly #startedAt: Instant
   #wallOffsetMs: number
   #state: 'running' | 'paused' | 'killed' = 'running'
-  /** What fell due while it was paused, in order. */
+  /** Timers that became due during a pause, in order. */
   #due: (() => void)[] = []
 
   constructor(world: Clock, options: ProcessClockOptions) {
@@ -59,13 +60,16 @@ export class ProcessClock implements Clock {
     }
   }
 
-  /** Hands the process an event: at once if it runs, when it resumes if it is paused, never if it was killed. */
+  /**
+   * Delivers an event to the process: immediately if it is running, on resume if it is paused, and never if it was
+   * killed.
+   */
   deliver(event: () => void): void {
     if (this.#state === 'running') event()
     else this.after(0, event)
   }
 
-  /** As SIGSTOP: time goes on, the process does not. */
+  /** Like SIGSTOP: time continues, but the process does not run. */
   pause(): void {
     if (this.#state === 'running') this.#state = 'paused'
   }
@@ -78,13 +82,13 @@ export class ProcessClock implements Clock {
     for (const run of due) this.#world.after(0, run)
   }
 
-  /** As SIGKILL: what was promised to it never comes. */
+  /** Like SIGKILL: pending timers never fire. */
   kill(): void {
     this.#state = 'killed'
     this.#due = []
   }
 
-  /** Resolves when the process runs: at once, later, or never. */
+  /** Resolves when the process runs: immediately, later, or never. */
   async running(): Promise<void> {
     while (this.#state !== 'running') await sleep(this, 0)
   }

@@ -19,8 +19,8 @@ export function regionKey(apiVersion: ApiVersionName, mode: KeyspaceMode, text: 
 }
 
 /**
- * A key at which a region is split. In API V1, raw keys and those of transactions share regions, so the border is a raw key in any case. It
- * decodes to no transactional key.
+ * A split key. In API V1, raw and transactional keys share regions, so the boundary is always a raw key, which does not
+ * decode as a transactional key.
  */
 export function borderKey(apiVersion: ApiVersionName, mode: KeyspaceMode, text: string): Uint8Array {
   return regionKey(apiVersion, apiVersion === 'V2' ? mode : 'raw', text)

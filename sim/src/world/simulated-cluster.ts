@@ -25,18 +25,18 @@ import { WireWatch } from './wire-watch.ts'
 
 export interface SimulatedClusterOptions extends StoreTuning {
   readonly storeCount: number
-  /** Members of the placement driver. One is alone, without Raft. */
+  /** Number of PD members. With 1, PD is standalone and does not use Raft. */
   readonly pdCount: number
   readonly config: Partial<Config>
   /** Overrides `config` without validation. */
   readonly uncheckedConfig?: Partial<Config>
   readonly placement: Partial<PlacementConfig>
-  /** Machines' clocks run this much faster or slower, at most: 0.01 is one percent. */
+  /** Maximum clock drift of a machine: 0.01 is one percent. */
   readonly maxDrift: number
   /** Largest offset of a machine's wall clock. Default 5 s. */
   readonly maxWallOffsetMs?: number
   readonly logger: Logger
-  /** They hold for the whole thread, so only one cluster may run at a time. */
+  /** Limits apply to the whole thread, so only one cluster may run at a time. */
   readonly limits: LimitValues
 }
 
@@ -45,11 +45,14 @@ export interface ClientProcess {
   readonly host: Host
   readonly clock: ProcessClock
   readonly client: TikvClient
-  /** What `client` was made from, for further clients in the same process. */
+  /** What `client` was created from, for further clients in the same process. */
   readonly deps: ClientDeps & { readonly placementDriver: PdClient }
 }
 
-/** Stores, a placement driver and clients on one clock, each a machine of its own on one network. Production code, but for clock, disk and wires. */
+/**
+ * Stores, PD and clients on one simulated clock and network, each on its own machine. They run production code, except
+ * for clocks, disks and connections.
+ */
 export class SimulatedCluster {
   readonly clock: SimulatedClock = simulatedClock()
   readonly checksum: Checksum = createChecksum({ kernels: createKernels() })
@@ -62,7 +65,7 @@ export class SimulatedCluster {
   readonly clients: ClientProcess[] = []
   readonly pdMachines: PdMachine[]
   readonly timestamps = new TimestampWatch()
-  /** What the stores are set to, and the clients speak. */
+  /** The API version of the stores and the clients. */
   readonly apiVersion: ApiVersionName
   readonly #random: SeededRandom
   readonly #options: SimulatedClusterOptions
@@ -117,13 +120,13 @@ export class SimulatedCluster {
     void machine.start()
   }
 
-  /** The placement driver; it is always started first. While none of its members leads, this is the one that led last. */
+  /** The PD leader, or the last leader while there is none. PD is always started first. */
   get pd(): EmbeddedPlacementDriver {
     this.#lastPd = this.leadingPd?.current ?? this.#lastPd
     return this.#lastPd!
   }
 
-  /** The machine whose placement driver serves just now. */
+  /** The machine of the current PD leader. */
   get leadingPd(): PdMachine | undefined {
     return this.pdMachines.find(({ current }) => current !== undefined)
   }
@@ -140,16 +143,16 @@ export class SimulatedCluster {
     return this.pdMachines.map(({ host }) => host)
   }
 
-  /** Resolves when the placement driver serves. */
+  /** Resolves when PD has a leader. */
   async startPd(): Promise<void> {
     await this.clock.settle(Promise.all(this.pdMachines.map((machine) => machine.start())), 60_000)
     for (let waitedMs = 0; this.leadingPd === undefined; waitedMs += 100) {
-      if (waitedMs > 60_000) throw new Error('no member of the placement driver leads')
+      if (waitedMs > 60_000) throw new Error('PD did not elect a leader')
       await this.clock.advance(100)
     }
   }
 
-  /** The power goes at the whole placement driver, and comes back after `awayMs`. Time passes meanwhile. */
+  /** Cuts the power of all PD machines, and restarts them after `downMs`. Advances the clock. */
   async restartPd(awayMs = 0): Promise<void> {
     for (const machine of this.pdMachines) machine.crash()
     await this.clock.advance(awayMs)
@@ -163,7 +166,7 @@ export class SimulatedCluster {
     const rpc = this.servers.from(host, clock)
     const deps = { rpc, clock, random, telemetry: noTelemetry() }
     const placementDriver = this.timestamps.client(deps, { endpoints: this.#pdEndpoints })
-    // As `connect` does. If PD is unavailable now, the first request tries again.
+    // As `connect` does. If PD is unavailable now, the first request retries.
     placementDriver.clusterId().catch(() => {})
     const process = {
       host,
@@ -187,7 +190,7 @@ export class SimulatedCluster {
     }
   }
 
-  /** All processes are gone; nothing of them runs on. */
+  /** Kills all processes. */
   end(): void {
     for (const machine of this.machines) machine.crash()
     for (const { clock } of this.clients) clock.kill()

@@ -14,7 +14,7 @@ import {
 import type { Host, Network } from './network.ts'
 import type { ProcessClock } from './process-clock.ts'
 
-/** After which a caller takes a silent connection for broken, unless its deadline is sooner. */
+/** A caller treats a silent connection as broken after this time, unless its deadline is sooner. */
 const silenceMs = 1000
 
 /** A process that serves calls. */
@@ -23,7 +23,7 @@ interface Served {
   readonly process: ProcessClock
 }
 
-/** Who serves what on a {@link Network}, by `host:port`. */
+/** The gRPC servers on a {@link Network}, by `host:port`. */
 export class SimulatedServers {
   readonly #network: Network
   readonly #servers = new InProcessServers()
@@ -33,7 +33,7 @@ export class SimulatedServers {
     this.#network = network
   }
 
-  /** Calls to the address are answered by `methods`, while the process runs, until the answer is called. */
+  /** Serves `methods` at the address while the process is running. Returns a function that stops serving. */
   serve(address: string, served: Served, methods: readonly MethodBinding[]): () => void {
     const server = this.#servers.serve(
       address,
@@ -46,7 +46,7 @@ export class SimulatedServers {
     }
   }
 
-  /** The calls of one process. */
+  /** Creates the RPC client of one process. */
   from(host: Host, process: ProcessClock): Rpc {
     const inner = inProcessRpc({ clock: process }, this.#servers)
     return new SimulatedRpc({
@@ -80,7 +80,7 @@ interface SimulatedRpcDeps extends Served {
 }
 
 class SimulatedRpc implements Rpc {
-  // What is called on an address goes as one message, whatever a wire would batch.
+  // Each call is one simulated message, so batching gains nothing.
   readonly supports = { batchingPays: false }
   readonly #deps: SimulatedRpcDeps
   #isClosed = false
@@ -126,7 +126,7 @@ class SimulatedRpc implements Rpc {
     const target = at(address)
     if (target === undefined) {
       await sleep(process, network.delayMs())
-      throw broken(`nobody is at ${address}`)
+      throw broken(`connection refused: ${address}`)
     }
     await this.#travel(host, target.host)
     const lateCopies = network.rpcFaults.lateCopies?.(method.path)
@@ -161,7 +161,7 @@ class SimulatedRpc implements Rpc {
     const [delayMs] = network.fate(from, to)
     if (delayMs !== undefined) return sleep(network.clock, delayMs)
     await sleep(process, silenceMs)
-    throw broken(`the connection between ${from} and ${to} is silent`)
+    throw broken(`the connection between ${from} and ${to} timed out`)
   }
 
   stream<Req, Res>(
@@ -182,14 +182,16 @@ class SimulatedRpc implements Rpc {
   }
 }
 
-/** Both directions keep their order, and a message that is lost breaks the stream, as TCP has it. */
+/** As with TCP, each direction is ordered, and a lost message breaks the stream. */
 class SimulatedStream<Req, Res> implements RpcCallStream<Req, Res> {
   readonly #inner: RpcCallStream<Req, Res>
   readonly #near: SimulatedRpcDeps
   readonly #far: Served
   readonly #path: string
   readonly #arrivals = { near: 0, far: 0 }
-  /** Timers only say that the next message is due: rounding can swap two that are set for the same time. */
+  /**
+   * A timer only signals that the next message is due, because rounding can swap two that are set for the same time.
+   */
   readonly #inFlight: Record<'near' | 'far', (() => void)[]> = { near: [], far: [] }
   /** Nothing arrives after a lost message. */
   readonly #hasLost = { near: false, far: false }
@@ -275,7 +277,7 @@ function broken(why: string): RpcStatusError {
 }
 
 function late(timeoutMs: number): RpcStatusError {
-  return new RpcStatusError(rpcStatus.deadlineExceeded, `no answer within ${timeoutMs} ms`)
+  return new RpcStatusError(rpcStatus.deadlineExceeded, `no response within ${timeoutMs} ms`)
 }
 
 function cancelled(): RpcStatusError {

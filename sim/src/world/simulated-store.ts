@@ -29,18 +29,18 @@ import { ProcessClock, type ProcessClockOptions } from './process-clock.ts'
 import type { SimulatedServers } from './simulated-rpc.ts'
 import type { StoreLinks } from './store-link.ts'
 
-/** From the failure of a store until its process has ended. */
+/** Possible delays between the failure of a store and the exit of its process. */
 const lingeringMs = [50, 3000]
-/** From then until its supervisor restarts it. */
+/** Delay between the exit and the restart by its supervisor. */
 const restartDelayMs = 3000
 
-/** What closing may take beyond `server.graceful-shutdown-timeout`: this, and so many syncs of the disk. */
+/** Time that shutdown may take beyond `server.graceful-shutdown-timeout`: this, plus `closingSyncCount` disk syncs. */
 const closingSpareMs = 1000
 const closingSyncCount = 20
 
 export interface StoreTuning {
   readonly logEngine?: Partial<RaftEngineOptions>
-  /** Raft's poll rounds run in a later task, after up to this delay. Absent: in a microtask. */
+  /** Raft's poll rounds run in a later task, after up to this delay. Default: in a microtask. */
   readonly maxPollDelayMs?: number
 }
 
@@ -63,7 +63,7 @@ export interface StoreProcess {
   readonly stopServing: () => void
 }
 
-/** One machine: a disk that stays, a clock that is a little off, and a store that comes and goes. */
+/** One store machine: a persistent disk, a slightly inaccurate clock, and a store process that can be restarted. */
 export class StoreMachine {
   readonly host: Host
   readonly disk: MachineDisk
@@ -79,7 +79,7 @@ export class StoreMachine {
   #exitFailed = () => {}
   #unlink: (() => void)[] = []
   storeId: StoreId | undefined
-  /** Why it did not start, or stopped by itself. */
+  /** The errors with which the process failed to start or stopped. */
   readonly failures: Error[] = []
 
   constructor(deps: StoreMachineDeps, at: number, clockOptions: ProcessClockOptions) {
@@ -99,7 +99,7 @@ export class StoreMachine {
     return this.#clock
   }
 
-  /** Does not wait for it to be up: what it needs may not be there. */
+  /** Does not wait for startup to finish, because its dependencies may be down. */
   start(): void {
     this.#exitFailed()
     if (!this.#clock.isKilled) return
@@ -121,8 +121,8 @@ export class StoreMachine {
       this.#unlink.push(() => connection.client.close())
       await connection.duringStartup(() => this.#compose(clock, random, rpc, connection.client))
     } catch (error) {
-      // Without a cause: no fault excuses this.
-      throw error instanceof PdUnavailableError ? new Error(`a store gave up waiting for PD: ${error}`) : error
+      // Omit the cause, so that this does not count as an injected fault.
+      throw error instanceof PdUnavailableError ? new Error(`a store timed out waiting for PD: ${error}`) : error
     }
   }
 
@@ -179,7 +179,7 @@ export class StoreMachine {
     )
     if (clock.isKilled) return
     void node.failed.then(async (error) => {
-      // Who has called a store that fails still gets an answer from it, and the answer has to be true.
+      // A failed store keeps responding until it exits, and those responses must be correct.
       if (!clock.isKilled) this.#exitFailed = () => this.#stopped(clock, error)
       await sleep(clock, pick(this.#deps.random, lingeringMs))
       this.#stopped(clock, error)
@@ -199,7 +199,7 @@ export class StoreMachine {
     return `${this.host}:20160`
   }
 
-  /** As a failed process is: its supervisor sees that it has gone. */
+  /** Handles a process failure as a supervisor would: records it, and restarts the process after a delay. */
   #stopped(clock: ProcessClock, error: Error): void {
     if (clock !== this.#clock || clock.isKilled) return
     this.failures.push(error)
@@ -208,8 +208,8 @@ export class StoreMachine {
   }
 
   /**
-   * Ends the process as a signal to end does, in the order in which `StorageNode` closes. Whatever others do, this takes no longer than
-   * `server.graceful-shutdown-timeout` and a little.
+   * Shuts the process down gracefully, as on SIGTERM, in the same order as `StorageNode`. Whatever other nodes do, this
+   * must take little more than `server.graceful-shutdown-timeout`.
    */
   async close(): Promise<void> {
     const clock = this.#clock
@@ -230,15 +230,15 @@ export class StoreMachine {
   async #watchClosing(clock: ProcessClock): Promise<void> {
     const timeoutMs = this.#deps.config['server.graceful-shutdown-timeout']
     let waitedMs = 0
-    // In steps: a process that is stopped meanwhile must not be taken for a slow one, and the disk can become slow at any time.
+    // Wait in steps: a paused process must not count as slow, and the disk can become slow at any time.
     while (waitedMs < timeoutMs + closingSpareMs + closingSyncCount * this.disk.mood.syncMs) {
       await sleep(clock, 100)
       waitedMs += 100
     }
-    if (clock === this.#clock) this.failures.push(new Error(`closing did not end within ${waitedMs} ms`))
+    if (clock === this.#clock) this.failures.push(new Error(`shutdown did not finish within ${waitedMs} ms`))
   }
 
-  /** The power goes, on this machine. */
+  /** Simulates a power cut on this machine. */
   crash(): void {
     if (this.#clock.isKilled) return
     this.#end()

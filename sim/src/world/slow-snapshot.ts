@@ -1,11 +1,11 @@
 import type { ColumnFamily, EngineIterator, EngineSnapshot, IterateOptions, MaybePromise } from '@stratakv/core'
 
-/** What one read waits for; `undefined`: nothing. */
+/** Returns the delay of one read; `undefined` if there is none. */
 export type ReadWait = () => Promise<void> | undefined
 
 /**
- * A snapshot whose answers come late. In a memory engine a command reads, decides and writes within one moment. On a busy disk milliseconds
- * lie between these steps, and leadership can go to another store and come back meanwhile.
+ * A snapshot with delayed reads. On a memory engine a command reads, decides and writes without time passing. On a busy
+ * disk these steps are milliseconds apart, and leadership can move away and back in between.
  */
 export class SlowSnapshot implements EngineSnapshot {
   readonly #inner: EngineSnapshot
@@ -33,7 +33,7 @@ export class SlowSnapshot implements EngineSnapshot {
   }
 }
 
-/** Seeks are late. The steps after them are not, as if the blocks had been read ahead. */
+/** Seeks are delayed. The steps after them are not, as if the blocks had been read ahead. */
 class SlowIterator implements EngineIterator {
   readonly #inner: EngineIterator
   readonly #wait: ReadWait

@@ -13,10 +13,10 @@ import {
 import type { Host, Network } from './network.ts'
 import type { ProcessClock } from './process-clock.ts'
 
-/** Snapshots that a store sends at a time. */
+/** Maximum number of snapshots that a store sends concurrently. */
 const maxSnapshotCount = 8
 
-/** Sees every message between stores that is put on its way. */
+/** Observes every message that a store sends to another. */
 export type MessageWatch = (from: StoreId, to: StoreId, message: Uint8Array) => void
 
 /** The stores that can be reached over a {@link Network}. */
@@ -31,7 +31,7 @@ export class StoreLinks {
     this.#watch = watch
   }
 
-  /** The store's side of it, until it is closed or its process is killed. */
+  /** Creates a store's transport, which works until it is closed or its process is killed. */
   connect(storeId: StoreId, host: Host, process: ProcessClock): Transport {
     return new StoreLink({
       storeId,
@@ -85,7 +85,7 @@ class StoreLink implements Transport {
     const { network, process, peers, host, watch } = this.#deps
     const target = peers.get(to)
     watch(this.storeId, to, message)
-    // A connection that is not there is noticed; what the network loses on it is not.
+    // A missing connection is detected, but a message lost by the network is not.
     if (target === undefined || !target.#isUp) {
       this.#counts = { ...this.#counts, droppedCount: this.#counts.droppedCount + 1 }
       process.after(0, () => this.#tellUnreachable(to))
@@ -93,7 +93,7 @@ class StoreLink implements Transport {
     }
     this.#counts = { ...this.#counts, sentCount: this.#counts.sentCount + 1 }
     for (const delayMs of network.fate(host, target.#deps.host)) {
-      // As on a wire: what the receiver does to the bytes is its own.
+      // Copy, as a real network would, so that the receiver cannot modify the sender's bytes.
       const bytes = message.slice()
       network.clock.after(delayMs, () => target.#deps.process.deliver(() => target.#receive(this.storeId, bytes)))
     }

@@ -2,7 +2,7 @@ import type { Checksum, StoreId } from '@stratakv/core'
 import { MessageType } from '@stratakv/proto/eraftpb'
 import { RaftMessage } from '@stratakv/proto/raft-serverpb'
 
-/** What only a leader says. */
+/** Message types that only a leader sends. */
 const leaderOnly: ReadonlySet<MessageType> = new Set([
   MessageType.MsgAppend,
   MessageType.MsgHeartbeat,
@@ -11,14 +11,15 @@ const leaderOnly: ReadonlySet<MessageType> = new Set([
 ])
 
 /**
- * Two of Raft's promises, checked on what the stores say to each other: a term has one leader at most (election safety), and an index and a
- * term name one entry (log matching; Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", figure 3).
+ * Checks two of Raft's safety properties on the messages between stores: a term has at most one leader (election
+ * safety), and an index and a term identify one entry (log matching; Ongaro and Ousterhout, "In Search of an
+ * Understandable Consensus Algorithm", figure 3).
  */
 export class WireWatch {
   readonly #checksum: Checksum
   readonly #leaders = new Map<string, number>()
   readonly #entries = new Map<string, number>()
-  /** Of everything that was sent, in order: two runs from one seed have the same. */
+  /** A digest of all messages in order. Two runs of one seed have the same. */
   digest = 0
   readonly violations: string[] = []
 
@@ -29,7 +30,7 @@ export class WireWatch {
   see(from: StoreId, to: StoreId, bytes: Uint8Array): void {
     this.digest = this.#checksum.crc32c(bytes, (this.digest + from * 31 + to) >>> 0)
     const { regionId, fromPeer, message, isTombstone, extraMsg } = RaftMessage.decode(bytes)
-    // What is said beside Raft carries an empty message.
+    // Tombstone messages and ExtraMessages carry a placeholder Raft message.
     if (message === undefined || fromPeer === undefined || isTombstone || extraMsg !== undefined) return
     if (!leaderOnly.has(message.msgType)) return
     const term = `${regionId}/${message.term}`

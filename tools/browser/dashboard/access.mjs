@@ -1,5 +1,5 @@
-// A store that other machines can reach asks for the token: in a form, by keyboard alone, or in the address that it prints. A page of another
-// site changes nothing, although the browser has signed in.
+// A store that other machines can reach requires the token, either in a form (usable by keyboard alone) or in the URL
+// that it prints. A cross-site page cannot change anything, even though the browser is signed in.
 import { spawn } from 'node:child_process'
 import { createServer } from 'node:http'
 import { networkInterfaces } from 'node:os'
@@ -20,7 +20,7 @@ export default async function visitAccess({ page, say, picture, checkAccess }) {
     return context.newPage()
   }
   try {
-    // 1. Somebody who has only the address comes to the form, and from there to the page that they wanted.
+    // 1. A user with only the URL gets the form, and is then redirected to the requested page.
     const visitor = await openWindow({ viewport: { width: 390, height: 844 }, colorScheme: 'dark' })
     await visitor.goto(`${store.origin}/dashboard/?page=stores`)
     await visitor.getByLabel('Token of the cluster').waitFor()
@@ -40,13 +40,13 @@ export default async function visitAccess({ page, say, picture, checkAccess }) {
     const cookies = await visitor.context().cookies()
     if (cookies.some(({ httpOnly, sameSite }) => !httpOnly || sameSite !== 'Strict')) say('scripts can read the cookie')
 
-    // 2. The printed address needs no form, and the token does not stay in it.
+    // 2. The printed URL needs no form, and the token does not stay in it.
     const operator = await openWindow({})
     await operator.goto(`${store.origin}/dashboard/?page=stores&token=${store.token}`)
     await operator.locator('tbody tr').first().waitFor()
     if (operator.url().includes('token')) say(`the token stays in the address: ${operator.url()}`)
 
-    // 3. A page on another port of the same host has the cookie sent along, and still gets nothing done.
+    // 3. A page on another port of the same host sends the cookie, but its request is still rejected.
     const evil = await startEvilSite(new URL(store.origin).hostname)
     try {
       await operator.goto(evil.origin)
@@ -87,7 +87,7 @@ async function startExposedStore(pd) {
     if (said.includes('Ctrl-C')) break
   }
   const url = new URL(/dashboard +(\S+)/.exec(said)[1])
-  // Browsers trust 127.0.0.1 more than other addresses, and say more about their requests to it.
+  // Browsers trust 127.0.0.1 more than other addresses, and send more headers with requests to it.
   const outside = Object.values(networkInterfaces())
     .flat()
     .find(({ family, internal }) => family === 'IPv4' && !internal)

@@ -1,4 +1,5 @@
-// Keys that look like HTML or are no text, values of 10 MB, versions of a transaction: all of it is found, opened and paged by keyboard.
+// Keys that look like HTML or are binary, values of 10 MB, versions of a transaction: all of it is found, opened and
+// paged by keyboard.
 import { startProgram } from '../client-program.mjs'
 
 export default async function visitData({ open, page, cluster, say, picture, checkAccess }) {
@@ -33,12 +34,12 @@ export default async function visitData({ open, page, cluster, say, picture, che
   if (!(await page.title()).includes('StrataKV')) say('a key or a value ran as a script')
   if ((await page.locator('main img, main script').count()) > 0) say('a key became HTML')
 
-  // A key that is no text, found by its bytes.
+  // A key that is binary, found by its bytes.
   await open(`?${new URLSearchParams({ page: 'data', prefix: '\\xfe', format: 'hex' })}`)
   await page.getByRole('link', { name: '\\xfe\\x00\\\\', exact: true }).click()
   await value.getByText('00 01 02 ff').waitFor()
 
-  // A large value: its beginning at once, and all of it as a file.
+  // A large value: a preview inline, and the whole value as a download.
   await open('?page=data&key=large')
   await page.getByText('9.54 MiB').first().waitFor()
   const download = page.waitForEvent('download')

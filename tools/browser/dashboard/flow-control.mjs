@@ -1,4 +1,4 @@
-// The page shows what each store does. A cluster of a test has nothing to slow down, so the steps of one store are made up.
+// The page shows each store's flow control state. A test cluster is never throttled, so one store's steps are mocked.
 export default async function visitFlowControl({ open, page, say, picture, checkAccess }) {
   await open('?page=flow-control')
   await page

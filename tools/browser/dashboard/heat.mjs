@@ -1,11 +1,11 @@
-// A range of keys that a real client writes to lights up in the heat map: in the table, and as pixels at the right place. Then the map is used
-// with the keyboard and the mouse, and a map of the largest size is drawn in time.
+// A key range that a real client writes to lights up in Key Visualizer: in the table, and at the right pixels of the
+// heatmap. Then the heatmap is used with keyboard and mouse, and one of maximum size is rendered.
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 
 const load = fileURLToPath(new URL('../hot-range.mjs', import.meta.url))
 const loader = fileURLToPath(new URL('../../../test/run-typescript.mjs', import.meta.url))
-/** The goal for the slowest drawing. It is printed and not judged, because other programs may use the machine. */
+/** Target for the slowest render. It is printed but not asserted, because the machine may be busy. */
 const drawMsGoal = 200
 
 export default async function visitHeat({ open, page, cluster, say, picture, checkAccess }) {
@@ -53,7 +53,7 @@ export default async function visitHeat({ open, page, cluster, say, picture, che
   await page.keyboard.press('ArrowUp')
   await page.keyboard.press('Shift+ArrowDown')
   await page.keyboard.press('Enter')
-  // The address changes a moment after the key or the mouse.
+  // The URL changes shortly after the key press or mouse action.
   const becomes = (isZoomed) =>
     page
       .waitForURL((url) => url.searchParams.has('from') === isZoomed, { timeout: 10_000 })
@@ -87,14 +87,14 @@ export default async function visitHeat({ open, page, cluster, say, picture, che
   await picture('phone')
 }
 
-/** Ends when the program has ended. */
+/** Runs a Node program to completion. */
 async function run(args) {
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'inherit', 'inherit'] })
   const code = await new Promise((resolve) => child.once('exit', resolve))
-  if (code !== 0) throw new Error(`the load ended with ${code}`)
+  if (code !== 0) throw new Error(`the load exited with ${code}`)
 }
 
-/** The borders of all rows, as text. */
+/** The boundaries of all rows, as strings. */
 function heatKeys(page) {
   return page.evaluate(async () => {
     const answer = await fetch('api/keyvisual/heatmaps')
@@ -105,7 +105,7 @@ function heatKeys(page) {
   })
 }
 
-/** 1536 rows and 886 columns are the most that a placement driver answers with. No cluster of a test has them, so the answer is made up. */
+/** PD returns at most 1536 rows and 886 columns. No test cluster has that many, so the response is mocked. */
 async function drawLargest(page, open) {
   const [rowCount, columnCount] = [1536, 886]
   const column = (at) =>
@@ -119,7 +119,7 @@ async function drawLargest(page, open) {
   await page.route('**/keyvisual/heatmaps*', (route) => route.fulfill({ contentType: 'application/json', body }))
   await open('?page=heat&span=1d')
   await page.getByRole('img', { name: /1536 key ranges/ }).waitFor()
-  // Time of the processor, because other programs may run meanwhile. It is that of everything that the page does after a key press.
+  // Measures CPU time, because other processes may be running. It covers everything the page does after a key press.
   const browser = await page.context().newCDPSession(page)
   await browser.send('Performance.enable')
   const busyMs = async () => {

@@ -1,8 +1,8 @@
-// The pages Overview and Stores of a cluster that works, and what is left of them when a store is killed.
+// The Overview and Stores pages of a healthy cluster, and after a store is killed.
 import { startProgram } from '../client-program.mjs'
 
 export default async function visitOverview({ page: first, cluster, say, picture, checkAccess }) {
-  // What the browser logs about a store that does not answer is no fault here.
+  // Console errors about an unreachable store are expected here.
   const context = await first
     .context()
     .browser()
@@ -12,7 +12,7 @@ export default async function visitOverview({ page: first, cluster, say, picture
   page.on('pageerror', (error) => say(error.message))
   const open = (query) => page.goto(`http://${cluster.stores[0].status}/dashboard/${query}`)
   try {
-    // Curves need some calls.
+    // The charts need some requests.
     await (await startProgram('odd-keys.mjs', cluster.pd)).end()
     await lookAtCurves()
     await picture('desktop', page)
@@ -32,26 +32,26 @@ export default async function visitOverview({ page: first, cluster, say, picture
     await context.close()
   }
 
-  /** The first page: curves with their tables, and the way from a peak to its profile. */
+  /** The first page: charts with their tables, and the link from a peak to its profile. */
   async function lookAtCurves() {
     await open('')
     await page.getByRole('heading', { level: 1, name: 'Overview' }).waitFor()
     const calls = page.getByRole('img', { name: /^Calls a second: highest .*(raw|kv)_/ })
     await calls.waitFor()
-    // By keyboard: another time, which is in the address, and a table.
+    // By keyboard: select another time range, which appears in the URL, and open a table.
     await page.getByRole('combobox', { name: 'Time' }).selectOption('15m')
     if (!page.url().includes('span=15m')) say('the chosen time is not in the address')
     await calls.waitFor()
     const chart = page.getByRole('figure').filter({ has: calls })
     await chart.getByText('Table', { exact: true }).press('Enter')
     await chart.getByRole('table').getByRole('rowheader').first().waitFor()
-    // By keyboard too: from the highest point to the profile of that moment.
+    // By keyboard too: from the highest point to the profile of that time.
     await chart.getByRole('link', { name: 'Profile of that moment' }).press('Enter')
     const isProfile = () => /page=profiles&node=\d+&from=\d+&to=\d+/.test(page.url())
     if (!isProfile()) say(`the link to a profile leads to ${page.url()}`)
     await page.goBack()
     await calls.waitFor()
-    // By mouse: a drag chooses a time for all curves, and a click leads to a profile.
+    // By mouse: a drag chooses a time range for all charts, and a click leads to a profile.
     const { x, y, width, height } = await calls.boundingBox()
     await page.mouse.move(x + width * 0.5, y + height * 0.4)
     await page.mouse.down()
@@ -62,12 +62,12 @@ export default async function visitOverview({ page: first, cluster, say, picture
     await page.getByRole('button', { name: 'Show the newest' }).press('Enter')
     await calls.waitFor()
     await calls.click({ position: { x: width * 0.95, y: height * 0.4 } })
-    if (!isProfile()) say(`a click on a curve leads to ${page.url()}`)
+    if (!isProfile()) say(`a click on a chart leads to ${page.url()}`)
     await page.goBack()
     await calls.waitFor()
   }
 
-  /** The page of a store: its figures, regions and configuration. */
+  /** The page of a store: its stats, regions and configuration. */
   async function lookAtStore() {
     await open('?page=stores')
     await page.getByRole('table', { name: 'Schedulers of the placement driver' }).waitFor()
@@ -83,7 +83,7 @@ export default async function visitOverview({ page: first, cluster, say, picture
     await checkAccess(page)
   }
 
-  /** The pages say so, and still show the others. */
+  /** The pages report the killed store and still show the others. */
   async function killStore() {
     process.kill(cluster.stores.at(-1).processId, 'SIGKILL')
     await open('?span=15m')

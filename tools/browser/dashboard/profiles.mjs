@@ -1,7 +1,9 @@
-// Somebody knows only that it was slow at some time. One command of one store was made to burn the processor then, and the page Profiles leads to
-// it: in three clicks, and by keyboard alone. Then two times are compared, and the profile is saved.
+// A user knows only that the cluster was slow at some time. One command on one store was made to burn CPU then, and
+// the Profiles page leads to it in three clicks, or by keyboard alone. Then two time ranges are compared, and the
+// profile is saved.
 //
-// The guide docs/guides/slow-night.md has the pictures 1 to 4. When the page looks different, copy them from packages/dashboard/look.
+// The guide docs/guides/slow-night.md uses screenshots 1 to 4. When the page looks different, copy them from
+// packages/dashboard/look.
 import { spawn } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
@@ -57,7 +59,7 @@ export default async function visitProfiles({ open, page, cluster, say, picture,
   await picture('phone')
 }
 
-/** Makes reads of one store burn the processor while somebody reads. Resolves when it is over, with the store and the time. */
+/** Makes one store's reads burn CPU while a client reads. Resolves afterwards with the store and the time range. */
 async function plantSlowdown({ pd, stores }) {
   const { regions } = await (await fetch(`http://${pd}/pd/api/v1/regions`)).json()
   const key = Buffer.from('orders/').toString('hex').toUpperCase()
@@ -68,7 +70,7 @@ async function plantSlowdown({ pd, stores }) {
   const fromMs = Date.now()
   const ask = (method, body) => fetch(`http://${status}/faults`, { method, body })
   const { ok } = await ask('POST', '"RawGet: burn 60ms"')
-  if (!ok) throw new Error('the store takes no fault rule')
+  if (!ok) throw new Error('the store rejected the fault rule')
   const load = spawn(
     process.execPath,
     ['--conditions=stratakv-source', '--import', loader, reads, pd, `${slowSeconds}`],
@@ -76,7 +78,7 @@ async function plantSlowdown({ pd, stores }) {
   )
   const code = await new Promise((resolve) => load.once('exit', resolve))
   await ask('DELETE')
-  if (code !== 0) throw new Error(`the load ended with ${code}`)
+  if (code !== 0) throw new Error(`the load exited with ${code}`)
   return { storeId, fromMs, toMs: Date.now() }
 }
 
@@ -134,7 +136,7 @@ async function useKeyboard(page, open, say) {
   const saved = page.waitForEvent('download')
   await page.keyboard.press('Enter')
   const bytes = await readFile(await (await saved).path())
-  if (bytes[0] !== 0x1f || bytes[1] !== 0x8b) say('the saved profile is no gzip file')
+  if (bytes[0] !== 0x1f || bytes[1] !== 0x8b) say('the saved profile is not a gzip file')
   console.log(`      a profile of ${bytes.length} bytes was saved by keyboard`)
 }
 

@@ -1,8 +1,8 @@
-// One transaction keeps a lock, two others wait in a row behind it, and two more have a deadlock. A client dies
-// and leaves its lock behind. The page names all of them, and leads to the locked key and to the profile of the deadlock.
+// One transaction holds a lock, two others are queued behind it, and two more deadlock. A client crashes and leaves
+// its lock behind. The page lists all of them, and links to the locked key and to the profile of the deadlock.
 import { startProgram } from '../client-program.mjs'
 
-/** A client dies while it commits. Returns the key that stays locked. */
+/** A client crashes while it commits. Returns the key that stays locked. */
 async function abandonLock(page, cluster) {
   const change = (options) => Promise.all(cluster.stores.map(({ status }) => fetch(`http://${status}/faults`, options)))
   await change({ method: 'POST', body: '"KvCommit: ServerIsBusy"' })
@@ -33,7 +33,7 @@ export default async function visitTransactions({ open, page, cluster, say, pict
     const abandoned = held.filter({ hasText: await abandonLock(page, cluster) })
     await abandoned.getByText('is writing the key').waitFor()
     await abandoned.getByText('expired').waitFor({ timeout: 30_000 })
-    // This transaction lives: its client extends the time of its first lock only.
+    // This transaction is alive: its client extends only the TTL of its primary lock.
     if (await held.filter({ hasText: 'right' }).getByText('expired').isVisible())
       say('a living transaction counts as dead')
     await picture('waits')

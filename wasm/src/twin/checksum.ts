@@ -3,7 +3,10 @@ import { crc32cPolynomial, crc32Polynomial, crc64Polynomial } from '../crc-table
 import { createTwinCrc32 } from './crc32.ts'
 import { createTwinCrc64 } from './crc64.ts'
 
-/** Makes checksums in plain TypeScript, without WebAssembly or native code. They hold 48 KiB of tables, so make one and keep it. */
+/**
+ * Creates the reference `Checksum`, in plain TypeScript without WebAssembly or native code. It holds 48 KiB of tables,
+ * so create one and reuse it.
+ */
 export function createTwinChecksum(): Checksum {
   return {
     crc32: createTwinCrc32(crc32Polynomial),

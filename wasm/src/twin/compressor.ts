@@ -21,11 +21,14 @@ import {
 /** Must be the same as in assembly/layout.ts, or else the blocks would differ from the kernel's. */
 const tableBits = 12
 
-/** Makes an LZ4 compressor in plain TypeScript, without WebAssembly. It holds a table of 16 KiB, so make one and keep it. */
+/**
+ * Creates the reference LZ4 compressor, in plain TypeScript without WebAssembly. It holds a 16 KiB table, so create one
+ * and reuse it.
+ */
 export function createTwinCompressor(): Compressor {
   const table = new Int32Array(1 << tableBits)
-  // Position of the next call's first byte. Positions go on rising from call to call, so that the table need
-  // not be cleared: see assembly/lz4.ts.
+  // Position of the next call's first byte. Positions keep increasing across calls, so that the table need not be
+  // cleared: see assembly/lz4.ts.
   let clock = maxLz4Distance + 1
 
   const compressInto = (data: Uint8Array, target: Uint8Array, offset: number, acceleration: number): number => {
@@ -91,7 +94,7 @@ export function createTwinCompressor(): Compressor {
       checkArgument('acceleration', acceleration, is.numeric)
       assertAcceleration(acceleration)
       const room = offset + lz4CompressBound(data.length)
-      assert(offset >= 0 && room <= target.length, 'there is room for the longest block')
+      assert(offset >= 0 && room <= target.length, 'target must have space for the worst-case block')
       return compressInto(data, target, offset, acceleration)
     },
     decompress,

@@ -5,8 +5,8 @@ import { buildCrc32Tables } from '../crc-tables.ts'
 export type Crc32 = (bytes: Uint8Array, seed?: number) => number
 
 /**
- * A 32-bit reflected CRC that takes sixteen bytes at a time (Kounavis and Berry, "Novel Table Lookup-Based
- * Algorithms for High-Performance CRC Generation", 2008). Builds 16 KiB of tables, so make one and keep it.
+ * A 32-bit reflected CRC that processes sixteen bytes at a time (Kounavis and Berry, "Novel Table Lookup-Based
+ * Algorithms for High-Performance CRC Generation", 2008). Builds 16 KiB of tables, so create one and reuse it.
  */
 export function createTwinCrc32(polynomial: number): Crc32 {
   const tables = buildCrc32Tables(polynomial)

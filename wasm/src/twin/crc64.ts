@@ -5,8 +5,8 @@ import { buildCrc64Tables } from '../crc-tables.ts'
 export type Crc64 = (bytes: Uint8Array, seed?: bigint) => bigint
 
 /**
- * A 64-bit reflected CRC that takes eight bytes at a time, as 32-bit halves. Builds 16 KiB of tables, so make
- * one and keep it. The register is a `bigint` only on the way in and out.
+ * A 64-bit reflected CRC that processes eight bytes at a time, as 32-bit halves. Builds 16 KiB of tables, so create one
+ * and reuse it. The register is a `bigint` only on the way in and out.
  */
 export function createTwinCrc64(polynomial: bigint): Crc64 {
   const { low: lows, high: highs } = buildCrc64Tables(polynomial)

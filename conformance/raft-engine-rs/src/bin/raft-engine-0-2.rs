@@ -31,9 +31,9 @@ struct Store02 {
 impl Store for Store02 {
     fn open(dir: &Path, options: &Options) -> Result<Self, String> {
         if options.format_version.is_some_and(|version| version != 1) || options.recycle == Some(true) {
-            return Err("0.2.0 writes V1 and recycles nothing".into());
+            return Err("0.2.0 supports only V1 and no log recycling".into());
         }
-        let mut config = Config { dir: dir.to_str().ok_or("the path is no text")?.into(), ..Config::default() };
+        let mut config = Config { dir: dir.to_str().ok_or("the path is not valid UTF-8")?.into(), ..Config::default() };
         for (option, setting) in [
             (options.target_file_size, &mut config.target_file_size),
             (options.purge_threshold, &mut config.purge_threshold),
@@ -123,7 +123,7 @@ fn keys_in_files(dir: &Path) -> Result<BTreeMap<u64, BTreeSet<Vec<u8>>>, String>
     Ok(keys)
 }
 
-/// The crate keeps the content of an item to itself but encodes it: region, type 3, operation, key length, key.
+/// The crate does not expose an item's content, but does encode it: region, type 3, operation, key length, key.
 fn key_of_item(mut encoded: &[u8]) -> Option<Vec<u8>> {
     take_varint(&mut encoded)?;
     let [3, _operation, rest @ ..] = encoded else { return None };

@@ -26,14 +26,14 @@ struct Store04(Engine);
 
 impl Store for Store04 {
     fn open(dir: &Path, options: &Options) -> Result<Self, String> {
-        let mut config = Config { dir: dir.to_str().ok_or("the path is no text")?.into(), ..Config::default() };
+        let mut config = Config { dir: dir.to_str().ok_or("the path is not valid UTF-8")?.into(), ..Config::default() };
         match options.format_version {
             None | Some(2) => {}
             Some(1) => {
                 config.format_version = Version::V1;
                 config.enable_log_recycle = false;
             }
-            Some(other) => return Err(format!("no format version {other}")),
+            Some(other) => return Err(format!("unknown format version {other}")),
         }
         if let Some(recycle) = options.recycle {
             config.enable_log_recycle = recycle;

@@ -1,8 +1,8 @@
 import { checkArgument, checkBytes, compareBytes, is, type RequestRange, requestRangeCheck } from '@stratakv/core'
 
-/** A set of keys, kept as ranges. An empty end is unbounded. */
+/** A set of keys, represented as ranges. An empty end is unbounded. */
 export class KeyRangeSet {
-  /** In key order. They neither overlap nor touch. */
+  /** Sorted, and neither overlapping nor adjacent. */
   #ranges: readonly RequestRange[] = []
 
   constructor(ranges: Iterable<RequestRange> = []) {
@@ -57,7 +57,7 @@ export class KeyRangeSet {
   }
 }
 
-/** The keys that both ranges have. The result may be empty: see {@link isEmpty}. */
+/** Returns the intersection of two ranges, which may be empty (see {@link isEmpty}). */
 export function intersection(one: RequestRange, other: RequestRange): RequestRange {
   checkArgument('one', one, requestRangeCheck)
   checkArgument('other', other, requestRangeCheck)
@@ -84,7 +84,7 @@ export function subtract(range: RequestRange, removed: RequestRange): readonly R
   return removed.end.length === 0 || isEmpty(after) ? parts : [...parts, after]
 }
 
-/** True when a gap, or at least nothing, is between the end of `range` and `key`: the two do not touch. */
+/** True if `range` ends strictly before `key`, so that the two are not adjacent. */
 function endsBefore({ end }: RequestRange, key: Uint8Array): boolean {
   return end.length > 0 && compareBytes(end, key) < 0
 }

@@ -1,14 +1,16 @@
 import { checkArgument, is, StrataError } from '@stratakv/core'
 
 /**
- * How far the move of a cluster from API V1 to API V2 has come. Until `committed`, the data of API V1 is the truth and that of API V2 a copy.
- * - `none`: no move has begun, or the last one was taken back.
- * - `preparing`: the stores reject writes that could not be migrated, check the existing keys, and split regions around the place of the copies.
- * - `copying`: V1 and V2 clients work on the same keys. The stores keep the copies up to date.
- * - `stopping`: raw requests wait while the last changes are copied.
- * - `committed`: the data of API V2 is the truth. V1 clients are refused, and what is left of the old data is removed.
- * - `finished`: nothing of the old data is left.
- * - `returning`: V2 clients are refused, and the copies are removed.
+ * The phase of a cluster's migration from API V1 to API V2. Until `committed`, the V1 data is authoritative and the V2
+ * data is a copy. These values are stored in PD.
+ * - `none`: no migration has started, or the last one was rolled back.
+ * - `preparing`: the stores reject writes that cannot be migrated, check the existing keys, and split regions around
+ *   the target range.
+ * - `copying`: V1 and V2 clients work on the same keys, and the stores keep the copies up to date.
+ * - `stopping`: raw requests are blocked while the last changes are copied.
+ * - `committed`: the V2 data is authoritative. V1 clients are rejected, and the remaining V1 data is deleted.
+ * - `finished`: all V1 data has been deleted.
+ * - `returning`: the migration is rolling back. V2 clients are rejected, and the copies are deleted.
  */
 export type MovePhase = 'none' | 'preparing' | 'copying' | 'stopping' | 'committed' | 'finished' | 'returning'
 
@@ -22,54 +24,56 @@ const phases: readonly string[] = [
   'returning',
 ] satisfies MovePhase[]
 
-/** The state of the move, which all stores of a cluster follow. */
+/** The migration state, which all stores of a cluster follow. Stored as JSON in PD. */
 export interface MoveState {
   readonly phase: MovePhase
-  /** Grows with each change of the phase. A store ignores a state with a lower step than it knows. */
+  /** Increases with each phase change. A store ignores a state with a lower step than it has seen. */
   readonly step: number
-  /** Number of the move. Requests that a store made for an earlier move are refused. */
+  /** Sequence number of the migration. Requests that a store created for an earlier migration are rejected. */
   readonly move: number
-  /** Why the last commit, or the migration itself, was given up. */
+  /** Why the last commit, or the migration itself, was aborted. */
   readonly note?: string
 }
 
-/** The state of a cluster that has never been moved. */
+/** The state of a cluster that has never been migrated. */
 export const noMove: MoveState = { phase: 'none', step: 0, move: 0 }
 
-/** A client that has sent raw requests of API V1. */
+/** A client that has sent API V1 raw requests. */
 export interface V1Caller {
   /** `host:port`, or `in-process` for calls within the process of the store. */
   readonly address: string
-  /** Seconds since its last request, when the report was written. */
+  /** The client's idle time when the report was written, in seconds. */
   readonly silentSeconds: number
 }
 
-/** What one store says about the move. */
+/** One store's migration progress. Stored as JSON in PD. */
 export interface StoreReport {
   /**
-   * The store obeys this step, and everything that it began under earlier steps has ended: requests, and its own work.
+   * The step that the store has applied. All requests and background work that it started in earlier steps have
+   * finished.
    */
   readonly step: number
   /**
-   * Hex of start and end of the ranges whose work for this step is done. They stay done for the rest of the step, whoever leads the regions
-   * later. Only at the phase `copying` they may be open again, because clients write meanwhile.
+   * Hex-encoded start and end keys of the ranges that are complete for this step. They stay complete for the rest of
+   * the step, even if the regions change leaders. Only in the `copying` phase can they become pending again, because
+   * clients keep writing.
    */
   readonly done: readonly (readonly [start: string, end: string])[]
-  /** The last raw clients of API V1, those with the latest requests first. */
+  /** The most recent API V1 raw clients, latest first. */
   readonly v1Callers: readonly V1Caller[]
-  /** For how long this store has watched for such clients. */
+  /** How long this store has been monitoring for such clients. */
   readonly watchedSeconds: number
   /** Keys that this store has compared with their copies since it started. */
   readonly comparedCount: number
-  /** Copies that it has written. */
+  /** Copies that this store has written. */
   readonly copiedCount: number
-  /** Keys that were written lately and have to be copied again. */
+  /** Recently written keys that must be copied again. */
   readonly waitingCount: number
-  /** Hex of some keys that cannot be moved. */
+  /** Blockers: a hex-encoded sample of the keys that cannot be migrated. */
   readonly obstacles: readonly string[]
 }
 
-/** Where the placement driver keeps the state and the reports. */
+/** Prefix of the PD records that hold the state and the reports. Part of the stored format. */
 export const moveRecordPrefix = '/stratakv/api-move/'
 export const moveStateName = `${moveRecordPrefix}state`
 const reportPrefix = `${moveRecordPrefix}stores/`
@@ -95,23 +99,23 @@ export function storeReportName(storeId: number): string {
   return `${reportPrefix}${storeId}`
 }
 
-/** `undefined`: the record is no report. */
+/** Returns the store ID in a report's record name, or `undefined` if the record is not a report. */
 export function reportingStore(recordName: string): number | undefined {
   checkArgument('recordName', recordName, is.string)
   return recordName.startsWith(reportPrefix) ? Number(recordName.slice(reportPrefix.length)) : undefined
 }
 
-/** The record of the move is damaged, or was written by a newer version. */
+/** The migration record is corrupt, or was written by a newer version. */
 export class MoveRecordError extends StrataError {
   readonly code = 'API_MOVE_RECORD'
   readonly text: string
   constructor(text: string, options?: ErrorOptions) {
-    super(`the record ${moveStateName} at the placement driver is not readable: ${text}`, options)
+    super(`cannot parse the migration record ${moveStateName} in PD: ${text}`, options)
     this.text = text
   }
 }
 
-/** @throws MoveRecordError */
+/** Parses the migration state record. @throws MoveRecordError */
 export function readMoveState(text: string): MoveState {
   checkArgument('text', text, is.string)
   let state: Partial<MoveState> | null

@@ -2,7 +2,7 @@ import { checkArgument, emptyBytes, fromHex, is, type RequestRange, type StoreId
 import { KeyRangeSet } from './key-range-set.ts'
 import { type MovePhase, type MoveState, movePhaseCheck, moveStateCheck, type StoreReport } from './move-record.ts'
 
-/** What the stores of a cluster have said about the move. */
+/** The migration state together with the reports of all stores. */
 export interface MoveView {
   readonly state: MoveState
   /** All stores that may serve requests, read after `state`. */
@@ -12,14 +12,14 @@ export interface MoveView {
 
 const allKeys: RequestRange = { start: emptyBytes, end: emptyBytes }
 
-/** The stores that do not obey the present step yet. */
+/** Returns the stores that have not applied the current step yet. */
 export function lateStores(view: MoveView): readonly StoreId[] {
   checkArgument('view', view, is.anyObject)
   const { state, storeIds, reports } = view
   return storeIds.filter((id) => reports.get(id)?.step !== state.step)
 }
 
-/** The keys whose work for the present step is not done yet. */
+/** Returns the key ranges that are not yet complete for the current step. */
 export function openRanges(view: MoveView): readonly RequestRange[] {
   checkArgument('view', view, is.anyObject)
   const { state, reports } = view
@@ -31,7 +31,7 @@ export function openRanges(view: MoveView): readonly RequestRange[] {
   return done.gaps(allKeys)
 }
 
-/** Phases that end by themselves when their work is done, and what follows. */
+/** The phases that advance automatically once their work is done, and their successors. */
 const successors: Partial<Record<MovePhase, MovePhase>> = {
   preparing: 'copying',
   stopping: 'committed',
@@ -40,7 +40,8 @@ const successors: Partial<Record<MovePhase, MovePhase>> = {
 }
 
 /**
- * The next state, if the present step is over. Any store may write it: the placement driver takes only one change of the state that was read.
+ * Returns the next state if the current step is complete. Any store may write it, because PD's compare-and-swap accepts
+ * only one update of the state that was read.
  */
 export function nextState(view: MoveView): MoveState | undefined {
   checkArgument('view', view, is.anyObject)
@@ -48,15 +49,15 @@ export function nextState(view: MoveView): MoveState | undefined {
     const keys = [...view.reports.values()].flatMap(({ step, obstacles }) =>
       step === view.state.step ? obstacles : [],
     )
-    // Not through `returning`: there are no copies yet, and what lies in their place belongs to a client.
-    if (keys.length > 0) return enter(view.state, 'none', `API V2 has no place for key ${keys.join(', ')}`)
+    // Skip `returning`: there are no copies yet, and any keys in the target range belong to a client.
+    if (keys.length > 0) return enter(view.state, 'none', `cannot migrate key ${keys.join(', ')} to API V2`)
   }
   const phase = successors[view.state.phase]
   if (phase === undefined || lateStores(view).length > 0 || openRanges(view).length > 0) return undefined
   return enter(view.state, phase)
 }
 
-/** The state after `state`, in another phase. */
+/** Returns the state that follows `state` when the migration enters `phase`. */
 export function enter(state: MoveState, phase: MovePhase, note?: string): MoveState {
   checkArgument('state', state, moveStateCheck)
   checkArgument('phase', phase, movePhaseCheck)
@@ -65,10 +66,12 @@ export function enter(state: MoveState, phase: MovePhase, note?: string): MoveSt
   return { phase, step: state.step + 1, move, ...(note === undefined ? {} : { note }) }
 }
 
-/** For this time no raw request of API V1 may have come before a commit. */
+/** A commit requires that no API V1 raw request has arrived for this long. */
 export const minQuietSeconds = 10
 
-/** What speaks against a commit and does not pass by waiting, for people: clients of API V1, and keys that cannot be moved. */
+/**
+ * Describes the commit blockers that waiting will not resolve: active API V1 clients, and keys that cannot be migrated.
+ */
 export function lastingObstacles(view: MoveView): readonly string[] {
   checkArgument('view', view, is.anyObject)
   const { storeIds, reports } = view
@@ -77,25 +80,25 @@ export function lastingObstacles(view: MoveView): readonly string[] {
     if (!storeIds.includes(id)) continue
     for (const { address, silentSeconds } of report.v1Callers) {
       if (silentSeconds < minQuietSeconds) {
-        obstacles.push(`${address} sent a request of API V1 to store ${id}, ${silentSeconds} s ago`)
+        obstacles.push(`${address} sent an API V1 request to store ${id}, ${silentSeconds} s ago`)
       }
     }
-    for (const key of report.obstacles) obstacles.push(`key ${key} cannot be moved`)
+    for (const key of report.obstacles) obstacles.push(`key ${key} cannot be migrated`)
   }
   return obstacles
 }
 
-/** What speaks against a commit now, for people. Empty: nothing. */
+/** Describes everything that currently blocks a commit. Empty if the migration can be committed. */
 export function commitObstacles(view: MoveView): readonly string[] {
   checkArgument('view', view, is.anyObject)
   const { state, storeIds, reports } = view
-  if (state.phase !== 'copying') return [`the move is not at the phase copying, but at ${state.phase}`]
+  if (state.phase !== 'copying') return [`the migration is in phase ${state.phase}, but a commit requires phase copying`]
   const late = lateStores(view)
-  if (late.length > 0) return late.map((id) => `store ${id} has not answered`)
+  if (late.length > 0) return late.map((id) => `store ${id} has not reported yet`)
   const obstacles = [...lastingObstacles(view)]
   for (const [id, { watchedSeconds }] of reports) {
     if (storeIds.includes(id) && watchedSeconds < minQuietSeconds) {
-      obstacles.push(`store ${id} has watched for requests of API V1 for ${watchedSeconds} s only`)
+      obstacles.push(`store ${id} has monitored API V1 requests for only ${watchedSeconds} s`)
     }
   }
   if (openRanges(view).length > 0) obstacles.push('not all keys are copied')

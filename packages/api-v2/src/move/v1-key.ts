@@ -12,12 +12,13 @@ import { keyspacePrefix, keyspacePrefixBytes, keyspaceRange } from '../keyspace.
 import { v2 } from '../v2.ts'
 
 /**
- * What a key in column family `default` of API V1 is, as far as its bytes tell:
- * - `raw`: a key of a raw client, which moves to API V2;
- * - `tidb`: it has the form of a version of a TiDB key, and stays as it is;
- * - `reserved`: API V2 keeps its own keys there.
+ * Classifies a key in API V1's `default` column family by its bytes:
+ * - `raw`: a raw key, which is migrated to API V2.
+ * - `tidb`: a versioned TiDB key, which is left unchanged.
+ * - `reserved`: a key in the range that API V2 uses for its own keys.
  *
- * Values of other transactions count as `raw`. A migration does not start while there are any: their records in `write` give them away.
+ * Values of non-TiDB transactions are classified as `raw`. A migration does not start while any exist, which it detects
+ * from their records in `write`.
  */
 export type V1KeyKind = 'raw' | 'tidb' | 'reserved'
 
@@ -55,7 +56,7 @@ export function isReservedKey(key: Uint8Array): boolean {
   return key[1] === 0 && (key[0] === 0x72 || key[0] === 0x78)
 }
 
-/** True when the key looks like a memcomparable-encoded key with a timestamp behind it. */
+/** True when the key looks like a memcomparable-encoded key followed by a timestamp. */
 export function isVersionKey(key: Uint8Array): boolean {
   checkBytes('key', key)
   const encodedBytes = key.length - timestampBytes
@@ -71,25 +72,25 @@ export function isVersionKey(key: Uint8Array): boolean {
 const defaultKeyspace = keyspaceRange('raw', 0)
 const prefix = keyspacePrefix('raw', 0)
 
-/** Where API V2 stores the raw keys that are moved: those of keyspace 0, `DEFAULT`. Encoded. */
+/** The encoded range that migrated raw keys are written to: keyspace 0, `DEFAULT`. */
 export const movedRange: RequestRange = {
   start: encodeBytes(defaultKeyspace.start),
   end: encodeBytes(defaultKeyspace.end),
 }
 
-/** The key of API V2, not encoded, for a raw key of API V1. */
+/** Converts an API V1 raw key to its unencoded API V2 key. */
 export function movedKey(v1Key: Uint8Array): Uint8Array {
   checkBytes('v1Key', v1Key)
   return concatBytes(prefix, v1Key)
 }
 
-/** The inverse of {@link movedKey}. `undefined`: the key is in another keyspace. */
+/** The inverse of {@link movedKey}. Returns `undefined` if the key is in another keyspace. */
 export function v1KeyOf(key: Uint8Array): Uint8Array | undefined {
   checkBytes('key', key)
   return prefix.every((byte, index) => key[index] === byte) ? key.subarray(keyspacePrefixBytes) : undefined
 }
 
-/** The part of the stored keys of API V2 that belongs to a range of raw keys of API V1. Encoded. */
+/** Converts a range of API V1 raw keys to the encoded range of their API V2 copies. */
 export function movedPart(range: RequestRange): RequestRange {
   checkArgument('range', range, requestRangeCheck)
   const { start, end } = range
@@ -100,8 +101,9 @@ export function movedPart(range: RequestRange): RequestRange {
 }
 
 /**
- * The raw keys of API V1 whose place in API V2 is in a region. `undefined`: there are none. The region's borders may lie anywhere.
- * @throws MalformedRawDataError for a border among the keys of API V2 that is not a key of API V2
+ * Returns the range of API V1 raw keys whose API V2 copies are in a region, or `undefined` if there are none. The
+ * region's boundaries may be anywhere.
+ * @throws MalformedRawDataError if a boundary within the target range is not a valid API V2 key
  */
 export function v1Part(range: RequestRange): RequestRange | undefined {
   checkArgument('range', range, requestRangeCheck)
@@ -112,7 +114,7 @@ export function v1Part(range: RequestRange): RequestRange | undefined {
   return { start: from === 'before' ? emptyBytes : from, end: to === 'after' ? emptyBytes : to }
 }
 
-/** A region's border as a raw key of API V1, or on which side of all these keys it lies. */
+/** Converts a region boundary to an API V1 raw key, or reports that it is before or after the target range. */
 function v1Border(border: Uint8Array): Uint8Array | 'before' | 'after' {
   if (compareBytes(border, movedRange.start) <= 0) return 'before'
   if (compareBytes(border, movedRange.end) >= 0) return 'after'

@@ -2,7 +2,10 @@ import { KeyRangeSet } from '@stratakv/api-v2'
 import { below, emptyBytes, type RequestRange, seededRandom } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 
-/** Keys are single bytes here, so that a set of numbers can say what must be in the set. The empty end is behind all of them. */
+/**
+ * Keys are single bytes here, so that a set of numbers can serve as the reference. The empty end sorts after all of
+ * them.
+ */
 const keyCount = 24
 
 function rangeOf(start: number, end: number): RequestRange {
@@ -19,7 +22,7 @@ const numbersIn = (ranges: readonly RequestRange[]) =>
   })
 
 describe('a set of key ranges', () => {
-  it('has what a set of numbers has, after random changes', () => {
+  it('matches a set of numbers after random changes', () => {
     const random = seededRandom(20)
     for (let round = 0; round < 50; round++) {
       const ranges = new KeyRangeSet()
@@ -48,7 +51,7 @@ describe('a set of key ranges', () => {
     }
   })
 
-  it('joins ranges that touch', () => {
+  it('merges adjacent ranges', () => {
     const ranges = new KeyRangeSet([rangeOf(2, 4), rangeOf(6, 8), rangeOf(4, 6)])
     expect(ranges.ranges).toEqual([rangeOf(2, 8)])
     ranges.add(rangeOf(0, keyCount))

@@ -19,7 +19,7 @@ const quiet: Omit<StoreReport, 'step' | 'done'> = {
   obstacles: [],
 }
 
-/** Two stores, each with half of the keys, which obey `state` and have done its work. */
+/** Two stores, each with half of the keys, that have applied `state` and completed its work. */
 function viewOf(state: MoveState, changes: Partial<Record<1 | 2, Partial<StoreReport>>> = {}): MoveView {
   const report = (id: 1 | 2, done: StoreReport['done']): [number, StoreReport] => [
     id,
@@ -28,8 +28,8 @@ function viewOf(state: MoveState, changes: Partial<Record<1 | 2, Partial<StoreRe
   return { state, storeIds: [1, 2], reports: new Map([report(1, [['', '6D']]), report(2, [['6D', '']])]) }
 }
 
-describe('the steps of a move', () => {
-  it('go on by themselves from preparing to copying, and from stopping to the end', () => {
+describe('migration steps', () => {
+  it('advance automatically from preparing to copying, and from stopping to the end', () => {
     const preparing = enter(noMove, 'preparing')
     const copying = nextState(viewOf(preparing))!
     expect(copying).toEqual({ phase: 'copying', step: 2, move: 1 })
@@ -51,11 +51,11 @@ describe('the steps of a move', () => {
     expect(nextState(joined)).toBeUndefined()
   })
 
-  it('are read from the record, and a damaged record is refused', () => {
+  it('are parsed from the record, and a corrupt record is rejected', () => {
     const state = enter(noMove, 'preparing')
     expect(readMoveState(JSON.stringify(state))).toEqual(state)
     for (const text of ['', 'null', '{"phase":"gone","step":1,"move":1}', '{"phase":"none"}']) {
-      expect(() => readMoveState(text)).toThrow('is not readable')
+      expect(() => readMoveState(text)).toThrow('cannot parse the migration record')
     }
   })
 })
@@ -68,7 +68,7 @@ describe('a commit', () => {
     expect(commitObstacles(viewOf(copying, { 1: silent }))).toEqual([])
   })
 
-  it('names the addresses of V1 clients, and all else that is in the way', () => {
+  it('reports the addresses of V1 clients and all other blockers', () => {
     const obstacles = commitObstacles(
       viewOf(copying, {
         1: { v1Callers: [{ address: '10.0.0.7:5511', silentSeconds: 3 }], watchedSeconds: 4 },
@@ -76,12 +76,12 @@ describe('a commit', () => {
       }),
     )
     expect(obstacles).toEqual([
-      '10.0.0.7:5511 sent a request of API V1 to store 1, 3 s ago',
-      'key 7200 cannot be moved',
-      'store 1 has watched for requests of API V1 for 4 s only',
+      '10.0.0.7:5511 sent an API V1 request to store 1, 3 s ago',
+      'key 7200 cannot be migrated',
+      'store 1 has monitored API V1 requests for only 4 s',
       'not all keys are copied',
     ])
-    expect(commitObstacles(viewOf(copying, { 2: { step: 1 } }))).toEqual(['store 2 has not answered'])
-    expect(commitObstacles(viewOf(noMove))).toEqual(['the move is not at the phase copying, but at none'])
+    expect(commitObstacles(viewOf(copying, { 2: { step: 1 } }))).toEqual(['store 2 has not reported yet'])
+    expect(commitObstacles(viewOf(noMove))).toEqual(['the migration is in phase none, but a commit requires phase copying'])
   })
 })

@@ -25,7 +25,7 @@ describe('a key of API V1', () => {
     expect(v1KeyKindOf(version('r\0\0\0key'))).toBe('reserved')
   })
 
-  it('has one place in API V2, in the same order', () => {
+  it('maps to one API V2 key, preserving order', () => {
     const keys = ['', 'a', 'a\0', 'ab', 'abcdefgh', 'abcdefghi', 'b', '\u{10ffff}'].map(bytes)
     const places = keys.map((key) => encode(movedKey(key)))
     expect([...places].sort(compareBytes)).toEqual(places)
@@ -37,7 +37,7 @@ describe('a key of API V1', () => {
     expect(v1KeyOf(bytes('r\0\0\u{1}key'))).toBeUndefined()
   })
 
-  it('is found again from the borders of a region of API V2', () => {
+  it('is recovered from the boundaries of an API V2 region', () => {
     const range = (start: string, end: string) => ({ start: bytes(start), end: bytes(end) })
     expect(v1Part(movedPart(range('b', 'c')))).toEqual(range('b', 'c'))
     expect(v1Part(movedPart(range('b', '')))).toEqual(range('b', ''))

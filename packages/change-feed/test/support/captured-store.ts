@@ -29,7 +29,7 @@ export const wholeRegion: Region = {
 
 export interface CapturedStoreOptions {
   readonly apiVersion?: ApiVersion
-  /** Called between the moment when the engine has a write and the moment when observers are told. */
+  /** Called after a write reaches the engine and before observers are notified. */
   readonly beforeTelling?: () => Promise<void>
   readonly memoryBytes?: number
   readonly scanConcurrency?: number
@@ -116,7 +116,7 @@ export const wanted: SubscriptionRequest = {
   wantsOldValues: false,
 }
 
-/** A stream whose client reads when the test says so. */
+/** A stream that is read only when the test calls `read`. */
 export class TestStream {
   readonly queue: ChangeQueue
 

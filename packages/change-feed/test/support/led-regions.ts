@@ -14,20 +14,20 @@ export const wholeRegion: Region = {
 export interface LedRegionsOptions {
   readonly maxLockBytes?: number
   readonly writes?: WritesInFlight
-  /** Default: at once. A write of `LocalRegions` is answered after the observers have heard of it. */
+  /** Default: resolves immediately. `LocalRegions` acknowledges a write after notifying the observers. */
   readonly awaitApplied?: () => Promise<void>
-  /** Holds up each write on its way to the engine. */
+  /** Delays each write before it reaches the engine. */
   readonly delay?: () => Promise<void>
-  /** Regions that other stores confirm. Default: each leader is sure by itself. */
+  /** Returns the regions that other stores confirm. Default: no leader needs confirmation. */
   readonly confirm?: (views: readonly LeaderView[]) => Promise<ReadonlySet<RegionId>>
 }
 
-/** Regions of one store, with their resolved timestamps and a placement driver that counts. */
+/** The regions of one store, with their resolved timestamps and a counter in place of PD. */
 export class LedRegions {
   readonly engine = createMemoryEngine()
   readonly regions: LocalRegions
   readonly resolved: ResolvedTimestamps
-  /** What was told, in order. */
+  /** The published resolved timestamps, in order. */
   readonly told: ResolvedRegion[] = []
   readonly errors: Error[] = []
   readonly #led = new Map<RegionId, Term>()

@@ -40,7 +40,7 @@ export class TestTransactions {
     })
   }
 
-  /** Prewrites and commits at once. */
+  /** Commits in one phase. */
   commitAtOnce(startTs: Timestamp, commitTs: Timestamp, mutations: readonly TestMutation[]): Promise<void> {
     return this.#write(startTs, function* (reader, txn) {
       yield* prewritten(reader, txn, mutations, 'one-phase')
@@ -48,7 +48,7 @@ export class TestTransactions {
     })
   }
 
-  /** Takes pessimistic locks that are on disk. */
+  /** Acquires persisted pessimistic locks. */
   lock(startTs: Timestamp, keys: readonly string[]): Promise<void> {
     const txn = new MvccTxn(startTs)
     for (const key of keys) {

@@ -4,31 +4,32 @@ import { BackoffExhaustedError } from '../errors.ts'
 import type { Span } from './span.ts'
 
 /**
- * Changes that are held back for this long are looked into, in milliseconds. Most transactions commit much sooner, and the locks of a crashed
- * client expire after 3 seconds at the earliest.
+ * How long the resolved timestamp may stall before locks are resolved, in milliseconds. Most transactions commit much
+ * sooner, and the locks of a crashed client expire after 3 seconds at the earliest.
  */
 export const maxStalledMs = 5000
-/** Spans that are looked into at a time. The others have their turn when these go on. */
+/** Maximum number of spans checked per round. The others are checked once these advance. */
 const maxSpanCount = 16
 
-/** Removes the locks in a range of users' keys whose transactions are over, if they began at or before `upTo`. */
+/** Resolves the locks of finished or expired transactions that started at or before `upTo`, in a range of user keys. */
 export type ResolveLocks = (upTo: Timestamp, range: ByteRange, signal: AbortSignal) => Promise<unknown>
 
 export interface AbandonedLocksDeps {
   readonly clock: Clock
   readonly resolveLocks: ResolveLocks
-  /** Ends a running search. */
+  /** Aborts lock resolution in progress. */
   readonly signal: AbortSignal
-  /** The transactional spans that hold back the others at present. */
+  /** Returns the transactional spans that currently have the lowest resolved timestamp. */
   readonly slowest: () => readonly Span[]
   readonly onFailed: (error: unknown) => void
 }
 
 /**
- * Ends transactions whose clients have crashed in the middle of a commit. A region with such a lock cannot tell how far it is, because the
- * transaction might still commit. So one lock would hold back all changes until somebody reads its key.
+ * Resolves the locks of clients that crashed during a commit. Such a lock blocks the region's resolved timestamp,
+ * because the transaction might still commit, so it would stall all changes until some client reads its key.
  *
- * This is for TiKV's stores. StrataKV's resolve such locks themselves, including those outside the followed keys.
+ * This is needed for TiKV stores. StrataKV stores resolve such locks themselves, including those outside the subscribed
+ * range.
  */
 export class AbandonedLocks {
   readonly #deps: AbandonedLocksDeps
@@ -61,7 +62,7 @@ export class AbandonedLocks {
         await resolveLocks(reached! + 1n, span.source.userRange(span.keys), signal)
       }
     } catch (error) {
-      // A region that nobody serves has no changes either. It is looked at again in a while.
+      // An unavailable region has no changes either. It is checked again in the next round.
       if (!(error instanceof BackoffExhaustedError)) {
         onFailed(error)
         return

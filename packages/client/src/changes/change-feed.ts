@@ -35,7 +35,7 @@ export interface ChangeFeedDeps {
   readonly scopes: CallScopes
   readonly stores: StoreCache
   readonly safePoints: SafePointCache
-  /** Makes bytes of a message bytes that the caller may keep and change. */
+  /** Returns a message's bytes in a form that the caller may keep and modify, copying them if necessary. */
   readonly own: (bytes: Uint8Array) => Uint8Array
   readonly resolveLocks: ResolveLocks
 }
@@ -49,32 +49,35 @@ export interface ChangeFeedOptions {
   readonly keepFor: HistoryFor | undefined
 }
 
-/** A batch is full with this many changes. The transaction that reaches the limit is still included. */
+/** Soft limit on the number of changes per batch. The transaction that reaches the limit is still included in full. */
 const maxBatchCount = 1024
-/** Regions that one request to the placement driver asks for. */
+/** Maximum number of regions fetched from PD per request. */
 const maxRouteCount = 128
 
-/** Follows all regions that hold the keys of one iteration. Keys whose subscription has ended are followed again from where they were. */
+/**
+ * Subscribes to all regions in the key range of one iteration. When a subscription ends, its keys are resubscribed from
+ * their resolved timestamp.
+ */
 export class ChangeFeed implements FollowerHost {
   readonly merged: MergedChanges
   readonly rows: RowReaderDeps
   readonly #deps: ChangeFeedDeps
   readonly #options: ChangeFeedOptions
-  /** Ends all waits of this feed. */
+  /** Aborts all waits of this feed. */
   readonly #abort = new AbortController()
-  /** The key names the kind of keys and the address of the store, which takes only one subscription to a region in a stream. */
+  /** Keyed by key kind and store address, because a stream allows only one subscription per region. */
   readonly #streams = new Map<string, EventStream>()
-  /** The key names the kind of keys and the region. */
+  /** Keyed by key kind and region ID. */
   readonly #followers = new Map<string, RegionFollower>()
-  /** Spans that have reached the ceiling. They are followed again when it is gone. */
+  /** Spans that have reached the ceiling. They are resubscribed once it is lifted. */
   #parked: Span[] = []
   #requestCount = 0
   #isPaused = false
-  /** The first batch comes as soon as all regions are followed. */
+  /** The first batch is emitted as soon as all regions are subscribed. */
   #lastBatchAt = Number.NEGATIVE_INFINITY
   /** Checkpoint of the last batch. */
   #given: Timestamp | undefined
-  /** The change for which the stores were last asked to hurry. */
+  /** Timestamp of the change for which newer resolved timestamps were last requested. */
   #hurriedFor: Timestamp | undefined
   #hold: HistoryHold | undefined
   readonly #abandoned: AbandonedLocks
@@ -103,10 +106,12 @@ export class ChangeFeed implements FollowerHost {
     void this.#begin(spans)
   }
 
-  /** Waits for the next batch. Calls must not overlap. Rejects with the error that the feed was closed with. */
+  /**
+   * Waits for the next batch. Calls must not run concurrently. Rejects with the error that the feed was closed with.
+   */
   next(): Promise<ChangeBatch> {
     if (this.#end !== undefined) return Promise.reject(this.#end.error)
-    // The caller asks for more, so the last batch is done.
+    // The caller has requested the next batch, so it has finished processing the previous one.
     if (this.#given !== undefined) this.#hold?.release(this.#given)
     const batch = this.#take()
     if (batch !== undefined) return Promise.resolve(batch)
@@ -116,7 +121,7 @@ export class ChangeFeed implements FollowerHost {
     })
   }
 
-  /** Ends all calls. `next` rejects with `error` from now on. Idempotent: the first call counts. */
+  /** Closes all streams. From then on, `next` rejects with `error`. Only the first call has an effect. */
   close(error: unknown = new ClosedError('change feed')): void {
     if (this.#end !== undefined) return
     this.#end = { error }
@@ -150,7 +155,8 @@ export class ChangeFeed implements FollowerHost {
     try {
       const { route, stream } = follower
       this.#again(follower, judgeFeedError(error, route, targetOf(route).storeId))
-      // The store still serves an earlier subscription to the region: it does not know how to end one, as TiKV 6.1 does not.
+      // The store still has an earlier subscription to the region, because it does not support deregistration (e.g.
+      // TiKV 6.1).
       if (error.duplicateRequest !== undefined) stream?.restart()
     } catch (final) {
       this.close(final)
@@ -163,7 +169,7 @@ export class ChangeFeed implements FollowerHost {
       this.close(new CallRefusedError(store.address ?? `store ${store.id}`, changeDataMethods.eventFeed.path, error))
       return
     }
-    // The store may have come back under another address, and another peer may be the leader by now.
+    // The store may have restarted at a different address, and the leader may have changed.
     this.#deps.stores.doubt(store)
     const cause = error ?? new RegionErrorMet('stream_ended', follower.route.region.id, '')
     this.#again(follower, { backoff: 'tikv-rpc', cause, retryAfterMs: 0, routes: [] })
@@ -222,7 +228,7 @@ export class ChangeFeed implements FollowerHost {
         span.scope ??= this.#openScope()
         await span.scope.backoff(retry.backoff, retry.cause, retry.retryAfterMs)
       }
-      // Nothing above the ceiling is kept, so the subscription would be of no use.
+      // Changes above the ceiling are dropped, so subscribing now would be useless.
       if (span.resolved >= this.merged.ceiling) {
         this.#parked.push(span)
         return
@@ -237,7 +243,7 @@ export class ChangeFeed implements FollowerHost {
 
   #routesOf(span: Span): Promise<readonly RegionWithLeader[]> {
     const { start, end } = span.keys
-    const failed = (cause: unknown) => new RouteUnknownError('regions of the followed keys', { cause })
+    const failed = (cause: unknown) => new RouteUnknownError('regions of the subscribed range', { cause })
     span.scope ??= this.#openScope()
     return askUntilAnswered(
       span.scope,
@@ -252,11 +258,14 @@ export class ChangeFeed implements FollowerHost {
     const others = rest === undefined ? [] : [{ ...span, keys: rest }]
     this.merged.replace([span], [...spans, ...others])
     for (const [index, { route }] of parts.entries()) this.#join(spans[index]!, route)
-    // With some parts found, the rest is only the next page. Otherwise nobody knows the region, for a moment.
+    // If some regions were found, the remainder is just the next page. Otherwise the region is temporarily unknown.
     for (const other of others) void this.#follow(other, parts.length > 0 ? undefined : routeMiss())
   }
 
-  /** A merged region may be followed already, for the keys that it had before. One subscription then serves all. */
+  /**
+   * After a merge, the region may already have a subscription for its previous range. One subscription then covers
+   * both.
+   */
   #join(span: Span, route: RegionWithLeader): void {
     const earlier = this.#followers.get(nameOf(span, route))
     if (earlier !== undefined) this.#leave(earlier)
@@ -309,7 +318,7 @@ export class ChangeFeed implements FollowerHost {
   }
 
   #openScope(): CallScope {
-    // A feed goes on for as long as its caller wants it, so nothing but the caller ends its waits.
+    // A feed retries indefinitely, until the caller stops it.
     return this.#deps.scopes.open({ budgetMs: Number.POSITIVE_INFINITY, signal: this.#abort.signal })
   }
 
@@ -326,8 +335,8 @@ export class ChangeFeed implements FollowerHost {
   }
 
   /**
-   * Asks the stores whose regions hold back a change for newer timestamps, once for each change that is held back. The store that has just sent
-   * something needs no request, because it hurries by itself after a change.
+   * Requests newer resolved timestamps from the stores that block a change, once per blocked change. The store that
+   * just sent a message is skipped, because it advances its resolved timestamp promptly after a change anyway.
    */
   #hurryOthers(from: EventStream): void {
     const { blocked } = this.merged
@@ -366,7 +375,7 @@ export class ChangeFeed implements FollowerHost {
     for (const follower of this.#followers.values()) follower.forgetPrewrites()
   }
 
-  /** Follows all keys again that were left because of the ceiling. */
+  /** Resubscribes all spans that were parked at the ceiling. */
   #unpark(): void {
     for (const follower of [...this.#followers.values()]) if (follower.isCut) this.onCeiling(follower)
     const spans = this.#parked
@@ -385,12 +394,12 @@ export class ChangeFeed implements FollowerHost {
   }
 }
 
-/** The peer that the subscription goes to. A store that does not lead the region tells who does. */
+/** Picks the peer to subscribe to. If it is not the leader, its error names the leader. */
 function targetOf({ region, leader }: RegionWithLeader): RegionWithLeader['region']['peers'][number] {
   return leader ?? region.peers.find((peer) => peer.role !== 'learner') ?? region.peers[0]!
 }
 
-/** A store takes one subscription to a region for each kind of keys. */
+/** A store allows one subscription per region and key kind. */
 function nameOf({ source }: Span, { region }: RegionWithLeader): string {
   return `${source.kind} ${region.id}`
 }

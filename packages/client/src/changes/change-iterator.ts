@@ -3,8 +3,8 @@ import type { Change, ChangeBatch } from './change.ts'
 import type { ChangeFeed } from './change-feed.ts'
 
 /**
- * The batches of a feed that is opened with the first step. Leaving the iteration closes the feed at once, also while a step waits for a change:
- * a generator alone would end only after that step.
+ * Iterates over the batches of a feed, which is opened on the first `next`. Ending the iteration closes the feed
+ * immediately, even while `next` is waiting for a change; a plain generator would end only after that call.
  */
 export function iterateBatches(
   open: (signal: AbortSignal) => Promise<ChangeFeed>,
@@ -47,7 +47,7 @@ export function iterateBatches(
   }
 }
 
-/** The changes of all batches, one by one. */
+/** Flattens batches into individual changes. */
 export function iterateChanges(batches: AsyncIterableIterator<ChangeBatch, void>): AsyncIterableIterator<Change, void> {
   const steps = run()
 
@@ -58,7 +58,7 @@ export function iterateChanges(batches: AsyncIterableIterator<ChangeBatch, void>
   return {
     next: () => steps.next(),
     async return() {
-      // The running step, if there is one, ends with the batches.
+      // Ending the batches also ends a pending `next`, if any.
       await batches.return?.()
       return steps.return()
     },

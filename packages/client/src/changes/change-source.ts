@@ -6,24 +6,24 @@ import { InvalidArgumentError } from '../errors.ts'
 import { boundaryRange, firstKeyFrom } from '../txn/region-boundary.ts'
 import type { ChangeKind } from './change.ts'
 
-/** The keys of one kind whose changes are followed. */
+/** The subscribed keys of one kind. */
 export interface ChangeSource {
   readonly kind: ChangeKind
-  /** How requests name this kind of keys. */
+  /** The `kv_api` value for this kind of keys. */
   readonly api: KvApi
-  /** The range in the form that the boundaries of regions have. */
+  /** The range, encoded like region boundaries. */
   readonly boundaries: ByteRange
-  /** The user's key for the key of a row. `undefined`: it is outside of the range. */
+  /** Converts a row's key to the user key. Returns `undefined` if it is outside the range. */
   userKey(key: Uint8Array): Uint8Array | undefined
-  /** The user's keys between two boundaries, which lie within `boundaries`. */
+  /** Converts an encoded range within `boundaries` to user keys. */
   userRange(boundaries: ByteRange): ByteRange
 }
 
 /**
- * The kinds of keys that have a history, or the wanted one of them.
+ * Returns the source for `kind`, or for every kind of keys that supports CDC.
  *
- * @param keyspaceId absent: the keys are those of API V1
- * @throws InvalidArgumentError when the wanted kind has none
+ * @param keyspaceId undefined for API V1
+ * @throws InvalidArgumentError if `kind` does not support CDC
  */
 export function changeSources(
   range: ByteRange,
@@ -34,7 +34,7 @@ export function changeSources(
     const kinds: readonly ChangeKind[] = kind === undefined ? ['txn', 'raw'] : [kind]
     return kinds.map((one) => keyspaceSource(one, keyspaceId, range))
   }
-  if (kind === 'raw') throw new InvalidArgumentError('kind', 'is raw, but raw keys have a history only in API V2')
+  if (kind === 'raw') throw new InvalidArgumentError('kind', 'is raw, but change capture for raw keys requires API V2')
   return [
     {
       kind: 'txn',
@@ -62,7 +62,7 @@ function keyspaceSource(kind: ChangeKind, keyspaceId: number, { start, end }: By
       const last = firstKeyFrom(boundaries.end)
       return {
         start: firstKeyFrom(boundaries.start).subarray(keyspacePrefixBytes),
-        // The end of the keyspace is no limit for a user of the keyspace.
+        // In user keys, the end of the keyspace is an unbounded end.
         end:
           compareBytes(last, keyspaceRange(kind, keyspaceId).end) < 0 ? last.subarray(keyspacePrefixBytes) : emptyBytes,
       }

@@ -4,66 +4,70 @@ import { type KeyRange, keyRangeShape } from '../bytes.ts'
 /** Raw keys are written by `raw`, transactional ones by transactions. */
 export type ChangeKind = 'raw' | 'txn'
 
-/** A key that was written or deleted. Its bytes belong to the caller. */
+/** A put or delete of one key. The caller owns its byte arrays. */
 export interface Change {
   readonly kind: ChangeKind
   readonly key: Uint8Array
-  /** `undefined`: the key was deleted. */
+  /** The new value, or `undefined` if the key was deleted. */
   readonly value: Uint8Array | undefined
-  /** When the change was committed. All changes of one transaction have the same timestamp. */
+  /** The commit timestamp, which all changes of one transaction share. */
   readonly timestamp: Timestamp
-  /** Identifies the transaction, because two of them can have the same commit timestamp. For a raw write it equals `timestamp`. */
+  /**
+   * The start timestamp. It identifies the transaction, because two transactions can share a commit timestamp. For a
+   * raw write it equals `timestamp`.
+   */
   readonly startTimestamp: Timestamp
-  /** When the value expires, in Unix seconds; 0 = never. Only raw values can expire. */
+  /** When the value expires, in Unix seconds, or 0 if it never does. Only raw values can expire. */
   readonly expiresAtUnixSeconds: number
 }
 
-/** Changes that follow each other. A transaction is never split over two batches. */
+/** Consecutive changes. A transaction is never split across batches. */
 export interface ChangeBatch {
-  /** In the order of their timestamps. Empty: time has passed, and nothing has changed. */
+  /** The changes in timestamp order. Empty if only the checkpoint has advanced. */
   readonly changes: readonly Change[]
   /**
-   * Every change up to here, with this timestamp included, is in this batch or an earlier one. Save it when the work on the batch is done. The
-   * next run continues there with `changes({ from: checkpoint })`.
+   * All changes up to and including this timestamp have been delivered. Save it after processing the batch, and resume
+   * later with `changes({ from: checkpoint })`.
    */
   readonly checkpoint: Timestamp
 }
 
-/** A consumer whose changes garbage collection keeps. */
+/** Protects a consumer's unprocessed changes from GC, with a service safe point in PD. */
 export interface HistoryFor {
-  /** Unique among the consumers of the cluster. */
+  /** The consumer's name, which must be unique within the cluster. */
   readonly name: string
-  /** How long the changes stay after the iteration has ended. Whole seconds. */
+  /** How long changes are retained after the iteration ends, in seconds. Must be an integer. */
   readonly seconds: number
 }
 
-/** Options of `TikvClient.changes`, beside the range of keys. */
+/** Options of `TikvClient.changes`, other than the key range. */
 export interface ChangeOptions {
   /**
-   * Changes after this timestamp are wanted: the checkpoint of an earlier run, or the timestamp of a snapshot. Default: now.
+   * Delivers the changes after this timestamp, such as a saved checkpoint or the timestamp of a snapshot. Default: now.
    *
-   * Stores take the timestamps of raw writes from a stock, so a raw write can have an earlier timestamp than one that was given out just before
-   * it. To miss no raw write, read the keys after the first batch has come, instead of choosing a timestamp.
+   * Stores timestamp raw writes from a prefetched TSO batch, so a raw write can have an earlier timestamp than one that
+   * PD allocated just before it. To miss no raw write, read the existing keys after the first batch has arrived,
+   * instead of choosing a timestamp.
    */
   readonly from?: Timestamp | undefined
-  /** Only changes of these keys. Default: of all keys that have a history, which raw keys have in API V2 only. */
+  /** Restricts the feed to raw or transactional keys. Default: both in API V2, and transactional keys in API V1. */
   readonly kind?: ChangeKind | undefined
   /**
-   * Keeps the changes that this consumer has not finished: those after the checkpoint of the last batch before it asked for another one.
-   * So a consumer that saves each checkpoint can be away for `seconds` and then continue. Default: changes stay as long as the cluster's
-   * garbage collection lets them, 10 minutes unless it is configured.
+   * Protects unprocessed changes from GC. A batch counts as processed once the consumer requests the next one, so a
+   * consumer that saves each checkpoint can be offline for `ttlSeconds` and then resume. By default, changes are
+   * available only for the cluster's GC life time (10 minutes unless configured).
    */
   readonly keepFor?: HistoryFor | undefined
   /** Aborting ends the iteration with CallAbortedError. */
   readonly signal?: AbortSignal | undefined
   /**
-   * Memory for changes that wait for other regions or for the caller, in bytes. At the limit the newest are dropped, and read again later. One
-   * transaction may be larger. Default {@link defaultChangeBufferBytes}.
+   * Memory limit for changes that are waiting for other regions or for the consumer. At the limit, the newest changes
+   * are dropped and fetched again later. A single transaction may exceed it. Default: {@link defaultChangeBufferBytes}.
    */
   readonly maxBufferBytes?: number | undefined
   /**
-   * When nothing changes, `batches()` gives an empty batch with a new checkpoint this often, in milliseconds. Default 1000. The first batch comes
-   * as soon as all regions are followed.
+   * How often `batches()` yields an empty batch with a new checkpoint while nothing changes, in milliseconds. The first
+   * batch is yielded as soon as all regions are subscribed. Default: 1000.
    */
   readonly checkpointIntervalMs?: number | undefined
 }
@@ -91,12 +95,15 @@ export const defaultChangeBufferBytes = 64 * 1024 * 1024
 export const defaultCheckpointIntervalMs = 1000
 
 /**
- * The changes of a range of keys. Each loop over it begins anew at `from`. Leaving the loop frees everything.
+ * A change feed for a key range. Each iteration starts again at `from`. Leaving the loop releases all resources.
  *
  * @example
  * for await (const { key, value } of client.changes({ prefix: 'city/' })) update(key, value)
  */
 export interface Changes extends AsyncIterable<Change> {
-  /** The same changes in batches, with a checkpoint after each. For callers that continue after a restart, and for many changes a second. */
+  /**
+   * Yields the same changes in batches, each with a checkpoint. Use it to resume after a restart, or for high
+   * throughput.
+   */
   batches(): AsyncIterable<ChangeBatch>
 }

@@ -29,15 +29,17 @@ export interface ChangesClientDeps {
   readonly placementDriver: PlacementDriver
   readonly clock: Clock
   readonly scopes: CallScopes
-  /** True: the stores are in this process and their messages contain their own bytes, so results are copied. */
+  /**
+   * True if the stores are in this process and their messages reference their own buffers, so results must be copied.
+   */
   readonly sharesMessages: boolean
-  /** Absent: the client speaks API V1. */
+  /** Undefined for API V1. */
   readonly keyspaceId: number | undefined
   readonly resolveLocks: ResolveLocks
   readonly timestamp: (options: { readonly signal: AbortSignal | undefined }) => Promise<Timestamp>
 }
 
-/** Makes the iterations behind `TikvClient.changes`, and ends them when the client is closed. */
+/** Implements `TikvClient.changes`, and ends all feeds when the client is closed. */
 export class ChangesClient {
   readonly #deps: ChangesClientDeps
   readonly #stores: StoreCache
@@ -52,13 +54,13 @@ export class ChangesClient {
     this.#safePoints = new SafePointCache(deps)
   }
 
-  /** As `TikvClient.changes`. */
+  /** See `TikvClient.changes`. */
   changes(options: ChangesOptions = {}): Changes {
     const range = toByteRange(new ByteSlab(), options, 'options', validChangesOptions)
     if (range.end.length > 0 && compareBytes(range.start, range.end) >= 0) {
       throw new InvalidArgumentError('options.start', 'must be less than options.end: an empty range has no changes')
     }
-    // Iterations start later, when the caller may have changed its object.
+    // Copy the options, because iterations start later and the caller may modify the object before then.
     const given = { ...options, keepFor: options.keepFor && { ...options.keepFor } }
     const sources = changeSources(range, given.kind, this.#deps.keyspaceId)
     const batches = () => iterateBatches((signal) => this.#open(sources, given, signal), given.signal)
@@ -71,7 +73,7 @@ export class ChangesClient {
     }
   }
 
-  /** Iterations that run reject with ClosedError. Idempotent. */
+  /** Rejects active iterations with ClosedError. Idempotent. */
   close(): void {
     this.#isClosed = true
     for (const feed of this.#feeds) feed.close(new ClosedError('client'))
@@ -81,7 +83,7 @@ export class ChangesClient {
     if (this.#isClosed) throw new ClosedError('client')
     const { placementDriver, scopes } = this.#deps
     const scope = scopes.open({ budgetMs: Number.POSITIVE_INFINITY, signal })
-    const failed = (cause: unknown) => new RouteUnknownError('id of the cluster', { cause })
+    const failed = (cause: unknown) => new RouteUnknownError('cluster ID', { cause })
     const clusterId = await askUntilAnswered(scope, () => placementDriver.clusterId(), failed)
     const from = options.from ?? (await this.#deps.timestamp({ signal }))
     if (this.#isClosed) throw new ClosedError('client')

@@ -1,17 +1,20 @@
 import { compareBytes, maxTimestamp, type Timestamp } from '@stratakv/core'
 import type { Change } from './change.ts'
 
-/** What one change takes in memory beside its key and value, in bytes: four objects and a place in a list. */
+/** Memory overhead of one change beyond its key and value, in bytes: four objects and an array slot. */
 const changeOverheadBytes = 300
 
 function sizeOf({ key, value }: Change): number {
   return changeOverheadBytes + key.length + (value?.length ?? 0)
 }
 
-/** Changes that cannot be handed out yet. They come from many regions in any order, some of them twice, and leave in commit order. */
+/**
+ * Buffers changes that cannot be emitted yet. They arrive from many regions out of order, sometimes duplicated, and are
+ * emitted in commit order.
+ */
 export class CommitOrder {
   #changes: Change[] = []
-  /** This many changes at the beginning are in order. */
+  /** Length of the sorted prefix. */
   #sortedCount = 0
   #bytes = 0
   #first: Timestamp = maxTimestamp
@@ -20,7 +23,7 @@ export class CommitOrder {
     return this.#bytes
   }
 
-  /** The lowest timestamp of all changes here. `maxTimestamp` when there are none. */
+  /** The lowest buffered timestamp, or `maxTimestamp` if the buffer is empty. */
   get firstTimestamp(): Timestamp {
     return this.#first
   }
@@ -37,8 +40,8 @@ export class CommitOrder {
   }
 
   /**
-   * Removes the changes up to and including `timestamp` and returns them in order, each once. At `maxCount` it stops, but never between two
-   * changes with the same timestamp.
+   * Removes and returns the changes up to and including `timestamp`, sorted and deduplicated. Stops at `maxCount`, but
+   * never between two changes with the same timestamp.
    */
   take(timestamp: Timestamp, maxCount: number): Change[] {
     if (this.#first > timestamp) return []
@@ -59,9 +62,9 @@ export class CommitOrder {
   }
 
   /**
-   * Drops the newest changes until the others take at most `maxBytes`. Changes with the same timestamp stay or go together, and those with the
-   * lowest timestamp stay in any case, so that the caller always gets on. Returns the timestamp of the newest change that is left, or `undefined`
-   * when none was dropped.
+   * Drops the newest changes until the rest fit in `maxBytes`. Changes with the same timestamp are kept or dropped
+   * together, and those with the lowest timestamp are always kept, which guarantees progress. Returns the newest
+   * remaining timestamp, or `undefined` if nothing was dropped.
    */
   dropNewest(maxBytes: number): Timestamp | undefined {
     this.#sort()
@@ -82,7 +85,7 @@ export class CommitOrder {
   }
 
   #sort(): void {
-    // Most of the list is in order already, and the engine's sort then takes little more than one pass.
+    // The array is mostly sorted already, so the built-in sort needs little more than one pass.
     if (this.#sortedCount < this.#changes.length) this.#changes.sort(compareChanges)
     this.#sortedCount = this.#changes.length
   }

@@ -2,18 +2,18 @@ import type { Timestamp } from '@stratakv/core'
 import { ClientError } from '../errors.ts'
 
 /**
- * Changes that were asked for are gone, because garbage collection has passed them. Read the keys anew, with a snapshot, and follow the changes
- * from its timestamp on.
+ * The requested changes are below the GC safe point and may have been deleted. Read the keys again from a snapshot, and
+ * subscribe from its timestamp.
  */
 export class ChangesGoneError extends ClientError {
   readonly code = 'CLIENT_CHANGES_GONE'
-  /** The first change that was wanted came after this timestamp. */
+  /** The requested start timestamp (exclusive). */
   readonly from: Timestamp
-  /** Changes are kept from here on. */
+  /** The GC safe point, from which changes are still available. */
   readonly safePoint: Timestamp
   constructor(from: Timestamp, safePoint: Timestamp, options?: ErrorOptions) {
     super(
-      `changes after ${from} may be gone: garbage collection has reached ${safePoint}. Read the keys anew and continue from there`,
+      `changes after ${from} may have been garbage collected: the GC safe point is ${safePoint}. Read the keys from a new snapshot and resume from its timestamp`,
       options,
     )
     this.from = from
@@ -21,7 +21,7 @@ export class ChangesGoneError extends ClientError {
   }
 }
 
-/** The cluster cannot tell about changes of this kind, or not at all. */
+/** The cluster does not support change feeds, or not for this kind of keys. */
 export class ChangesUnavailableError extends ClientError {
   readonly code = 'CLIENT_CHANGES_UNAVAILABLE'
 }

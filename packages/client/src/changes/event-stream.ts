@@ -2,9 +2,9 @@ import type { Rpc, RpcCallStream, RpcStatusError, Timestamp } from '@stratakv/co
 import { changeDataMethods } from '@stratakv/proto'
 import { type ChangeDataEvent, ChangeDataRequest, type Event_Row, type Error as FeedError } from '@stratakv/proto/cdcpb'
 
-/** One subscription to one region, as its stream knows it. */
+/** A subscription to one region, as seen by its stream. */
 export interface Subscription {
-  /** Answers repeat it. Unique within a stream. */
+  /** Echoed in responses. Unique within a stream. */
   readonly requestId: number
   readonly request: ChangeDataRequest
   onRows(rows: readonly Event_Row[]): void
@@ -18,19 +18,19 @@ export interface Subscription {
 export interface EventStreamDeps {
   readonly rpc: Rpc
   readonly address: string
-  /** Called after each message of the store, when its rows and timestamps have been handed over. */
+  /** Called after each message from the store, once its rows and timestamps have been dispatched. */
   readonly onMessageEnd: () => void
-  /** Called once, before the subscriptions are told. */
+  /** Called once, before the subscriptions are notified. */
   readonly onEnd: () => void
 }
 
-/** The subscriptions to all regions of one store, in one call. */
+/** One EventFeed stream, which carries the subscriptions to all regions of one store. */
 export class EventStream {
   readonly #deps: EventStreamDeps
   readonly #call: RpcCallStream<ChangeDataRequest, ChangeDataEvent>
   readonly #subscriptions = new Map<number, Subscription>()
   #isEnded = false
-  /** True: the store does not know what `hurry` means. */
+  /** True if the store does not support `requestResolvedTs`. */
   #isDeaf = false
 
   /** @throws ClosedError */
@@ -41,10 +41,10 @@ export class EventStream {
     this.#call.onEnd((error) => this.#end(error))
   }
 
-  /** A store takes one subscription to a region in a stream, so an earlier one must have been left. */
+  /** A stream allows one subscription per region, so any earlier one must have been deregistered. */
   join(subscription: Subscription): void {
     this.#subscriptions.set(subscription.request.regionId, subscription)
-    // Requests are small, and there are no more of them than regions. So they need not wait for the stream to drain.
+    // Requests are small and bounded by the number of regions, so backpressure is ignored.
     this.#call.write(subscription.request)
   }
 
@@ -56,10 +56,10 @@ export class EventStream {
   }
 
   /**
-   * Tells the store that the caller waits for newer resolved timestamps. While nothing changes there, they come once in a while only.
+   * Asks the store for newer resolved timestamps, which an idle store sends only periodically.
    *
-   * The protocol has no request for this, so it is one that ends a subscription which never was. TiKV ignores it, except for TiKV 6.1, which answers
-   * with an error.
+   * The protocol has no such request, so this deregisters a subscription that does not exist. TiKV ignores that, except
+   * for TiKV 6.1, which responds with an error.
    */
   hurry(): void {
     if (this.#isEnded || this.#isDeaf) return
@@ -75,14 +75,14 @@ export class EventStream {
     this.#call.resume()
   }
 
-  /** Ends the call. Nobody is told. */
+  /** Cancels the call without notifying the subscriptions. */
   close(): void {
     this.#isEnded = true
     this.#subscriptions.clear()
     this.#call.cancel()
   }
 
-  /** Ends the call, and tells all subscriptions that they are lost. */
+  /** Cancels the call and notifies all subscriptions of the disconnect. */
   restart(): void {
     this.#call.cancel()
     this.#end(undefined)
@@ -93,7 +93,7 @@ export class EventStream {
     for (const { regionId, requestId, event } of message.events) {
       if (regionId === 0) this.#isDeaf = true
       const subscription = this.#subscriptions.get(regionId)
-      // What was sent for a subscription that was left is still on its way.
+      // Events for a deregistered subscription may still be in flight.
       if (subscription === undefined || subscription.requestId !== requestId) continue
       if (event?.case === 'entries') subscription.onRows(event.value.entries)
       else if (event?.case === 'resolvedTs') subscription.onResolved(event.value)

@@ -8,13 +8,13 @@ import { finalStatuses } from '../region-dispatcher.ts'
 import { judgeRegionError, regionErrorMet } from '../region-verdict.ts'
 import { ChangesGoneError, ChangesUnavailableError } from './errors.ts'
 
-/** How to go on after a subscription has ended. */
+/** How to retry after a subscription has ended. */
 export interface Retry {
   readonly backoff: BackoffKind
   readonly cause: Error
-  /** How long the store asks to wait. 0: it does not say. */
+  /** The backoff requested by the store, or 0 if none. */
   readonly retryAfterMs: number
-  /** Where the keys are now, as far as the store knows. Empty: the placement driver is asked. */
+  /** The current routes for the keys, as known to the store. If empty, they are fetched from PD. */
   readonly routes: readonly RegionWithLeader[]
 }
 
@@ -25,13 +25,13 @@ export function isFatal({ status }: RpcStatusError): boolean {
 
 /** Backs off, and then looks the keys up in PD. */
 export function routeMiss(): Retry {
-  const cause = new RouteUnknownError('region of the followed keys')
+  const cause = new RouteUnknownError('region of the subscribed range')
   return { backoff: 'region-miss', cause, retryAfterMs: 0, routes: [] }
 }
 
 /**
- * Decides by the error of a subscription, its route, and the store that it went to.
- * @throws ChangesGoneError, ChangesUnavailableError when no retry helps
+ * Decides how to retry, given a subscription's error, its route and its store.
+ * @throws ChangesGoneError, ChangesUnavailableError if the error is not retryable
  */
 export function judgeFeedError(error: FeedError, route: RegionWithLeader, storeId: StoreId): Retry {
   const regionId = route.region.id
@@ -41,7 +41,7 @@ export function judgeFeedError(error: FeedError, route: RegionWithLeader, storeI
   }
   if (compatibility !== undefined) {
     throw new ChangesUnavailableError(
-      `store ${storeId} does not serve changes of these keys (required version ${compatibility.requiredVersion}). Connect with a keyspace if the cluster uses API V2, and without one otherwise`,
+      `store ${storeId} does not support change feeds for these keys (required version ${compatibility.requiredVersion}). Connect with a keyspace if the cluster uses API V2, and without one otherwise`,
     )
   }
   if (clusterIdMismatch !== undefined) {
@@ -64,7 +64,7 @@ export function judgeFeedError(error: FeedError, route: RegionWithLeader, storeI
       return retry([route])
     case 'follow-leader':
       return retry(toLeader(route, notLeader?.leader?.id))
-    case 'adopt':
+    case 'update-cache':
       return retry(currentRoutes(epochNotMatch?.currentRegions.map(regionFromMessage) ?? [], route, storeId))
     default:
       return retry([])
@@ -85,8 +85,8 @@ function currentRoutes(
   const isBehind = current.some(
     (one) => one.id === id && (one.epoch.version < epoch.version || one.epoch.confVer < epoch.confVer),
   )
-  // The store has not applied the change yet that the route knows of. It will.
+  // The store has not yet applied the epoch change that the route already reflects, so retry the same route.
   if (isBehind) return [route]
-  // The store knows these regions because it leads them, or did a moment ago.
+  // The store reports these regions because it is, or recently was, their leader.
   return current.map((region) => ({ region, leader: region.peers.find((peer) => peer.storeId === storeId) }))
 }

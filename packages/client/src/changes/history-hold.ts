@@ -4,23 +4,26 @@ import { TimestampUnavailableError } from '../txn/errors.ts'
 import type { HistoryFor } from './change.ts'
 import { ChangesGoneError } from './errors.ts'
 
-/** The hold is renewed this many times before it would expire. */
+/** Number of renewals per TTL period. */
 const renewalCount = 3
-/** A consumer that keeps up holds garbage collection back by about this long, however long its hold lasts. */
+/** Maximum renewal interval. A consumer that keeps up delays GC by about this long, regardless of its TTL. */
 const maxRenewalSeconds = 60
-/** The placement driver knows holds by name. Ours begin like this, so that nobody else's is replaced. */
+/** Prefix of the service IDs, which keeps them from replacing the safe points of other services. */
 const namePrefix = 'changes/'
 
 export interface HistoryHoldDeps {
   readonly placementDriver: PlacementDriver
   readonly clock: Clock
-  /** For the waits while the placement driver does not answer. Its signal ends the hold's requests. */
+  /** Used for backoff while PD is unavailable. Its signal aborts the safe point's requests. */
   readonly scope: CallScope
-  /** Called when a renewal has failed for good: the client or PD is closed, or the hold expired and GC has passed it. */
+  /**
+   * Called when a renewal fails permanently: the client or PD is closed, or the safe point expired and GC has passed
+   * it.
+   */
   readonly onFailed: (error: unknown) => void
 }
 
-/** Keeps garbage collection from removing the changes that a consumer has not read yet. */
+/** A service safe point that keeps GC from deleting the changes a consumer has not processed yet. */
 export class HistoryHold {
   readonly #deps: HistoryHoldDeps
   readonly #consumer: HistoryFor
@@ -34,19 +37,19 @@ export class HistoryHold {
     this.#from = from
   }
 
-  /** Resolves once all changes after `from` that are there now will stay. @throws ChangesGoneError */
+  /** Resolves once all existing changes after `from` are protected. @throws ChangesGoneError */
   static async open(deps: HistoryHoldDeps, consumer: HistoryFor, from: Timestamp): Promise<HistoryHold> {
     const hold = new HistoryHold(deps, consumer, from)
     await hold.#renew()
     return hold
   }
 
-  /** Changes up to `timestamp` are not needed any more. The placement driver learns it with the next renewal. */
+  /** Releases the changes up to `timestamp`. PD is updated at the next renewal. */
   release(timestamp: Timestamp): void {
     this.#from = timestamp
   }
 
-  /** The history stays for as long as the consumer wished. Idempotent. */
+  /** Stops renewing. The changes stay protected for the consumer's TTL. Idempotent. */
   close(): void {
     this.#isClosed = true
     this.#timer?.cancel()

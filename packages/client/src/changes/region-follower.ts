@@ -7,25 +7,24 @@ import { RowReader, type RowReaderDeps } from './row-reader.ts'
 import type { Span } from './span.ts'
 
 /**
- * Version of TiCDC whose protocol is spoken. Stores choose by it how they send resolved timestamps: from 4.0.8 on, one message tells that of
- * many regions.
+ * The TiCDC version sent to stores. From 4.0.8 on, they batch the resolved timestamps of many regions into one message.
  */
 const protocolVersion = '6.1.0'
 
-/** The feed that a follower belongs to. Each call ends the follower. */
+/** The feed that owns a subscription. Each `on...` callback ends the subscription. */
 export interface FollowerHost {
   readonly merged: MergedChanges
   readonly rows: RowReaderDeps
-  /** Throws unless all changes after `timestamp` are still there. */
+  /** Throws if changes after `timestamp` may have been garbage collected. */
   checkHistory(timestamp: Timestamp): MaybePromise<void>
   /** The store has ended the subscription. */
   onRefused(follower: RegionFollower, error: FeedError): void
   onLost(follower: RegionFollower, error: RpcStatusError | undefined): void
   /** A value was dropped to save memory, and is needed now. */
   onValueMissing(follower: RegionFollower): void
-  /** Newer changes than the present ceiling are not kept, so the subscription is of no use for now. */
+  /** Changes above the ceiling are being discarded, so the subscription is useless for now. */
   onCeiling(follower: RegionFollower): void
-  /** No retry helps. */
+  /** A non-retryable error occurred. */
   onFailed(error: unknown): void
 }
 
@@ -33,26 +32,26 @@ export interface FollowerOptions {
   readonly requestId: number
   readonly clusterId: ClusterId
   readonly route: RegionWithLeader
-  /** The keys of the region that are followed, all of one source. */
+  /** The subscribed spans of the region, all from the same source. */
   readonly spans: readonly Span[]
 }
 
-/** Follows the changes of one region, from one store, until the subscription ends. */
+/** A subscription to the changes of one region on one store. */
 export class RegionFollower implements Subscription {
   readonly requestId: number
   readonly request: ChangeDataRequest
   readonly route: RegionWithLeader
   readonly spans: readonly Span[]
-  /** Where the subscription is. Absent until the store's address is known. */
+  /** The stream that carries the subscription. Undefined until the store's address is known. */
   stream: EventStream | undefined
   readonly #host: FollowerHost
   readonly #rows: RowReader
   #state: 'scanning' | 'checking' | 'live' | 'ended' = 'scanning'
-  /** The last timestamp that the store has told. */
+  /** The latest resolved timestamp received from the store. */
   #told: Timestamp = 0n
   /** Upper bound of the changes that this subscription will not deliver again, including those that earlier subscriptions have buffered. */
   #newest: Timestamp
-  /** True: changes above the ceiling have come, and were not kept. */
+  /** True if changes above the ceiling arrived and were discarded. */
   #isCut = false
 
   constructor(host: FollowerHost, { requestId, clusterId, route, spans }: FollowerOptions) {
@@ -89,7 +88,7 @@ export class RegionFollower implements Subscription {
     this.#rows.forgetPrewrites()
   }
 
-  /** To be called once the host has taken the spans back. Whatever still comes is ignored. */
+  /** Call this once the host has taken the spans back. Further events are ignored. */
   end(): void {
     this.#state = 'ended'
     this.#rows.forgetPrewrites()
@@ -125,7 +124,7 @@ export class RegionFollower implements Subscription {
     if (this.#newest > this.#host.merged.ceiling) this.#isCut = true
   }
 
-  /** The safe point is looked at after the scan, so that it covers what the scan has read. */
+  /** Checks the safe point after the incremental scan, so that the check covers everything the scan read. */
   #check(): void {
     this.#state = 'checking'
     const goOn = () => {

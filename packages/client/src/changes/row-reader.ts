@@ -3,26 +3,29 @@ import { keyName } from '../txn/key-name.ts'
 import type { Change } from './change.ts'
 import type { ChangeSource } from './change-source.ts'
 
-/** Counts the memory of values that are not committed yet, over all regions of a feed. */
+/** Tracks the memory of uncommitted values across all regions of a feed. */
 export interface PrewriteMemory {
   bytes: number
 }
 
 export interface RowReaderDeps {
   readonly memory: PrewriteMemory
-  /** Makes bytes of a message bytes that the caller may keep and change. */
+  /** Returns a message's bytes in a form that the caller may keep and modify, copying them if necessary. */
   readonly own: (bytes: Uint8Array) => Uint8Array
 }
 
-/** What a prewritten value takes in memory beside its bytes: the row, its name and a place in a map. */
+/** Memory overhead of a prewritten value beyond its bytes: the row, its map key and a map entry. */
 const prewriteOverheadBytes = 500
 
 /**
- * Turns the rows of one subscription into changes. A value comes with the prewrite, and its timestamp with the commit, so values are kept in
- * between.
+ * Converts the rows of one subscription to changes. The value arrives with the prewrite and the timestamp with the
+ * commit, so values are buffered in between.
  */
 export class RowReader {
-  /** True when the scan of the region has ended. From then on the rows are complete up to each resolved timestamp. */
+  /**
+   * True once the region's incremental scan has finished. From then on, the rows are complete up to each resolved
+   * timestamp.
+   */
   isInitialized = false
   readonly #source: ChangeSource
   readonly #prewrites = new Map<string, Event_Row>()
@@ -30,7 +33,8 @@ export class RowReader {
   readonly #own: RowReaderDeps['own']
   #prewriteBytes = 0
   /**
-   * Commits and rollbacks that came before the prewrite that they belong to. During the scan of the region new rows may overtake older ones.
+   * Commits and rollbacks that arrived before their prewrite. During the incremental scan, live rows may overtake
+   * scanned ones.
    */
   #early: Event_Row[] = []
 
@@ -41,8 +45,8 @@ export class RowReader {
   }
 
   /**
-   * Calls `emit` for each change, in the order of the rows. False: a commit has no value here, because `forgetPrewrites` has dropped it. The
-   * region must then be read again.
+   * Calls `emit` for each change, in row order. Returns false if the value of a commit is missing because
+   * `dropPrewrites` dropped it. The region must then be resubscribed.
    */
   read(rows: readonly Event_Row[], emit: (change: Change) => void): boolean {
     let isComplete = true
@@ -94,7 +98,7 @@ export class RowReader {
     this.#count(sizeOf(row))
   }
 
-  /** False: the prewrite is not here. */
+  /** Returns false if the prewrite is missing. */
   #commit(row: Event_Row, emit: (change: Change) => void): boolean {
     if (this.#source.userKey(row.key) === undefined) return true
     const prewrite = this.#end(row)
@@ -130,7 +134,7 @@ export class RowReader {
   }
 }
 
-/** The start timestamp tells apart two transactions that write the same key one after the other. */
+/** The start timestamp distinguishes successive transactions that write the same key. */
 function nameOf({ startTs, key }: Event_Row): string {
   return `${startTs}/${keyName(key)}`
 }

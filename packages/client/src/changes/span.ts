@@ -3,14 +3,14 @@ import type { ByteRange } from '../bytes.ts'
 import type { CallScope } from '../call-scope.ts'
 import type { ChangeSource } from './change-source.ts'
 
-/** A part of the followed keys, with its own progress. */
+/** A part of the subscribed range, with its own resolved timestamp. */
 export interface Span {
   readonly source: ChangeSource
-  /** In the form that the boundaries of regions have. */
+  /** The range, encoded like region boundaries. */
   readonly keys: ByteRange
-  /** Every change of these keys up to here has arrived. */
+  /** All changes to these keys up to this timestamp have arrived. */
   resolved: Timestamp
-  /** The waits since the keys were last followed. Absent: there were none. */
+  /** Backoff state since the span was last live. Undefined if there has been no backoff. */
   scope: CallScope | undefined
 }
 
@@ -21,7 +21,8 @@ export interface RoutedKeys {
 }
 
 /**
- * Divides a range by the regions that hold it. `rest` begins at the first key that is in none of them; it is absent when all keys are.
+ * Splits a range by region. `rest` starts at the first key that none of the regions covers, and is undefined if they
+ * cover the whole range.
  */
 export function divideKeys(
   keys: ByteRange,
@@ -49,7 +50,7 @@ export function isWithinRegion(keys: ByteRange, route: RegionWithLeader): boolea
   return divideKeys(keys, [route]).rest === undefined
 }
 
-/** Joins spans that touch each other. They all count as resolved up to the lowest timestamp of any. */
+/** Merges adjacent spans. All resulting spans get the lowest resolved timestamp of the input. */
 export function joinSpans(spans: readonly Span[]): readonly Span[] {
   let { resolved } = spans[0]!
   for (const span of spans) if (span.resolved < resolved) resolved = span.resolved

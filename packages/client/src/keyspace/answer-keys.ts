@@ -1,7 +1,7 @@
 import type * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import type { KeyspaceKeys } from './keyspace-keys.ts'
 
-/** A pair with the user's key. Its value may belong to the store's message. */
+/** Strips the keyspace prefix from a pair. The value may still reference the store's message. */
 export function stripPair({ key, value, commitTs, error }: kvrpcpb.KvPair, keys: KeyspaceKeys): kvrpcpb.KvPair {
   return { key: keys.strip(key), value, commitTs, error: error && stripKeyError(error, keys) }
 }
@@ -15,7 +15,7 @@ export function stripLock(lock: kvrpcpb.LockInfo, keys: KeyspaceKeys): kvrpcpb.L
   }
 }
 
-/** A key error with users' keys in all its fields, so that errors which name a key name the user's. */
+/** Strips the keyspace prefix from all keys in a key error, so that errors report user keys. */
 export function stripKeyError(error: kvrpcpb.KeyError, keys: KeyspaceKeys): kvrpcpb.KeyError {
   const { locked, conflict, alreadyExist, deadlock, commitTsExpired, txnNotFound } = error
   const { assertionFailed, primaryMismatch, txnLockNotFound, lockUpgradeConflict, sharedLockLost } = error

@@ -2,9 +2,9 @@ import { checkArgument, is, type KeyspaceInfo, type PlacementDriver } from '@str
 import { ClientError } from '../errors.ts'
 
 /**
- * Asks the placement driver for a keyspace, for the option `keyspace` of `createClient`. `connect` does this by itself.
+ * Looks up a keyspace in PD, for the `keyspace` option of `createClient`. `connect` does this automatically.
  *
- * @throws KeyspaceNotFoundError, KeyspaceNotEnabledError, and the errors of the placement driver
+ * @throws KeyspaceNotFoundError, KeyspaceNotEnabledError, and PD's errors
  */
 export async function findKeyspace(
   placementDriver: Pick<PlacementDriver, 'keyspace'>,
@@ -38,7 +38,7 @@ export class KeyspaceNotEnabledError extends ClientError {
   readonly state: KeyspaceInfo['state']
 
   constructor(keyspace: string, state: KeyspaceInfo['state']) {
-    super(`keyspace "${keyspace}" takes no clients: its state is "${state}"`)
+    super(`keyspace "${keyspace}" is not enabled: its state is "${state}"`)
     this.keyspace = keyspace
     this.state = state
   }

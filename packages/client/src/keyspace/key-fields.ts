@@ -5,17 +5,17 @@ import { InvalidArgumentError } from '../errors.ts'
 import { stripKeyError, stripLock, stripPair } from './answer-keys.ts'
 import type { KeyspaceKeys } from './keyspace-keys.ts'
 
-/** Translates the keys of one command. Messages are never changed in place, because their senders may use them again. */
+/** Translates the keys of one command. Messages are never modified in place, because their senders may reuse them. */
 export interface KeyFields<Req, Res> {
-  /** The request as the store needs it. */
+  /** Adds the keyspace prefix to the request's keys. */
   readonly request: (request: Req, keys: KeyspaceKeys) => Req
-  /** The key of a request that is about one key. Absent: the command is about many. */
+  /** Returns the key of a single-key request. Omitted for multi-key commands. */
   readonly keyOf?: (request: Req) => Uint8Array
-  /** The answer as the caller expects it. Absent: the answer has no keys. */
+  /** Strips the keyspace prefix from the response's keys. Omitted if the response has no keys. */
   readonly response?: (response: Res, keys: KeyspaceKeys) => Res
 }
 
-/** The translation of a command's keys. `undefined`: this client does not send the command in a keyspace. */
+/** Returns the key translation for a command, or `undefined` if this client never sends it in a keyspace. */
 export function keyFieldsOf<Req, Res>(method: MethodDefinition<Req, Res>): KeyFields<Req, Res> | undefined {
   return table.get(method as Method) as KeyFields<Req, Res> | undefined
 }
@@ -29,7 +29,7 @@ interface WithColumnFamily {
 interface WithBounds {
   readonly startKey: Uint8Array
   readonly endKey: Uint8Array
-  /** True: `startKey` is the upper bound. */
+  /** If true, `startKey` is the upper bound. */
   readonly reverse?: boolean
 }
 
@@ -109,7 +109,7 @@ const table = new Map<Method, KeyFields<unknown, unknown>>([
       return { ...response, info: { ...info, lock: { ...info.lock, primary: keys.strip(info.lock.primary) } } }
     },
   }),
-  // Without keys it is about all locks of one transaction in the region.
+  // Without keys, the request covers all of the transaction's locks in the region.
   entry(tikvMethods.kvResolveLock, { request: manyKeys, response: oneError }),
 ])
 
@@ -158,7 +158,7 @@ function rawBounds<Req extends WithBounds & WithColumnFamily>(request: Req, keys
 
 function refuseColumnFamily({ cf }: WithColumnFamily): void {
   if (cf !== '')
-    throw new InvalidArgumentError('columnFamily', `is not for clients of a keyspace: API V2 has none, not even ${cf}`)
+    throw new InvalidArgumentError('columnFamily', `is not supported in a keyspace, because API V2 has no column families (got ${cf})`)
 }
 
 function mutations(given: readonly kvrpcpb.Mutation[], keys: KeyspaceKeys): kvrpcpb.Mutation[] {

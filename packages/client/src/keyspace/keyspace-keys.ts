@@ -5,16 +5,17 @@ import { ProtocolViolationError } from '../txn/errors.ts'
 import { firstKeyFrom } from '../txn/region-boundary.ts'
 
 /**
- * Translates between the keys of users and the keys that API V2 stores for them: a prefix of four bytes comes first, which names the kind of
- * data (raw or transactional) and the keyspace.
+ * Translates between user keys and API V2 keys, which start with a four-byte prefix that holds the key mode (raw or
+ * transactional) and the keyspace ID.
  *
- * **Boundaries.** Users' raw keys are compared with region boundaries as they are, transactional ones in their memory-comparable encoding. API
- * V2 encodes all keys of region boundaries, with the prefix. `boundary` and `regionOf` translate between the two.
+ * **Boundaries.** Callers compare raw user keys with region boundaries directly, and transactional ones in their
+ * memcomparable encoding. API V2 encodes all region boundaries, including the prefix. `boundary` and `within` translate
+ * between the two.
  */
 export class KeyspaceKeys {
   readonly #mode: KeyspaceMode
   readonly #prefix: Uint8Array
-  /** The first key behind the keyspace. */
+  /** The first key after the keyspace. */
   readonly #end: Uint8Array
 
   constructor(mode: KeyspaceMode, keyspaceId: number) {
@@ -23,45 +24,51 @@ export class KeyspaceKeys {
     this.#end = keyspaceRange(mode, keyspaceId).end
   }
 
-  /** The stored form of a user's key. Returns a new array. */
+  /** Prefixes a user key. Returns a new array. */
   add(key: Uint8Array): Uint8Array {
     const full = new Uint8Array(keyspacePrefixBytes + key.length)
-    // Byte by byte: for short arrays a call of TypedArray.prototype.set costs more than the copy.
+    // Copy byte by byte: for short arrays, the call overhead of TypedArray.prototype.set exceeds the copy.
     for (let at = 0; at < keyspacePrefixBytes; at++) full[at] = this.#prefix[at]!
     for (let at = 0; at < key.length; at++) full[at + keyspacePrefixBytes] = key[at]!
     return full
   }
 
-  /** As `add`, for the exclusive end of a range. An empty end means no limit, which is the end of the keyspace. */
+  /** Like `add`, for the exclusive end of a range. An empty end maps to the end of the keyspace. */
   addEnd(end: Uint8Array): Uint8Array {
     return end.length === 0 ? this.#end : this.add(end)
   }
 
-  /** The user's part of a key in an answer: a view. Empty keys stay empty: they stand for "not known". @throws ProtocolViolationError */
+  /**
+   * Strips the prefix from a key in a response, returning a view. An empty key, which means "unknown", stays empty.
+   * @throws ProtocolViolationError
+   */
   strip(key: Uint8Array): Uint8Array {
     if (key.length === 0) return key
     for (let at = 0; at < keyspacePrefixBytes; at++) {
       if (key[at] !== this.#prefix[at])
-        throw new ProtocolViolationError('a store answered with a key of another keyspace')
+        throw new ProtocolViolationError('a store returned a key from another keyspace')
     }
     return key.subarray(keyspacePrefixBytes)
   }
 
-  /** The region boundary of a user's key: raw, or memory-comparable if it is transactional. */
+  /** Converts a user key (memcomparable-encoded if transactional) to the encoding of region boundaries. */
   boundary(key: Uint8Array): Uint8Array {
     return encodeBytes(this.add(this.#userKeyAt(key)))
   }
 
-  /** As `boundary`, for the exclusive end of a range. */
+  /** Like `boundary`, for the exclusive end of a range. */
   endBoundary(end: Uint8Array): Uint8Array {
     return encodeBytes(end.length === 0 ? this.#end : this.add(this.#userKeyAt(end)))
   }
 
-  /** The part of a region that lies in the keyspace, with boundaries as users' keys have them. Both are empty where the keyspace ends. */
+  /**
+   * Clips a region to the keyspace, and converts its boundaries to user keys. A boundary at or beyond either end of the
+   * keyspace becomes empty.
+   */
   within({ startKey, endKey }: Region): { readonly startKey: Uint8Array; readonly endKey: Uint8Array } {
     const start = firstKeyFrom(startKey)
     const end = firstKeyFrom(endKey)
-    assert(compareBytes(start, this.#end) < 0, 'a region that was found by a key of the keyspace overlaps it')
+    assert(compareBytes(start, this.#end) < 0, 'a region located by a key of the keyspace must overlap the keyspace')
     return {
       startKey: compareBytes(start, this.#prefix) <= 0 ? emptyBytes : this.#userBoundary(start),
       endKey: endKey.length === 0 || compareBytes(end, this.#end) >= 0 ? emptyBytes : this.#userBoundary(end),

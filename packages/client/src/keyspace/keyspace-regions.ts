@@ -21,13 +21,13 @@ import { keyFieldsOf } from './key-fields.ts'
 import type { KeyspaceKeys } from './keyspace-keys.ts'
 
 /**
- * Requests within one keyspace. Callers use the keys of users, as with API V1. This class adds the keyspace to every key of a request, and
- * removes it from every key of an answer. So transactions and raw commands do not know about keyspaces.
+ * Scopes region requests to one keyspace, by adding the keyspace prefix to every key in a request and stripping it from
+ * every key in a response. Transactions and raw commands thus work with user keys, as in API V1.
  */
 export class KeyspaceRegions implements RegionRequests {
   readonly #regions: RegionRequests
   readonly #keys: KeyspaceKeys
-  /** The parts of regions, kept as long as the regions themselves. */
+  /** The clipped regions, cached for the lifetime of the underlying regions. */
   readonly #parts = new WeakMap<Region, RegionPart>()
 
   constructor(regions: RegionRequests, keys: KeyspaceKeys) {
@@ -43,7 +43,7 @@ export class KeyspaceRegions implements RegionRequests {
   ): MaybePromise<Res> {
     const fields = fieldsOf(command)
     const translated = fields.request(request, this.#keys)
-    // Taken from the request, where the keyspace has been added already.
+    // Reuse the key from the translated request, which already has the prefix.
     const boundary = fields.keyOf === undefined ? this.#keys.boundary(key) : encodeBytes(fields.keyOf(translated))
     const answer = this.#regions.callKey(scope, command, boundary, translated)
     return fields.response === undefined ? answer : chain(answer, (response) => fields.response!(response, this.#keys))
@@ -55,7 +55,7 @@ export class KeyspaceRegions implements RegionRequests {
     region: Region,
     request: Req,
   ): MaybePromise<Res | RegionMoved> {
-    assert(region instanceof RegionPart, 'a region comes from locate or groupByRegion')
+    assert(region instanceof RegionPart, 'the region must come from locate or groupByRegion')
     const fields = fieldsOf(command)
     const answer = this.#regions.callRegion(scope, command, region.whole, fields.request(request, this.#keys))
     if (fields.response === undefined) return answer
@@ -92,7 +92,7 @@ export class KeyspaceRegions implements RegionRequests {
   }
 }
 
-/** The part of a region that lies in the keyspace. */
+/** The part of a region that is within the keyspace. */
 class RegionPart implements Region {
   readonly id: RegionId
   readonly startKey: Uint8Array
@@ -114,6 +114,6 @@ class RegionPart implements Region {
 
 function fieldsOf<Req extends RegionRequest, Res extends RegionResponse>(command: RegionCommand<Req, Res>) {
   const fields = keyFieldsOf(command.method)
-  assert(fields !== undefined, 'the keys of every command that a keyspace sends can be translated')
+  assert(fields !== undefined, 'every command sent in a keyspace must have a key translation')
   return fields
 }

@@ -1,6 +1,9 @@
 import type { CallScope } from '../call-scope.ts'
 
-/** Watches the requests of one part of a commit: tells whether one may have been executed and no later answer has settled that. */
+/**
+ * Tracks whether a request in one step of a commit may have been executed without a later response confirming its
+ * outcome.
+ */
 export class AnswerWatch {
   readonly #scope: CallScope
   #settledCount: number
@@ -10,7 +13,7 @@ export class AnswerWatch {
     this.#settledCount = scope.undeterminedCount
   }
 
-  /** To be called when the store has answered. The answer covers earlier attempts of the same request too. */
+  /** Call this when the store responds. The response also settles earlier attempts of the same request. */
   answered(): void {
     this.#settledCount = this.#scope.undeterminedCount
   }

@@ -1,22 +1,29 @@
 import type { Clock } from '@stratakv/core'
 
 export interface BackgroundTasksOptions {
-  /** Most tasks at the same time. At the limit `start` refuses, and the caller does the work itself before it answers. */
+  /**
+   * Maximum number of concurrent background tasks. At the limit, callers do the work inline before they return.
+   * Default: 256.
+   */
   readonly maxTaskCount: number
-  /** How long `close` waits for running tasks before it aborts them, in milliseconds. */
+  /** How long `close` waits for running tasks before it aborts them, in milliseconds. Default: 5000. */
   readonly closeWaitMs: number
 }
 
 export const defaultBackgroundTasksOptions: BackgroundTasksOptions = { maxTaskCount: 256, closeWaitMs: 5000 }
 
 /**
- * Runs work that no caller waits for: the second phase for secondary keys, the rollback of failed transactions, and the removal of locks
- * that readers stepped over. Correctness does not depend on it, since every client that meets a lock can finish its transaction.
+ * Runs work that no caller waits for: committing secondary keys, rolling back failed transactions, and resolving locks
+ * that readers have bypassed. Correctness does not depend on it, because any client that encounters a lock can resolve
+ * it.
  */
 export class BackgroundTasks {
   readonly #clock: Clock
   readonly #options: BackgroundTasksOptions
-  /** Each task with its own abort controller. A signal shared by all would collect a listener of every call that they make. */
+  /**
+   * Each task has its own abort controller, because a shared signal would accumulate a listener for every call they
+   * make.
+   */
   readonly #running = new Map<Promise<void>, AbortController>()
   #isClosed = false
 
@@ -25,7 +32,7 @@ export class BackgroundTasks {
     this.#options = options
   }
 
-  /** False: nothing was started, because there is no room or this is closed. Errors of the task are ignored. */
+  /** Starts the task, or returns false if the limit is reached or this is closed. Errors from the task are ignored. */
   start(task: (signal: AbortSignal) => Promise<void>): boolean {
     if (this.#isClosed || this.#running.size >= this.#options.maxTaskCount) return false
     const abort = new AbortController()
@@ -35,12 +42,12 @@ export class BackgroundTasks {
     return true
   }
 
-  /** Resolves when no task runs any more, including those that start meanwhile. */
+  /** Resolves once no task is running, including any that start in the meantime. */
   async idle(): Promise<void> {
     while (this.#running.size > 0) await Promise.all(this.#running.keys())
   }
 
-  /** Waits for running tasks, for at most `closeWaitMs`, and then aborts them. Idempotent. */
+  /** Waits for running tasks, for at most `closeTimeoutMs`, and then aborts them. Idempotent. */
   async close(): Promise<void> {
     const timer = this.#clock.after(this.#options.closeWaitMs, () => this.#stop())
     await this.idle()

@@ -12,29 +12,32 @@ import { SnapshotReads } from './snapshot-reads.ts'
 import { scanPairs, type TxnScanOptions, validScanOptions } from './snapshot-scan.ts'
 import { type TxnCallOptions, type TxnEnv, validCallOptions } from './txn-env.ts'
 
-/** As long as TiDB waits by default (`innodb_lock_wait_timeout`). */
+/** Matches TiDB's default for `innodb_lock_wait_timeout`. */
 export const defaultLockWaitMs = 50_000
 
 export interface TransactionOptions extends CommitOptions, Partial<MemBufferLimits> {
   /**
-   * Only for pessimistic transactions: longest wait of one call for locks of other transactions, in milliseconds. Default
+   * Pessimistic transactions only: how long one call may wait for other transactions' locks, in milliseconds. Default:
    * {@link defaultLockWaitMs}.
    */
   readonly lockWaitMs?: number | undefined
 }
 
-/** Only an `active` transaction takes calls. After `committing` follows one of the other three, which are final. */
+/**
+ * Only an `active` transaction accepts calls. `committing` is followed by one of the other three states, which are
+ * final.
+ */
 export type TransactionState = 'active' | 'committing' | 'committed' | 'undetermined' | 'rolled-back'
 
 /**
- * What optimistic and pessimistic transactions have in common. Reads see the keys as they were when the transaction began, and its own
- * writes. Writes are kept here until `commit`. At the end of its scope (`await using`) the transaction is rolled back unless it was
- * committed. Calls may overlap.
+ * Base class of optimistic and pessimistic transactions. Reads see the snapshot at the start timestamp, plus the
+ * transaction's own writes. Writes are buffered in the client until `commit`. With `await using`, the transaction is
+ * rolled back at the end of its scope unless it was committed. Calls may run concurrently.
  *
- * Text means its UTF-8 bytes. Arguments are copied before the call returns. Results belong to the caller.
+ * Strings are encoded as UTF-8. Arguments are copied before the call returns, and the caller owns the results.
  *
- * **Errors** of every call: InvalidArgumentError, which leaves the transaction unchanged, and
- * TransactionFinishedError. Reads also have those of {@link Snapshot}.
+ * **Errors.** Any call may fail with InvalidArgumentError, which leaves the transaction unchanged, or
+ * TransactionFinishedError. Reads may also fail with the errors of {@link Snapshot}.
  */
 export abstract class BaseTransaction implements AsyncDisposable {
   protected readonly env: TxnEnv
@@ -62,7 +65,7 @@ export abstract class BaseTransaction implements AsyncDisposable {
     return this.#state
   }
 
-  /** `undefined`: not found. */
+  /** Returns the value of `key`, or `undefined` if it does not exist. */
   async get(key: Bytes, options?: TxnCallOptions, ...surplus: []): Promise<Uint8Array | undefined> {
     this.checkActive()
     const own = this.buffer.read(this.env.bytes.call.takeArgument('key', key))
@@ -72,7 +75,7 @@ export abstract class BaseTransaction implements AsyncDisposable {
     return own === 'deleted' ? undefined : new Uint8Array(own)
   }
 
-  /** Values in the order of `keys`; `undefined`: not found. */
+  /** Returns the values in the order of `keys`, with `undefined` for missing keys. */
   async batchGet(
     keys: readonly Bytes[],
     options?: TxnCallOptions,
@@ -92,8 +95,8 @@ export abstract class BaseTransaction implements AsyncDisposable {
   }
 
   /**
-   * Pairs in ascending order. Pages are fetched when they are needed, and leaving the loop ends the scan. It includes the
-   * transaction's own writes as they were when the loop began.
+   * Iterates over the pairs in `range` in ascending key order, including the transaction's own writes as of the start
+   * of the loop. Pages are fetched lazily, and leaving the loop ends the scan.
    */
   scan(range: KeyRange = {}, options?: TxnScanOptions, ...surplus: []): AsyncGenerator<KeyValue, void, undefined> {
     const bytes = toByteRange(this.env.bytes.call, range)
@@ -102,7 +105,7 @@ export abstract class BaseTransaction implements AsyncDisposable {
     return this.#scan(bytes, { ...options, reverse: false })
   }
 
-  /** Pairs of `[start, end)` in descending order; otherwise as `scan`. */
+  /** Like `scan`, but iterates over `[start, end)` in descending key order. */
   reverseScan(
     range: KeyRange = {},
     options?: TxnScanOptions,
@@ -114,7 +117,11 @@ export abstract class BaseTransaction implements AsyncDisposable {
     return this.#scan(bytes, { ...options, reverse: true })
   }
 
-  /** @throws EntryTooLargeError, TransactionTooLargeError: the transaction is unchanged */
+  /**
+   * Sets `key` to `value`.
+   *
+   * @throws EntryTooLargeError, TransactionTooLargeError. Both leave the transaction unchanged.
+   */
   put(key: Bytes, value: Bytes, ...surplus: []): void {
     checkNoSurplus(2, surplus)
     this.checkActive()
@@ -134,7 +141,7 @@ export abstract class BaseTransaction implements AsyncDisposable {
     this.buffer.insert(written.takeArgument('key', key), written.takeArgument('value', value))
   }
 
-  /** A missing key is not an error. @throws the errors of `put` */
+  /** Deletes `key`. A missing key is not an error. @throws the errors of `put` */
   delete(key: Bytes, ...surplus: []): void {
     checkNoSurplus(1, surplus)
     this.checkActive()
@@ -142,10 +149,12 @@ export abstract class BaseTransaction implements AsyncDisposable {
   }
 
   /**
-   * Makes all writes visible at once. Resolves to the commit timestamp; `undefined` when there was nothing to write.
+   * Commits all writes atomically. Resolves to the commit timestamp, or `undefined` if there was nothing to write.
    *
-   * @throws WriteConflictError, TransactionRolledBackError, KeyExistsError, KeyRefusedError, BackoffExhaustedError, CallAbortedError: the
-   * transaction has no effect. UndeterminedCommitError: it may or may not be committed. TransactionFinishedError
+   * @throws WriteConflictError, TransactionRolledBackError, KeyExistsError, KeyRefusedError, BackoffExhaustedError,
+   * CallAbortedError if the transaction had no effect
+   * @throws UndeterminedCommitError if it may or may not have been committed
+   * @throws TransactionFinishedError
    */
   async commit(options?: TxnCallOptions, ...surplus: []): Promise<Timestamp | undefined> {
     checkArgument('options', options, validCallOptions)
@@ -167,8 +176,8 @@ export abstract class BaseTransaction implements AsyncDisposable {
   }
 
   /**
-   * Drops all writes, which no store has seen yet, and gives up the locks. A second call does nothing.
-   * @throws TransactionFinishedError once `commit` was called
+   * Discards the buffered writes and releases the locks. Idempotent.
+   * @throws TransactionFinishedError if `commit` has been called
    */
   async rollback(): Promise<void> {
     if (this.#state === 'rolled-back') return
@@ -186,10 +195,13 @@ export abstract class BaseTransaction implements AsyncDisposable {
     return this.buffer.entryCount === 0
   }
 
-  /** Commits what is in the buffer. After a failure the transaction has no locks, or others will remove them. */
+  /**
+   * Commits the buffered writes. After a failure, the transaction has no locks left, or other clients will resolve
+   * them.
+   */
   protected abstract commitBuffer(scope: CallScope): Promise<Timestamp | undefined>
 
-  /** Gives up the locks that the transaction has before its commit. Never rejects. */
+  /** Releases the locks acquired before the commit. Never rejects. */
   protected abstract releaseLocks(): Promise<void>
 
   /** Ends an active transaction without a commit. */
@@ -213,7 +225,7 @@ export abstract class BaseTransaction implements AsyncDisposable {
   }
 }
 
-/** Not marked as a write, because the errors of a commit say themselves whether it took effect. */
+/** Not marked as a write, because commit errors already state whether the commit took effect. */
 const commitKind = { name: 'txn_commit', isWrite: false }
 
 function limitsOf({ maxEntryCount, maxEntryBytes, maxTransactionBytes }: TransactionOptions): Partial<MemBufferLimits> {

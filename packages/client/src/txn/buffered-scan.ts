@@ -5,8 +5,8 @@ import type { BufferedKey, MemBuffer } from './mem-buffer.ts'
 import { defaultScanPageCount, type TxnScanOptions } from './snapshot-scan.ts'
 
 /**
- * Scans the stored pairs with the transaction's own writes laid over them, as they are when the scan begins.
- * `stored` scans the stored pairs with the given options.
+ * Scans the stored pairs merged with the transaction's buffered writes as of the start of the scan. `stored` scans the
+ * stored pairs with the given options.
  */
 export async function* bufferedScan(
   buffer: MemBuffer,
@@ -21,7 +21,7 @@ export async function* bufferedScan(
   }
   const { limit, keyOnly = false, pageSize = defaultScanPageCount, signal, reverse } = options
   if (reverse) own.reverse()
-  // Own deletions remove stored pairs, so the limit is applied after the merge.
+  // Buffered deletes hide stored pairs, so the limit is applied after the merge.
   let leftCount = limit ?? Number.POSITIVE_INFINITY
   if (leftCount === 0) return
   const below = stored({ keyOnly, signal, pageSize: Math.min(pageSize, leftCount + own.length) })
@@ -54,9 +54,9 @@ async function* mergeOver(
   }
 }
 
-/** `undefined`: the key does not exist. */
+/** Returns `undefined` for a deleted key. */
 function pairOf({ key, read }: BufferedKey, keyOnly: boolean): KeyValue | undefined {
   if (read === 'deleted') return undefined
-  // Copies, because the commit still needs the buffer's own bytes.
+  // Return copies, because the commit still needs the buffer's bytes.
   return { key: new Uint8Array(key), value: keyOnly ? emptyBytes : new Uint8Array(read) }
 }

@@ -2,9 +2,9 @@ import { tikvMethods } from '@stratakv/proto'
 import type * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import type { RegionCommand } from '../region-requests.ts'
 
-/** Longest time for one attempt of a command about few keys (client-go's ReadTimeoutShort). */
+/** Timeout for one attempt of a command on a few keys (client-go's ReadTimeoutShort). */
 const shortTimeoutMs = 30_000
-/** Longest time for one attempt of a command that may walk a region (client-go's ReadTimeoutMedium). */
+/** Timeout for one attempt of a command that may scan a region (client-go's ReadTimeoutMedium). */
 const mediumTimeoutMs = 60_000
 
 /** The transactional commands of tikvpb.Tikv that this client sends. */
@@ -32,7 +32,7 @@ export const txnCommands = {
     timeoutMs: shortTimeoutMs,
   },
   scanLock: { method: tikvMethods.kvScanLock, batchName: 'scanLock', timeoutMs: mediumTimeoutMs },
-  // BatchCommands does not have this one.
+  // BatchCommands does not support this command.
   mvccGetByKey: { method: tikvMethods.mvccGetByKey, timeoutMs: mediumTimeoutMs },
   resolveLock: { method: tikvMethods.kvResolveLock, batchName: 'resolveLock', timeoutMs: shortTimeoutMs },
 } as const

@@ -1,11 +1,12 @@
 import type { Clock, Instant } from '@stratakv/core'
 
-/** After a cluster has declined, it gets no offers for this long, in milliseconds. */
+/** How long async commit and 1PC stay disabled after a fallback, in milliseconds. */
 const pauseMs = 60_000
 
 /**
- * Decides whether stores are offered to choose the commit timestamp themselves, as in async commit and one-phase commit. An offer needs a
- * timestamp beforehand, which is wasted when the store declines. So a cluster that declines gets no offers for a while.
+ * Decides whether to attempt async commit and one-phase commit (1PC), in which the stores choose the commit timestamp.
+ * An attempt needs an extra timestamp, which is wasted if the store falls back to 2PC, so attempts are paused for a
+ * while after a fallback.
  */
 export class CommitOffers {
   readonly #clock: Clock

@@ -1,7 +1,7 @@
 import type { Mutation } from './mem-buffer.ts'
 
 /**
- * A prewrite, commit or rollback request is full at this size of keys and values, in bytes. The key that reaches the limit is
+ * Soft limit on the size of keys and values per prewrite, commit or rollback request. The key that reaches the limit is
  * still included (client-go's txnCommitBatchSize).
  */
 export const maxBatchBytes = 16 * 1024
@@ -9,34 +9,34 @@ export const maxBatchBytes = 16 * 1024
 export const maxAsyncCommitKeyCount = 256
 export const maxAsyncCommitKeyBytes = 4096
 
-/** Shortest time that a lock lives without a heartbeat. A small transaction commits well within it. */
+/** Minimum lock TTL. A small transaction commits well within it. */
 export const minLockTtlMs = 3000
 /**
- * A heartbeat asks for a time to live of the transaction's age plus this. It is also the longest time to live that
- * the size alone gives (client-go's ManagedLockTTL).
+ * A heartbeat extends the lock TTL to the transaction's age plus this. It also caps the size-based TTL (client-go's
+ * ManagedLockTTL).
  */
 export const managedLockTtlMs = 20_000
-/** Heartbeats stop when the transaction is this old: a client that hangs must not block others for ever. */
+/** Heartbeats stop at this transaction age, so that a hung client cannot block others forever. */
 export const maxTransactionAgeMs = 3_600_000
-/** Time to live for a transaction of 1 MiB. It grows with the square root of the size. */
+/** Lock TTL for a 1 MiB transaction. It grows with the square root of the size. */
 const lockTtlMsPerRootMiB = 6000
 
 export interface CommitPlan {
-  /** All mutations. Those that only check have no second phase. */
+  /** All mutations. Existence checks take no part in the second phase. */
   readonly mutations: readonly Mutation[]
-  /** The key whose lock decides about the transaction. */
+  /** The primary key, whose lock determines the status of the transaction. */
   readonly primary: Uint8Array
   /** The other keys that get locks. */
   readonly secondaries: readonly Uint8Array[]
-  /** True: async commit is possible. All keys get locks, and the primary's lock has room to list them. */
+  /** True if async commit is possible: all keys get locks, and they fit in the primary lock's list of secondaries. */
   readonly fitsAsyncCommit: boolean
   /** Size of all keys and values, in bytes. */
   readonly bytes: number
 }
 
 /**
- * Plans the commit of `mutations`, of which there is at least one. The primary is the first key that gets a lock; if none does, the first
- * key.
+ * Plans the commit of `mutations`, which must not be empty. The primary is the first key that gets a lock, or the first
+ * key if none does.
  */
 export function planCommit(mutations: readonly Mutation[]): CommitPlan {
   const locking = mutations.filter(leavesLock)
@@ -60,13 +60,15 @@ export function leavesLock({ kind }: Mutation): boolean {
   return kind !== 'check-not-exists'
 }
 
-/** Time to live of a lock. It counts from the start timestamp, so the transaction's present age (`ageMs`) is added. */
+/**
+ * Computes the lock TTL. It is measured from the start timestamp, so the transaction's current age (`ageMs`) is added.
+ */
 export function lockTtlMs(bytes: number, ageMs: number): number {
   const bySize = bytes < maxBatchBytes ? minLockTtlMs : Math.floor(lockTtlMsPerRootMiB * Math.sqrt(bytes / 2 ** 20))
   return Math.min(Math.max(bySize, minLockTtlMs), managedLockTtlMs) + Math.ceil(ageMs)
 }
 
-/** Cuts the mutations of one region into requests, in order. `indexes` are their positions in `mutations`. */
+/** Splits the mutations of one region into requests, in order. `indexes` are their positions in `mutations`. */
 export function cutBatches(mutations: readonly Mutation[], indexes: readonly number[]): number[][] {
   const batches: number[][] = []
   let batch: number[] = []

@@ -16,27 +16,31 @@ import { type CommitOffer, Prewriter } from './prewriter.ts'
 import type { TxnEnv } from './txn-env.ts'
 
 export interface CommitOptions {
-  /** Offer async commit: the call then returns after one round of requests. Default true. Stores may decline. */
+  /** Attempts async commit, which returns after one round of requests. Stores may fall back to 2PC. Default: true. */
   readonly asyncCommit?: boolean
-  /** Offer to commit with a single request if all keys are in one region. Default true. Stores may decline. */
+  /**
+   * Attempts one-phase commit (1PC), a single request, if all keys are in one region. Stores may fall back to 2PC.
+   * Default: true.
+   */
   readonly onePhaseCommit?: boolean
 }
 
 const maxRequestsInFlight = 16
 
 /**
- * Two-phase commit of one transaction (Percolator). First all keys get locks. Then the commit of the primary decides. The other keys follow
- * in the background. A crash at any point is safe, because clients that meet a lock ask the primary.
+ * Percolator-style two-phase commit of one transaction. All keys are prewritten, then committing the primary key
+ * commits the transaction, and the secondary keys are committed in the background. A crash at any point is safe,
+ * because clients that encounter a lock check the primary.
  */
 export class Committer {
   readonly #env: TxnEnv
   readonly #txn: CommittingTxn
   readonly #plan: CommitPlan
   readonly #options: CommitOptions
-  /** Mutations that leave locks: the primary first. */
+  /** The mutations that leave locks, primary first. */
   readonly #locking: readonly Mutation[]
 
-  /** `mutations`: at least one. For a pessimistic transaction, the primary comes first. */
+  /** `mutations` must not be empty. For a pessimistic transaction, the primary comes first. */
   constructor(env: TxnEnv, txn: CommittingTxn, mutations: readonly Mutation[], options: CommitOptions) {
     this.#env = env
     this.#txn = txn
@@ -46,10 +50,11 @@ export class Committer {
   }
 
   /**
-   * Commits the transaction. Resolves to the commit timestamp; `undefined` when there were only checks.
+   * Commits the transaction. Resolves to the commit timestamp, or `undefined` if there were only existence checks.
    *
-   * @throws WriteConflictError, TransactionRolledBackError, KeyExistsError, KeyRefusedError, BackoffExhaustedError, CallAbortedError: the
-   * transaction has no effect. UndeterminedCommitError: it may or may not be committed.
+   * @throws WriteConflictError, TransactionRolledBackError, KeyExistsError, KeyRefusedError, BackoffExhaustedError,
+   * CallAbortedError if the transaction had no effect
+   * @throws UndeterminedCommitError if it may or may not have been committed
    */
   async commit(scope: CallScope): Promise<Timestamp | undefined> {
     const heartbeat = new LockHeartbeat(this.#env, this.#txn, this.#plan.primary)
@@ -68,7 +73,8 @@ export class Committer {
       await this.#commitInBackground(scope, commitTs, rest)
       if (!prewritten.wasOnePhase) return commitTs
       return await this.#actualCommitTs(scope).catch((error) => {
-        // The transaction is committed, but the timestamp is unknown. Other errors would say that it had no effect.
+        // The transaction is committed, but its timestamp is unknown. Any other error would imply that it had no
+        // effect.
         throw new UndeterminedCommitError(this.#txn.startTs, error)
       })
     } catch (error) {
@@ -85,13 +91,13 @@ export class Committer {
     const canOffer = this.#plan.fitsAsyncCommit && this.#env.offers.areWelcome
     const offer = { asyncCommit: canOffer && asyncCommit, onePhase: canOffer && onePhaseCommit }
     if (!offer.asyncCommit && !offer.onePhase) return { ...offer, minCommitTs: 0n }
-    // This transaction must get a greater timestamp than everything that is committed by now, on any store.
+    // For linearizability, the commit timestamp must exceed that of everything committed so far, on any store.
     return { ...offer, minCommitTs: (await freshTimestamp(this.#env, scope)) + 1n }
   }
 
   /**
-   * Commits the primary. With that the whole transaction is committed. Further keys of the same
-   * region go into the same request as far as they fit.
+   * Commits the primary key, which commits the transaction. Other keys of the same region are included in the request
+   * as far as they fit.
    */
   async #commitPrimary(scope: CallScope): Promise<{ commitTs: Timestamp; rest: readonly Mutation[] }> {
     const keys = this.#locking.map(({ key }) => encodeBytes(key))
@@ -108,14 +114,14 @@ export class Committer {
         const response = await this.#env.regions.callRegion(scope, txnCommands.commit, region, request)
         if (response === 'moved') continue
         const failure = response.error?.abort ? failureOf(response.error, this.#txn.startTs) : undefined
-        // Below the GC safe point, the store cannot know what became of an earlier attempt.
+        // Below the GC safe point, the store cannot know the outcome of an earlier attempt.
         if (failure instanceof SnapshotTooOldError) throw failure
         watch.answered()
         if (response.error === undefined) {
           const sent = new Set(positions)
           return { commitTs, rest: this.#locking.filter((_, position) => !sent.has(position)) }
         }
-        // `commitTsExpired`: a reader was promised that this transaction commits after a later timestamp than ours. So a new one is needed.
+        // `commitTsExpired` means that a reader has pushed min_commit_ts past our timestamp, so get a new one.
         if (response.error.commitTsExpired === undefined) throw failureOf(response.error, this.#txn.startTs)
         commitTs = await freshTimestamp(this.#env, scope)
       }
@@ -125,7 +131,7 @@ export class Committer {
     }
   }
 
-  /** Commits the other keys in the background. When there is no room there, the caller waits for it. */
+  /** Commits the secondary keys in the background, or inline if the background task limit is reached. */
   async #commitInBackground(scope: CallScope, commitTs: Timestamp, rest: readonly Mutation[]): Promise<void> {
     if (rest.length === 0) return
     const work = (inner: CallScope) => this.#commitRest(inner, commitTs, rest)
@@ -186,8 +192,8 @@ export class Committer {
   }
 
   /**
-   * Asks the primary for the real commit timestamp. A one-phase request without an answer may have committed everything,
-   * so that the second phase found nothing left to do.
+   * Reads the actual commit timestamp from the primary. A 1PC request that got no response may have committed
+   * everything, leaving the second phase with nothing to do.
    */
   async #actualCommitTs(scope: CallScope): Promise<Timestamp> {
     const response = await this.#env.regions.callKey(

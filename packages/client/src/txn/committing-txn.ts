@@ -3,8 +3,11 @@ import type { Instant, Timestamp } from '@stratakv/core'
 /** What the steps of a commit need to know about the transaction. */
 export interface CommittingTxn {
   readonly startTs: Timestamp
-  /** When the client asked for `startTs`. */
+  /** When the client requested `startTs`. */
   readonly beganAt: Instant
-  /** Only for pessimistic transactions, which have a lock on each key before the commit. No such lock has a greater for_update_ts. */
+  /**
+   * Set only for pessimistic transactions, which lock every key before the commit. An upper bound on the for_update_ts
+   * of those locks.
+   */
   readonly forUpdateTs?: Timestamp
 }

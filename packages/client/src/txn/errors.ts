@@ -2,19 +2,19 @@ import { type Timestamp, toHex } from '@stratakv/core'
 import { ClientError } from '../errors.ts'
 
 /**
- * Another transaction has written, or is writing, a key that this one writes too. This transaction has no effect. Run it
- * again with a new start timestamp, as `txn()` does.
+ * Another transaction has written, or is writing, a key that this one also writes. This transaction had no effect.
+ * Retry it with a new start timestamp, as `txn()` does.
  */
 export class WriteConflictError extends ClientError {
   readonly code = 'CLIENT_WRITE_CONFLICT'
   readonly startTs: Timestamp
   readonly key: Uint8Array
   readonly conflictStartTs: Timestamp
-  /** 0: the other transaction has not committed. */
+  /** 0 if the other transaction has not committed. */
   readonly conflictCommitTs: Timestamp
   constructor(startTs: Timestamp, key: Uint8Array, conflictStartTs: Timestamp, conflictCommitTs: Timestamp) {
-    const other = conflictCommitTs === 0n ? 'runs' : `committed at ${conflictCommitTs}`
-    super(`transaction ${startTs}: key ${toHex(key)} is written by transaction ${conflictStartTs}, which ${other}`)
+    const other = conflictCommitTs === 0n ? 'is still running' : `committed at ${conflictCommitTs}`
+    super(`write conflict in transaction ${startTs}: key ${toHex(key)} was written by transaction ${conflictStartTs}, which ${other}`)
     this.startTs = startTs
     this.key = key
     this.conflictStartTs = conflictStartTs
@@ -22,7 +22,7 @@ export class WriteConflictError extends ClientError {
   }
 }
 
-/** One transaction waits for another, because that one has locked the key. */
+/** An edge of the wait-for graph: one transaction waits for another's lock on `key`. */
 export interface LockWaitEdge {
   readonly startTs: Timestamp
   readonly waitsForTs: Timestamp
@@ -30,19 +30,22 @@ export interface LockWaitEdge {
 }
 
 /**
- * Pessimistic transactions waited for each other's locks in a circle. This one was rolled back, so that the others can go on. Run it again,
- * as `txn()` does.
+ * Pessimistic transactions deadlocked on each other's locks. This one was rolled back so that the others can proceed.
+ * Retry it, as `txn()` does.
  */
 export class DeadlockError extends ClientError {
   readonly code = 'CLIENT_DEADLOCK'
   readonly startTs: Timestamp
   /** The key that this transaction waited for. */
   readonly key: Uint8Array
-  /** The circle: each transaction waits for that of the next entry, and the last one for that of the first. Empty if the store is silent. */
+  /**
+   * The deadlock cycle: each transaction waits for that of the next entry, and the last for the first. Empty if the
+   * store does not report it.
+   */
   readonly circle: readonly LockWaitEdge[]
   constructor(startTs: Timestamp, key: Uint8Array, lockStartTs: Timestamp, circle: readonly LockWaitEdge[]) {
     super(
-      `transaction ${startTs} was rolled back: key ${toHex(key)} is locked by transaction ${lockStartTs}, which waits for this one`,
+      `deadlock: transaction ${startTs} was rolled back because key ${toHex(key)} is locked by transaction ${lockStartTs}, which is waiting for it`,
     )
     this.startTs = startTs
     this.key = key
@@ -50,7 +53,9 @@ export class DeadlockError extends ClientError {
   }
 }
 
-/** The transaction's locks expired, and another client rolled it back. It has no effect. Run it again, as `txn()` does. */
+/**
+ * The transaction's locks expired and another client rolled it back, so it had no effect. Retry it, as `txn()` does.
+ */
 export class TransactionRolledBackError extends ClientError {
   readonly code = 'CLIENT_TRANSACTION_ROLLED_BACK'
   readonly startTs: Timestamp
@@ -63,19 +68,19 @@ export class TransactionRolledBackError extends ClientError {
   }
 }
 
-/** A key that `insert` was to create exists already. The transaction has no effect. */
+/** A key passed to `insert` already exists. The transaction had no effect. */
 export class KeyExistsError extends ClientError {
   readonly code = 'CLIENT_KEY_EXISTS'
   readonly key: Uint8Array
   constructor(key: Uint8Array) {
-    super(`key ${toHex(key)} exists`)
+    super(`key ${toHex(key)} already exists`)
     this.key = key
   }
 }
 
 /**
- * The transaction may or may not be committed: the request that decides was sent, and no answer came (`cause`). Read
- * the keys that it wrote before you repeat the work.
+ * The transaction may or may not have been committed: the commit request was sent, but no response arrived (see
+ * `cause`). Read the keys that it wrote before retrying.
  */
 export class UndeterminedCommitError extends ClientError {
   readonly code = 'CLIENT_UNDETERMINED_COMMIT'
@@ -84,8 +89,8 @@ export class UndeterminedCommitError extends ClientError {
   constructor(startTs: Timestamp, cause: unknown) {
     const detail = cause instanceof Error ? ` (${cause.message})` : ''
     super(
-      `transaction ${startTs} may or may not be committed, now or later: no answer came to the request that decides${detail}. ` +
-        'Read what it wrote before you do the same work again',
+      `transaction ${startTs} may or may not be committed, now or later: the commit request got no response${detail}. ` +
+        'Read the keys that it wrote before retrying',
       { cause },
     )
     this.startTs = startTs
@@ -99,7 +104,7 @@ export class EntryTooLargeError extends ClientError {
   readonly entryBytes: number
   readonly maxEntryBytes: number
   constructor(key: Uint8Array, entryBytes: number, maxEntryBytes: number) {
-    super(`key ${toHex(key)} and its value take ${entryBytes} bytes; maxEntryBytes is ${maxEntryBytes}`)
+    super(`entry is too large: key ${toHex(key)} and its value have ${entryBytes} bytes, but maxEntryBytes is ${maxEntryBytes}`)
     this.key = key
     this.entryBytes = entryBytes
     this.maxEntryBytes = maxEntryBytes
@@ -120,44 +125,47 @@ export class TransactionTooLargeError extends ClientError {
   }
 }
 
-/** The transaction was committed or rolled back, or its commit is running. It takes no more calls. */
+/** The transaction is committing, committed or rolled back, and accepts no more calls. */
 export class TransactionFinishedError extends ClientError {
   readonly code = 'CLIENT_TRANSACTION_FINISHED'
   readonly startTs: Timestamp
   readonly state: 'committing' | 'committed' | 'undetermined' | 'rolled-back'
   constructor(startTs: Timestamp, state: TransactionFinishedError['state']) {
-    super(`transaction ${startTs} takes no more calls: it is ${state}`)
+    super(`transaction ${startTs} is no longer active: it is ${state}`)
     this.startTs = startTs
     this.state = state
   }
 }
 
-/** Versions that a read at this timestamp needs may have been dropped. Read at a newer timestamp. */
+/**
+ * The read timestamp is below the GC safe point, so the versions it needs may have been deleted. Read at a newer
+ * timestamp.
+ */
 export class SnapshotTooOldError extends ClientError {
   readonly code = 'CLIENT_SNAPSHOT_TOO_OLD'
   readonly readTs: Timestamp
   readonly safePoint: Timestamp
   constructor(readTs: Timestamp, safePoint: Timestamp) {
-    super(`timestamp ${readTs} is older than the safe point ${safePoint}: what it would read may be gone`)
+    super(`timestamp ${readTs} is older than the safe point ${safePoint}: its data may have been garbage collected`)
     this.readTs = readTs
     this.safePoint = safePoint
   }
 }
 
-/** A store refused a key or a transaction, and would refuse it again: the key is too large, the API version is wrong, and so on. */
+/** A store rejected a key or a transaction with a non-retryable error, e.g. because the key is too large. */
 export class KeyRefusedError extends ClientError {
   readonly code = 'CLIENT_KEY_REFUSED'
-  /** The store's error text, for people to read. */
+  /** The store's human-readable error message. */
   readonly detail: string
   constructor(detail: string) {
-    super(`the store refused: ${detail}`)
+    super(`the store rejected the request: ${detail}`)
     this.detail = detail
   }
 }
 
 /**
- * Another transaction has locked the key, and the wait for it is over. A pessimistic transaction goes on without the keys that it wanted to
- * lock. For other calls this is the cause when they have used up their budget.
+ * The wait for another transaction's lock timed out. A pessimistic transaction stays active, without the keys that the
+ * call tried to lock. For other calls, this is the `cause` of the BackoffExhaustedError.
  */
 export class KeyLockedError extends ClientError {
   readonly code = 'CLIENT_KEY_LOCKED'
@@ -170,16 +178,16 @@ export class KeyLockedError extends ClientError {
   }
 }
 
-/** A store's answer contradicts the protocol. The answer was not used. */
+/** A store's response violates the protocol and was discarded. */
 export class ProtocolViolationError extends ClientError {
   readonly code = 'CLIENT_PROTOCOL_VIOLATION'
 }
 
-/** The placement driver gave no timestamp or safe point, so a retry had to wait. `cause` is the placement driver's own error. */
+/** A timestamp or safe point could not be fetched from PD, which caused a backoff. `cause` is PD's error. */
 export class TimestampUnavailableError extends ClientError {
   readonly code = 'CLIENT_TIMESTAMP_UNAVAILABLE'
   constructor(what: 'timestamp' | 'safe point', cause: unknown) {
-    super(`the placement driver gave no ${what}: ${cause instanceof Error ? cause.message : String(cause)}`, {
+    super(`failed to get a ${what} from PD: ${cause instanceof Error ? cause.message : String(cause)}`, {
       cause,
     })
   }

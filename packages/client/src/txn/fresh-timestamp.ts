@@ -3,7 +3,7 @@ import { askUntilAnswered, type CallScope } from '../call-scope.ts'
 import { TimestampUnavailableError } from './errors.ts'
 
 /**
- * A timestamp greater than all that were given out before. If the placement driver gives none, it is asked again within the scope's budget.
+ * Fetches a new timestamp from PD, retrying within the scope's backoff budget.
  * @throws BackoffExhaustedError, CallAbortedError, ClosedError
  */
 export function freshTimestamp(

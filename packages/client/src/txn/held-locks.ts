@@ -14,12 +14,15 @@ import { inParallel } from './parallel.ts'
 import type { TxnEnv } from './txn-env.ts'
 
 const maxRequestsInFlight = 16
-/** Longest time that the end of a transaction waits until its locks are gone, in milliseconds. After that they are removed in the background. */
+/**
+ * How long a finishing transaction waits for its locks to be released, in milliseconds. After that, the release
+ * continues in the background.
+ */
 const maxReleaseWaitMs = 1000
 
 /**
- * The pessimistic locks of one transaction, from the first one until the commit or the rollback. The first locked key is the primary: its
- * lock is kept alive, and other clients ask it about the transaction. Calls run one after another.
+ * The pessimistic locks of one transaction, until it commits or rolls back. The first locked key is the primary: its
+ * lock is kept alive by heartbeats, and other clients check it for the transaction's status. Calls are serialized.
  */
 export class HeldLocks {
   readonly #env: TxnEnv
@@ -30,11 +33,14 @@ export class HeldLocks {
   #forUpdateTs: Timestamp
   #heartbeat: LockHeartbeat | undefined
   #runningCount = 0
-  /** Why the transaction can never be committed: it was in a deadlock, or has lost a lock. All later calls fail with this error. */
+  /**
+   * Set once the transaction can no longer commit, because it deadlocked or lost a lock. All later calls fail with this
+   * error.
+   */
   #end: unknown
-  /** Settles when the calls so far have ended. Never rejects. */
+  /** Settles once all calls so far have finished. Never rejects. */
   #lastCall: Promise<unknown> = Promise.resolve()
-  /** Settles when the locks that were given up are gone. Rejects when some may still be there. */
+  /** Resolves once the released locks have been removed. Rejects if some may remain. */
   #released: Promise<void> | undefined
 
   constructor(env: TxnEnv, txn: CommittingTxn, buffer: MemBuffer) {
@@ -44,13 +50,13 @@ export class HeldLocks {
     this.#forUpdateTs = txn.startTs
   }
 
-  /** True when the transaction has no locks, and no call runs that could take some. */
+  /** True if the transaction holds no locks and no running call could acquire any. */
   get isIdle(): boolean {
     return this.#held.size === 0 && this.#runningCount === 0
   }
 
   /**
-   * Locks keys. What they hold is in the buffer then. If the call fails, it gives up the locks that it has taken.
+   * Locks keys and stores their current values in the buffer. On failure, releases the locks that this call acquired.
    * @throws the errors of LockAcquisition; KeyExistsError, TransactionTooLargeError from the buffer
    */
   lock(scope: CallScope, keys: readonly Uint8Array[], waitMs: number): Promise<void> {
@@ -63,7 +69,8 @@ export class HeldLocks {
   }
 
   /**
-   * Locks the keys that were written without a lock. Does nothing when the transaction has no locks at all: an optimistic commit checks the same.
+   * Locks the keys that were written without a lock. Does nothing if the transaction holds no locks at all, because an
+   * optimistic commit performs the same check.
    * @throws the errors of LockAcquisition
    */
   lockWritten(scope: CallScope, waitMs: number): Promise<void> {
@@ -75,8 +82,8 @@ export class HeldLocks {
   }
 
   /**
-   * Hands the locks over to a commit, which keeps them alive and removes them. Returns `undefined` when there are none. Otherwise all keys
-   * in the buffer must be locked.
+   * Transfers ownership of the locks to a commit, which keeps them alive and removes them. Returns `undefined` if there
+   * are none; otherwise all buffered keys must be locked.
    */
   handOver(): { readonly txn: CommittingTxn; readonly mutations: readonly Mutation[] } | undefined {
     if (this.#held.size === 0) return undefined
@@ -84,12 +91,15 @@ export class HeldLocks {
     const primary = keyName(this.#primary!)
     const mutations = this.#buffer.mutations().map(withoutCheck)
     const at = mutations.findIndex(({ key }) => keyName(key) === primary)
-    assert(at >= 0, 'the buffer has all locked keys')
+    assert(at >= 0, 'every locked key must be in the buffer')
     const [first] = mutations.splice(at, 1)
     return { txn: { ...this.#txn, forUpdateTs: this.#forUpdateTs }, mutations: [first!, ...mutations] }
   }
 
-  /** Gives up all locks after the running calls have ended. Resolves when they are gone, or after {@link maxReleaseWaitMs}. Never rejects. */
+  /**
+   * Releases all locks once the running calls have finished. Resolves when they are removed, or after
+   * {@link maxReleaseWaitMs}. Never rejects.
+   */
   async release(): Promise<void> {
     await this.#lastCall
     const keys = [...this.#held.values()]
@@ -114,7 +124,7 @@ export class HeldLocks {
       await before
       if (this.#end !== undefined) throw this.#end
       scope.check()
-      // A late rollback could remove a lock that this call takes again.
+      // A late rollback could remove a lock that this call reacquires.
       if (this.#released !== undefined) await scope.within(this.#released)
       this.#released = undefined
       try {
@@ -139,7 +149,8 @@ export class HeldLocks {
       if (!this.#held.has(name)) missing.set(name, mutation)
     }
     if (missing.size === 0) return
-    // In key order: of two transactions that want the same keys, one then waits at the first key and has none of the others.
+    // Lock in key order, so that of two transactions that want the same keys, one waits at the first key without
+    // holding any others.
     const keys = [...missing].sort(([left], [right]) => (left < right ? -1 : 1)).map(([, mutation]) => mutation)
     this.#primary ??= keys[0]!.key
     this.#heartbeat ??= new LockHeartbeat(this.#env, this.#txn, this.#primary, managedLockTtlMs)
@@ -178,7 +189,7 @@ export class HeldLocks {
     }
     if (!background.start(start)) start(undefined)
     const released = Promise.all([this.#released, running]).then(() => {})
-    // Whoever needs it looks at the promise later. Until then a failure must not count as unhandled.
+    // The promise is awaited later. Until then, a failure must not count as an unhandled rejection.
     released.catch(() => {})
     this.#released = released
   }
@@ -201,7 +212,7 @@ export class HeldLocks {
   }
 }
 
-/** The mutation without the check that the key does not exist: the transaction has checked it when it locked the key. */
+/** Drops the existence check from a mutation, because it was already done when the key was locked. */
 function withoutCheck({ kind, key, value }: Mutation): Mutation {
   if (kind === 'insert') return { kind: 'put', key, value }
   return { kind: kind === 'check-not-exists' ? 'lock' : kind, key, value }

@@ -14,8 +14,8 @@ import {
 const lostLockText = /PessimisticLock(NotFound|RolledBack)/
 
 /**
- * Turns a key error that is not a lock into the error for the transaction. Old stores send texts where newer ones have fields, and some
- * send both. The field counts first, then `retryable`, then `abort` (client-go `error/error.go`, ExtractKeyErr).
+ * Converts a key error other than a lock to a client error. Older stores send text where newer ones set fields, and
+ * some send both. Fields take precedence, then `retryable`, then `abort` (client-go `error/error.go`, ExtractKeyErr).
  */
 export function failureOf(error: KeyError, startTs: Timestamp): StrataError {
   const { conflict, alreadyExist, txnLockNotFound, deadlock, retryable, abort } = error
@@ -23,7 +23,7 @@ export function failureOf(error: KeyError, startTs: Timestamp): StrataError {
     return new WriteConflictError(startTs, conflict.key, conflict.conflictTs, conflict.conflictCommitTs)
   }
   if (alreadyExist !== undefined) return new KeyExistsError(alreadyExist.key)
-  if (txnLockNotFound !== undefined) return new TransactionRolledBackError(startTs, 'its lock is gone')
+  if (txnLockNotFound !== undefined) return new TransactionRolledBackError(startTs, 'lock not found')
   if (deadlock !== undefined) {
     const circle = deadlock.waitChain.map(({ txn, waitForTxn, key }) => ({ startTs: txn, waitsForTs: waitForTxn, key }))
     return new DeadlockError(startTs, deadlock.lockKey, deadlock.lockTs, circle)
@@ -37,7 +37,7 @@ export function failureOf(error: KeyError, startTs: Timestamp): StrataError {
   return new KeyRefusedError(`a key error of kind ${field ?? 'unknown'}`)
 }
 
-/** True when transaction `startTs` surely had no effect, and the same work may succeed with a newer start timestamp. */
+/** True if transaction `startTs` definitely had no effect and may succeed when retried with a newer start timestamp. */
 export function isWorthRestarting(
   error: unknown,
   startTs: Timestamp,

@@ -6,29 +6,29 @@ import { refuseText } from '../raw-answers.ts'
 import { txnCommands } from './commands.ts'
 import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
 
-/** What a transaction has done, or is about to do, with a key. `lock`: it has locked the key and left the value as it was. */
+/** The operation of an MVCC record or lock. `lock` means that the key was locked without changing its value. */
 export type VersionKind = 'put' | 'delete' | 'lock' | 'rollback'
 
-/** What one transaction has left behind at a key. */
+/** One MVCC write record of a key. */
 export interface KeyVersion {
   readonly kind: VersionKind
   readonly startTs: Timestamp
   readonly commitTs: Timestamp
-  /** Only with `put`. */
+  /** Set only for `put`. */
   readonly value?: Uint8Array
 }
 
-/** Everything that is stored about a transactional key, also what nobody can read any more. */
+/** The MVCC records of a transactional key, including those that are no longer visible to any read. */
 export interface KeyVersions {
-  /** The lock of a transaction that has not ended, or whose client has crashed. */
+  /** The lock of a transaction that is still running or whose client has crashed. */
   readonly lock?: { readonly kind: VersionKind; readonly startTs: Timestamp; readonly primary: Uint8Array }
-  /** The newest come first. Garbage collection removes old ones. */
+  /** Newest first. GC removes old versions. */
   readonly versions: readonly KeyVersion[]
 }
 
 const kind = { name: 'txn_versions', isWrite: false }
 
-/** As `TikvClient.versions`. */
+/** See `TikvClient.versions`. */
 export function readVersions(env: TxnEnv, key: Bytes, { signal }: TxnCallOptions): Promise<KeyVersions> {
   const keyBytes = env.bytes.call.takeArgument('key', key)
   return env.call(kind, signal, async (scope) => {
@@ -36,7 +36,7 @@ export function readVersions(env: TxnEnv, key: Bytes, { signal }: TxnCallOptions
     const response = await env.regions.callKey(scope, txnCommands.mvccGetByKey, encodeBytes(keyBytes), request)
     refuseText(kind, response)
     const { lock, writes, values } = response.info ?? kvrpcpb.MvccInfo.create()
-    // Long values are stored apart from their commits.
+    // Long values are stored separately from their write records.
     const longValues = new Map(values.map(({ startTs, value }) => [startTs, value]))
     return {
       ...(lock && { lock: { kind: kindOf(lock.type), startTs: lock.startTs, primary: env.bytes.own(lock.primary) } }),

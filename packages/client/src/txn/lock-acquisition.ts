@@ -14,7 +14,7 @@ import type { TxnEnv } from './txn-env.ts'
 
 export interface LockAcquisitionOptions {
   readonly primary: Uint8Array
-  /** True: the transaction has no locks yet. The primary must then be one of the keys. */
+  /** True if the transaction holds no locks yet. The primary must then be one of the keys. */
   readonly isFirst: boolean
   /** The greatest for_update_ts so far, at least the start timestamp. */
   readonly forUpdateTs: Timestamp
@@ -23,22 +23,26 @@ export interface LockAcquisitionOptions {
 }
 
 const maxRequestsInFlight = 16
-/** Longest wait that one request asks a store for. TiKV's own limit is 1 s by default. Between waits, the owner of the lock is looked up. */
+/**
+ * Maximum server-side wait per request. TiKV's own limit is 1 s by default. Between waits, the client checks the status
+ * of the lock holder.
+ */
 const maxStoreWaitMs = 10_000
-/** A store that answers sooner than this cannot have waited. Then the client waits before it asks again. */
+/** A store that responds faster than this cannot have waited, so the client backs off before retrying. */
 const minStoreWaitMs = 20
 
 interface Batch {
   readonly region: Region
-  /** Either all of them are written, or none is. */
+  /** Either all of these keys have been written by the transaction, or none has. */
   readonly keys: readonly Mutation[]
 }
 
 /**
- * Takes the pessimistic locks of one call. After a failure some of them may be there.
+ * Acquires the pessimistic locks of one call. After a failure, some of them may be held.
  *
- * A key that the transaction has not written (`lock`) is locked as it is now, and its value is returned. A key that was written before must
- * not have changed since the transaction began, because the written value may depend on an earlier read.
+ * A key that the transaction has not written (`lock`) is locked at its latest version, and its value is returned. A key
+ * that it has already written must not have changed since the transaction started, because the written value may depend
+ * on an earlier read.
  */
 export class LockAcquisition {
   readonly #env: TxnEnv
@@ -68,12 +72,12 @@ export class LockAcquisition {
   /**
    * Locks all keys. The mutations need no values. Inserted keys must not exist.
    *
-   * @throws KeyLockedError when the wait is over; DeadlockError, WriteConflictError, KeyExistsError, TransactionRolledBackError,
-   * KeyRefusedError, and the errors of requests
+   * @throws KeyLockedError if the wait times out; DeadlockError, WriteConflictError, KeyExistsError,
+   * TransactionRolledBackError, KeyRefusedError, and the errors of requests
    */
   async run(scope: CallScope, keys: readonly Mutation[]): Promise<void> {
     const batches = await this.#batches(scope, keys)
-    // Other clients look for the primary's lock when they meet any other lock of this transaction. So it has to be there first.
+    // Lock the primary first, because other clients check it when they encounter any other lock of this transaction.
     const first = batches.findIndex((batch) => this.#isFirstLock(batch.keys))
     if (first >= 0) await this.#lockBatch(scope, batches.splice(first, 1)[0]!)
     await inParallel(batches, maxRequestsInFlight, (batch) => this.#lockBatch(scope.fork(), batch))
@@ -124,12 +128,12 @@ export class LockAcquisition {
     for (const [index, { key }] of keys.entries()) this.#values.set(key, notFounds[index] ? undefined : values[index])
   }
 
-  /** Makes room for another attempt. @throws when there is nothing that another attempt could change */
+  /** Handles a key error so that the request can be retried. @throws if the error is not retryable */
   async #clear(scope: CallScope, keys: readonly Mutation[], error: kvrpcpb.KeyError, sentAt: Instant): Promise<void> {
     const { clock, locks } = this.#env
     const { deadline } = this.#options
     if (error.conflict !== undefined && !isWritten(keys[0]!)) {
-      // A newer version of the key was committed. It is the one that the caller wants.
+      // A newer version of the key was committed. Retry with a newer for_update_ts to lock that version.
       const now = await freshTimestamp(this.#env, scope)
       if (now > this.#forUpdateTs) this.#forUpdateTs = now
       return

@@ -9,19 +9,22 @@ import type { TxnEnv } from './txn-env.ts'
 const beatMs = managedLockTtlMs / 2
 
 /**
- * Keeps the primary's lock alive while the client runs: other clients roll back a transaction whose lock has expired. Most
- * transactions are committed before the first heartbeat. The answers are ignored: after a failed heartbeat the next one
- * follows, and a lost lock is noticed by the commit.
+ * Extends the TTL of the primary lock while the client is alive, because other clients roll back a transaction whose
+ * lock has expired. Most transactions commit before the first heartbeat. Responses are ignored: a failed heartbeat is
+ * followed by the next one, and the commit detects a lost lock.
  */
 export class LockHeartbeat {
   readonly #env: TxnEnv
   readonly #txn: CommittingTxn
   readonly #primary: Uint8Array
-  /** Made with the first heartbeat, which most transactions never need. Aborting it costs more than the rest of a small transaction. */
+  /**
+   * Created lazily by the first heartbeat, which most transactions never need. Aborting it costs more than the rest of
+   * a small transaction.
+   */
   #beats: AbortController | undefined
   #timer: Timer | undefined
 
-  /** `lockTtlMs`: time to live that the lock has without heartbeats. The first heartbeat comes well before its end. */
+  /** `lockTtlMs` is the lock's initial TTL. The first heartbeat is sent well before it expires. */
   constructor(env: TxnEnv, txn: CommittingTxn, primary: Uint8Array, lockTtlMs = minLockTtlMs) {
     this.#env = env
     this.#txn = txn
@@ -41,7 +44,7 @@ export class LockHeartbeat {
   #beat(now: Instant): void {
     const ageMs = now - this.#txn.beganAt
     if (ageMs > maxTransactionAgeMs) return
-    // The next heartbeat is scheduled first, so that one that hangs is not the last.
+    // Schedule the next heartbeat first, so that a hanging one does not stop the rest.
     this.#arm(beatMs)
     void this.#send(Math.ceil(ageMs) + managedLockTtlMs).catch(() => {})
   }

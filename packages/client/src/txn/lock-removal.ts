@@ -12,7 +12,7 @@ import type { Ending } from './txn-fate.ts'
 export const minWholeRegionKeyCount = 16n
 const maxRequestsInFlight = 16
 
-/** Removes locks of transactions that have ended: their keys are committed or rolled back. Doing it twice does no harm. */
+/** Resolves the locks of finished transactions, by committing or rolling back their keys. Idempotent. */
 export class LockRemoval {
   readonly #regions: RegionRequests
 
@@ -28,8 +28,8 @@ export class LockRemoval {
       else found.locks.push(lock)
     }
     await inParallel([...byStart], maxRequestsInFlight, ([startTs, { ending, locks }]) => {
-      // `txnSize` is the number of the transaction's keys in one region. The locks of a large transaction are removed together,
-      // because readers would otherwise meet them one by one.
+      // `txnSize` is the number of the transaction's keys in one region. The locks of a large transaction are removed
+      // together, because readers would otherwise encounter them one by one.
       const isLarge = locks.some(({ txnSize }) => txnSize >= minWholeRegionKeyCount)
       const keys = locks.map(({ key }) => key)
       return isLarge
@@ -78,7 +78,10 @@ export class LockRemoval {
     })
   }
 
-  /** Removes a pessimistic lock that is no longer valid. Its transaction may go on. Locks with a later for_update_ts stay. */
+  /**
+   * Removes a stale pessimistic lock, whose transaction may still be running. Locks with a later for_update_ts are
+   * kept.
+   */
   async dropPessimistic(scope: CallScope, lock: kvrpcpb.LockInfo): Promise<void> {
     const response = await this.#regions.callKey(
       scope,

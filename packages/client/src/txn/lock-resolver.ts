@@ -26,7 +26,8 @@ export interface LockResolverDeps {
 
 export interface LockResolverOptions {
   /**
-   * Number of ended transactions that are remembered. The oldest are forgotten first, and looked up again when one of their locks is met.
+   * Number of finished transactions whose status is cached. The oldest are evicted first, and looked up again when one
+   * of their locks is encountered. Default: 2048.
    */
   readonly maxEndingCount: number
 }
@@ -34,24 +35,24 @@ export interface LockResolverOptions {
 /** The limit is client-go's ResolvedCacheSize. */
 export const defaultLockResolverOptions: LockResolverOptions = { maxEndingCount: 2048 }
 
-/** Requests of one lookup that run at the same time. */
+/** Maximum number of concurrent requests per lookup. */
 const maxRequestsInFlight = 16
 
-/** What a reader may do about the locks it met. */
+/** How a reader may proceed past the locks it encountered. */
 export interface ReaderOutcome {
   /** Start timestamps of transactions whose writes the reader must not see. */
   readonly passable: readonly Timestamp[]
   /** Start timestamps of transactions whose writes the reader must see, although the keys are still locked. */
   readonly readable: readonly Timestamp[]
-  /** Locks of transactions that have ended. They should be removed. */
+  /** Locks of finished transactions, which should be resolved. */
   readonly removable: ReadonlyMap<kvrpcpb.LockInfo, Ending>
   /** A lock that the reader has to wait for, if there is one. */
   readonly blocking: kvrpcpb.LockInfo | undefined
 }
 
 /**
- * Finds out how transactions that left locks have ended, and removes the locks. A transaction whose time to live is over is rolled back.
- * How a transaction ended never changes, so it is remembered.
+ * Determines the status of transactions that left locks behind, and resolves those locks. A transaction whose TTL has
+ * expired is rolled back. Final statuses never change, so they are cached.
  */
 export class LockResolver {
   readonly #deps: LockResolverDeps
@@ -66,12 +67,15 @@ export class LockResolver {
     this.#removal = new LockRemoval(deps.regions)
     this.#actions = deps.telemetry.counter({
       name: 'tikv_client_lock_resolver_actions_total',
-      help: 'What the lock resolver was asked for and found, by kind.',
+      help: 'Lock resolver actions, by type.',
       labels: ['type'],
     })
   }
 
-  /** Finds out what a read at `readTs` may do about `locks`. It removes none of them: the reader can step over the locks at once. */
+  /**
+   * Determines how a read at `readTs` may proceed past `locks`. It removes none of them, because the reader can bypass
+   * them immediately.
+   */
   async lookForReader(scope: CallScope, readTs: Timestamp, locks: readonly kvrpcpb.LockInfo[]): Promise<ReaderOutcome> {
     const passable: Timestamp[] = []
     const readable: Timestamp[] = []
@@ -91,14 +95,17 @@ export class LockResolver {
     return { passable, readable, removable, blocking }
   }
 
-  /** Removes the locks that are in a writer's way, if possible. Resolves to a lock that the writer has to wait for, or to `undefined`. */
+  /**
+   * Resolves the locks that block a writer, where possible. Returns a lock that the writer must wait for, or
+   * `undefined`.
+   */
   async clearForWriter(scope: CallScope, locks: readonly kvrpcpb.LockInfo[]): Promise<kvrpcpb.LockInfo | undefined> {
     const { removed, alive } = await this.clear(scope, locks)
     this.#actions.add(removed, 'removed')
     return alive[0]
   }
 
-  /** Removes the locks of transactions that have ended or whose time to live is over. */
+  /** Resolves the locks of transactions that have finished or whose TTL has expired. */
   async clear(
     scope: CallScope,
     locks: readonly kvrpcpb.LockInfo[],
@@ -109,13 +116,14 @@ export class LockResolver {
       let shared: TxnFate | undefined
       for (const lock of ofOne) {
         const isPessimistic = lock.lockType === kvrpcpb.Op.PessimisticLock
-        // All ordinary locks of a transaction share its fate. A pessimistic lock may be invalid while the transaction goes on.
+        // All prewrite locks of a transaction share its status. A pessimistic lock may be stale while the transaction
+        // is still running.
         const fate: TxnFate = (isPessimistic ? undefined : shared) ?? (await this.fate(scope, lock, 0n))
         if (!isPessimistic) shared = fate
         if (fate.type === 'alive') alive.push(lock)
         else if (isPessimistic) await this.#removal.dropPessimistic(scope, lock)
         else {
-          assert(fate.type !== 'lock-void', 'only pessimistic locks are asked about as such')
+          assert(fate.type !== 'stale-lock', 'only a pessimistic lock can be stale')
           ended.set(lock, fate)
         }
       }
@@ -124,14 +132,14 @@ export class LockResolver {
     return { removed: locks.length - alive.length, alive }
   }
 
-  /** Commits or rolls back the locked keys, depending on how their transactions ended. */
+  /** Commits or rolls back the locked keys, depending on the status of their transactions. */
   remove(scope: CallScope, ended: ReadonlyMap<kvrpcpb.LockInfo, Ending>): Promise<void> {
     return this.#removal.remove(scope, ended)
   }
 
   /**
-   * Asks the primary what has become of the lock's transaction. A reader passes its timestamp as `callerStartTs`, so that the
-   * transaction can only commit after it. A writer passes 0.
+   * Checks the status of the lock's transaction at its primary key. A reader passes its timestamp as `callerStartTs`,
+   * which pushes the transaction's min_commit_ts past it. A writer passes 0.
    */
   async fate(scope: CallScope, lock: kvrpcpb.LockInfo, callerStartTs: Timestamp): Promise<TxnFate> {
     const known = this.#endings.get(lock.lockVersion)
@@ -142,8 +150,8 @@ export class LockResolver {
     let rollbackIfNotExist = false
     // Each round returns, or sets one of the two flags. They are never reset.
     for (;;) {
-      // A store reports a time to live of 0 when the lock is in the way of a pessimistic transaction that must not wait for it. The
-      // greatest timestamp makes the lock count as expired.
+      // A store reports a TTL of 0 if the lock blocks a pessimistic transaction that must not wait for it. The maximum
+      // timestamp makes the lock count as expired.
       const currentTs = lock.lockTtl === 0 ? maxTimestamp : await freshTimestamp(this.#deps, scope)
       const response = await this.#deps.regions.callKey(
         scope,
@@ -161,9 +169,9 @@ export class LockResolver {
         }),
       )
       // A failed lock request has left this lock behind, and the transaction has picked another primary since.
-      if (response.error?.primaryMismatch !== undefined && resolvingPessimisticLock) return { type: 'lock-void' }
+      if (response.error?.primaryMismatch !== undefined && resolvingPessimisticLock) return { type: 'stale-lock' }
       if (response.error?.txnNotFound !== undefined) {
-        // Keys are prewritten in any order. As long as this lock lives, the primary's lock may still come.
+        // Keys are prewritten in any order, so the primary lock may still arrive until this lock expires.
         const leftMs = ttlLeftMs(lock.lockVersion, lock.lockTtl, currentTs)
         if (leftMs >= 0) return { type: 'alive', ttlLeftMs: leftMs, isBeyondReader: false }
         rollbackIfNotExist = true
@@ -181,7 +189,7 @@ export class LockResolver {
     }
   }
 
-  /** Remembers how a transaction ended when another part of this client knows. */
+  /** Caches a final status that another part of this client has determined. */
   learn(startTs: Timestamp, ending: Ending): void {
     this.#keep(startTs, ending)
   }
@@ -217,7 +225,7 @@ export class LockResolver {
     })
   }
 
-  /** Removes the locks of all keys at once. Otherwise each would have to be looked up again when it is met. */
+  /** Resolves the locks of all keys together. Otherwise each would need its own lookup when it is encountered. */
   #finishAsyncCommit(scope: CallScope, primaryLock: kvrpcpb.LockInfo, ending: Ending): Promise<void> {
     const keys = [primaryLock.primaryLock, ...primaryLock.secondaries]
     return this.#removal.resolveKeys(scope, primaryLock.lockVersion, keys, ending)

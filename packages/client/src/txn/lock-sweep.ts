@@ -9,24 +9,30 @@ import { boundaryRange, keysWithin } from './region-boundary.ts'
 import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
 
 export interface LockSweepOptions extends TxnCallOptions {
-  /** Locks fetched at once; default {@link defaultLockPageCount}. */
+  /** Number of locks fetched per request. Default: {@link defaultLockPageCount}. */
   readonly pageSize?: number | undefined
 }
 
-/** The page size of client-go's garbage collection. */
+/** The page size of client-go's GC. */
 export const defaultLockPageCount = 1024
 
 export interface LockSweepReport {
   readonly removedCount: number
   /** Locks of transactions that are kept alive by their clients. */
   readonly aliveCount: number
-  /** Start timestamp of the oldest of these transactions. A garbage collector that wants to keep their snapshots must stay below it. */
+  /**
+   * Start timestamp of the oldest of these transactions. To preserve their snapshots, the GC safe point must stay below
+   * it.
+   */
   readonly oldestAliveStartTs: Timestamp | undefined
 }
 
 const sweepKind = { name: 'txn_resolve_locks', isWrite: false }
 
-/** Walks the regions of a range and removes locks whose transactions are over. Only transactions that began at or before `maxTs` count. */
+/**
+ * Scans the regions of a range and resolves the locks of finished or expired transactions that started at or before
+ * `maxTs`.
+ */
 export class LockSweep {
   readonly #env: TxnEnv
   readonly #maxTs: Timestamp
@@ -69,7 +75,7 @@ export class LockSweep {
     const response = await regions.callRegion(scope, txnCommands.scanLock, region, request)
     if (response === 'moved') return from
     if (response.error !== undefined) {
-      // The lock is still in memory. In a moment it will be on disk and in the list.
+      // The lock is still in memory. It will be persisted shortly, and then appear in the scan.
       if (response.error.locked === undefined) throw failureOf(response.error, this.#maxTs)
       await scope.backoff('txn-lock-fast', failureOf(response.error, this.#maxTs))
       return from

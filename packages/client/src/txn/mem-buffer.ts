@@ -8,11 +8,11 @@ export interface Mutation {
   readonly key: Uint8Array
   /** Value of a put or an insert; empty for the other kinds. */
   readonly value: Uint8Array
-  /** Only for `lock`: what a pessimistic transaction has found when it locked the key. Its reads see that. */
+  /** For `lock` only: the value that a pessimistic transaction found when it locked the key. Its reads return this. */
   readonly found?: BufferedRead
 }
 
-/** What the buffer makes a read see: a value, or that the key does not exist. */
+/** The result of a read from the buffer: a value, or a marker that the key does not exist. */
 export type BufferedRead = Uint8Array | 'deleted'
 
 export interface BufferedKey {
@@ -20,19 +20,19 @@ export interface BufferedKey {
   readonly read: BufferedRead
 }
 
-/** The values of keys that a pessimistic transaction has locked. `undefined`: the key does not exist. */
+/** The values of the keys that a pessimistic transaction has locked, with `undefined` for missing keys. */
 export type FoundValues = ReadonlyMap<Uint8Array, Uint8Array | undefined>
 
 export interface MemBufferLimits {
-  /** Most keys that the transaction may write, lock or check. */
+  /** Maximum number of keys that the transaction may write, lock or check. Default: 300,000. */
   readonly maxEntryCount: number
-  /** Largest size of one key with its value, in bytes. */
+  /** Maximum size of one key and its value. Default: 6 MiB. */
   readonly maxEntryBytes: number
-  /** Largest size of all keys and values, in bytes. */
+  /** Maximum total size of all keys and values. Default: 100 MiB. */
   readonly maxTransactionBytes: number
 }
 
-/** client-go's limits. An entry has 6 MiB, since a store refuses Raft entries over 8 MiB. A transaction has 100 MiB and 300,000 entries. */
+/** client-go's limits. An entry is limited to 6 MiB because stores reject Raft entries over 8 MiB. */
 export const defaultMemBufferLimits: MemBufferLimits = {
   maxEntryCount: 300_000,
   maxEntryBytes: 6 * 1024 * 1024,
@@ -42,13 +42,13 @@ export const defaultMemBufferLimits: MemBufferLimits = {
 const noValue = new Uint8Array(0)
 
 /**
- * The writes of a transaction until its commit, one for each key. It decides what a later write of a key makes of an earlier one. It does
- * not talk to stores. Keys and values are kept as given, not copied.
+ * Buffers a transaction's mutations until it commits, merging successive writes to a key into one. It performs no I/O.
+ * Keys and values are not copied.
  */
 export class MemBuffer {
   readonly #limits: MemBufferLimits
   readonly #entries = new Map<string, Mutation>()
-  /** The keys' names in key order. Absent after a new key was added. */
+  /** The map keys in sorted order. Cached, and cleared when a key is added. */
   #sorted: readonly string[] | undefined
   #bytes = 0
 
@@ -65,13 +65,13 @@ export class MemBuffer {
     return this.#bytes
   }
 
-  /** What a read of `key` sees of these writes: a value, a deletion, or `undefined`, when the snapshot has to be read. */
+  /** Returns the buffered value or deletion for `key`, or `undefined` if the snapshot must be read. */
   read(key: Uint8Array): BufferedRead | undefined {
     const entry = this.#entries.get(keyName(key))
     return entry === undefined ? undefined : readOf(entry)
   }
 
-  /** `undefined`: this transaction has neither written nor locked the key. */
+  /** Returns `undefined` if this transaction has neither written nor locked the key. */
   kindOf(key: Uint8Array): Mutation['kind'] | undefined {
     return this.#entries.get(keyName(key))?.kind
   }
@@ -93,7 +93,7 @@ export class MemBuffer {
     const name = keyName(key)
     const before = this.#entries.get(name)
     if (before !== undefined && readOf(before) instanceof Uint8Array) throw new KeyExistsError(key)
-    // This transaction has deleted the key, so it can be inserted whatever the store holds.
+    // This transaction has deleted the key, so it can be inserted regardless of the stored value.
     this.#set(name, { kind: before?.kind === 'delete' ? 'put' : 'insert', key, value })
   }
 
@@ -129,7 +129,8 @@ export class MemBuffer {
   }
 
   /**
-   * Adds keys that have just been locked, with what they hold. Writes of this transaction stay as they are. Adds all keys or none.
+   * Adds keys that have just been locked, with their current values. The transaction's own writes are left unchanged.
+   * Adds all keys or none.
    *
    * @throws KeyExistsError when this transaction has inserted a key that exists; TransactionTooLargeError
    */
@@ -155,7 +156,7 @@ export class MemBuffer {
     return this.#names().map((name) => this.#entries.get(name)!)
   }
 
-  /** What a read of `[start, end)` sees of the buffer, in key order. An empty `end` means no limit. */
+  /** Returns the buffered values and deletions in `[start, end)`, in key order. An empty `end` is unbounded. */
   range(start: Uint8Array, end: Uint8Array): BufferedKey[] {
     if (this.#entries.size === 0) return []
     const names = this.#names()
@@ -171,7 +172,7 @@ export class MemBuffer {
   }
 
   #names(): readonly string[] {
-    // Names compare as their keys do: a character for each byte.
+    // These strings sort like their keys, because each character is one byte.
     this.#sorted ??= [...this.#entries.keys()].sort((left, right) => (left < right ? -1 : 1))
     return this.#sorted
   }
@@ -186,7 +187,7 @@ export class MemBuffer {
     if (before === undefined) this.#sorted = undefined
     this.#entries.set(name, entry)
     this.#bytes = bytes
-    assert(this.#bytes >= 0, 'sizes never add up to less than nothing')
+    assert(this.#bytes >= 0, 'the buffer size must not be negative')
   }
 
   #checkLimits(entryCount: number, bytes: number): void {
@@ -207,7 +208,7 @@ function bytesOf({ key, value, found }: Mutation): number {
   return key.length + value.length + (found instanceof Uint8Array ? found.length : 0)
 }
 
-/** What a read sees of a mutation; `undefined`: the stored value. */
+/** Returns what a read sees of a mutation, or `undefined` if it sees the stored value. */
 function readOf({ kind, value, found }: Mutation): BufferedRead | undefined {
   switch (kind) {
     case 'put':

@@ -1,6 +1,6 @@
 /**
- * Runs `work` for each item, at most `maxInFlight` at a time. After a failure nothing new is started. Settles when all running work has
- * ended.
+ * Runs `work` for each item, at most `maxInFlight` at a time. After a failure nothing new is started. Settles when all
+ * running work has finished.
  * @throws the first failure
  */
 export async function inParallel<T>(

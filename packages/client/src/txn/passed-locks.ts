@@ -1,11 +1,15 @@
 import type { Timestamp } from '@stratakv/core'
 
-/** Most transactions that a snapshot remembers. The oldest are forgotten, and looked up again when one of their locks is met. */
+/**
+ * Maximum number of transactions cached per snapshot. The oldest are evicted, and looked up again when one of their
+ * locks is encountered.
+ */
 const maxTransactionCount = 1024
 
 /**
- * Transactions whose locks a snapshot has met and need not wait for. Reads either step over their locks or read through them. This stays
- * true, because the snapshot's timestamp does not change.
+ * The transactions whose locks a snapshot has encountered and need not wait for. Reads either ignore their locks
+ * (`resolved_locks`) or read through them (`committed_locks`). Entries stay valid, because the snapshot's timestamp
+ * never changes.
  */
 export class PassedLocks {
   readonly #passable = new Set<Timestamp>()
@@ -15,7 +19,7 @@ export class PassedLocks {
     return this.#passable.size === 0 && this.#readable.size === 0
   }
 
-  /** False: all of them were known before. */
+  /** Returns false if all of them were already known. */
   add(passable: readonly Timestamp[], readable: readonly Timestamp[]): boolean {
     let isNew = false
     for (const startTs of passable) isNew = addTo(this.#passable, startTs) || isNew
@@ -23,7 +27,7 @@ export class PassedLocks {
     return isNew
   }
 
-  /** New lists, because the request keeps them. */
+  /** Returns new arrays, because the request keeps a reference to them. */
   lists(): { resolvedLocks: Timestamp[]; committedLocks: Timestamp[] } {
     return { resolvedLocks: [...this.#passable], committedLocks: [...this.#readable] }
   }

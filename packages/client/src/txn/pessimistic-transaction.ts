@@ -10,18 +10,22 @@ import { isWorthRestarting } from './key-error.ts'
 import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
 
 export interface LockOptions extends TxnCallOptions {
-  /** Longest wait for locks of other transactions, in milliseconds. 0: do not wait. Default: `lockWaitMs` of the transaction. */
+  /**
+   * How long to wait for other transactions' locks, in milliseconds; 0 means no wait. Default: the transaction's
+   * `lockWaitMs`.
+   */
   readonly lockWaitMs?: number | undefined
 }
 
 const validLockOptions = is.options<LockOptions>({ signal: is.abortSignal, lockWaitMs: is.number(0) })
 
 /**
- * A pessimistic transaction. It locks keys before it changes them, and waits while another transaction has them. `getForUpdate` and `lock`
- * return what the keys hold now, and later reads see the same. Nobody else can change these keys before the transaction ends.
+ * A pessimistic transaction, which locks keys before it changes them and waits while another transaction holds them.
+ * `getForUpdate` and `lock` return the latest values, which later reads also see. No other transaction can change these
+ * keys until this one finishes.
  *
- * Keys that are written without a lock are locked by the commit. It fails with WriteConflictError when another transaction has committed one
- * of them since this one began, as for an optimistic transaction.
+ * Keys written without a lock are locked at commit. As in an optimistic transaction, the commit then fails with
+ * WriteConflictError if another transaction has committed one of them since this one started.
  */
 export class PessimisticTransaction extends BaseTransaction {
   readonly #locks: HeldLocks
@@ -29,14 +33,14 @@ export class PessimisticTransaction extends BaseTransaction {
   /** Aborted by a rollback, to end calls that wait for a lock. */
   readonly #ended = new AbortController()
 
-  /** Made by `TikvClient.begin`. */
+  /** Use `TikvClient.begin` to create one. */
   constructor(env: TxnEnv, txn: CommittingTxn, options: TransactionOptions) {
     super(env, txn, options)
     this.#locks = new HeldLocks(env, txn, this.buffer)
     this.#lockWaitMs = options.lockWaitMs ?? defaultLockWaitMs
   }
 
-  /** Locks one key and returns its value; `undefined`: not found. As `lock` otherwise. */
+  /** Locks one key and returns its latest value, or `undefined` if it does not exist. See `lock`. */
   async getForUpdate(key: Bytes, options?: LockOptions, ...surplus: []): Promise<Uint8Array | undefined> {
     checkArgument('key', key, validBytes)
     const [value] = await this.lock([key], options, ...surplus)
@@ -44,12 +48,14 @@ export class PessimisticTransaction extends BaseTransaction {
   }
 
   /**
-   * Locks keys, whether they exist or not. Returns their values in the order of `keys`; `undefined`: not found. Values that were read before
-   * may be old, so use these. Calls run one after another.
+   * Locks keys, whether or not they exist. Returns their latest values in the order of `keys`, with `undefined` for
+   * missing keys. Use these rather than values read earlier, which may be stale. Calls are serialized.
    *
-   * @throws KeyLockedError when the wait is over; KeyExistsError when the transaction has inserted a key that exists; BackoffExhaustedError,
-   * CallAbortedError, KeyRefusedError, TransactionTooLargeError. The transaction can go on after these. DeadlockError,
-   * TransactionRolledBackError, and WriteConflictError for a key that was written before it was locked: the transaction was rolled back
+   * @throws KeyLockedError if the wait times out, KeyExistsError if the transaction has inserted a key that exists,
+   * BackoffExhaustedError, CallAbortedError, KeyRefusedError, TransactionTooLargeError. The transaction stays active
+   * after these.
+   * @throws DeadlockError, TransactionRolledBackError, or WriteConflictError for a key that was written before it was
+   * locked. The transaction is rolled back after these.
    */
   async lock(keys: readonly Bytes[], options?: LockOptions, ...surplus: []): Promise<(Uint8Array | undefined)[]> {
     this.checkActive()
@@ -62,7 +68,7 @@ export class PessimisticTransaction extends BaseTransaction {
     try {
       await this.env.call(lockKind, eitherSignal, (scope) => this.#locks.lock(scope, own, lockWaitMs))
     } catch (error) {
-      // The transaction cannot be committed any more, and others wait for its locks.
+      // The transaction can no longer commit, and others may be waiting for its locks.
       if (this.state === 'active' && isWorthRestarting(error, this.startTs)) await this.abandon()
       throw error
     }

@@ -18,7 +18,7 @@ import type { Mutation } from './mem-buffer.ts'
 import { inParallel } from './parallel.ts'
 import type { TxnEnv } from './txn-env.ts'
 
-/** Offers to the stores that save the second phase. */
+/** The optimizations to attempt that avoid waiting for the second phase. */
 export interface CommitOffer {
   readonly asyncCommit: boolean
   readonly onePhase: boolean
@@ -27,9 +27,12 @@ export interface CommitOffer {
 }
 
 export type Prewritten =
-  /** All keys are locked. `wasOnePhase`: before that, a one-phase request got no answer. It may have committed everything. */
+  /**
+   * All keys are locked. `wasOnePhase` is true if an earlier 1PC request got no response and may have committed
+   * everything.
+   */
   | { readonly type: 'locked'; readonly wasOnePhase: boolean }
-  /** Committed for everybody, although the locks are still there. */
+  /** The transaction is committed, although its locks are still in place. */
   | { readonly type: 'async-committed'; readonly commitTs: Timestamp }
   | { readonly type: 'one-phase-committed'; readonly commitTs: Timestamp }
 
@@ -43,7 +46,10 @@ interface Batch {
   readonly regionKeyCount: number
 }
 
-/** The first phase of a commit: puts locks on all keys. Regions and sizes determine the number of requests, which are sent in parallel. */
+/**
+ * The first phase of a commit, which locks all keys. The mutations are batched by region and size, and the requests are
+ * sent in parallel.
+ */
 export class Prewriter {
   readonly #env: TxnEnv
   readonly #txn: CommittingTxn
@@ -52,11 +58,11 @@ export class Prewriter {
   #onePhase: boolean
   #minCommitTs: Timestamp
   #onePhaseCommitTs: Timestamp = 0n
-  /** A one-phase request was sent, and its region moved before an answer came. */
+  /** True if a 1PC request got no response and its region then moved. */
   #wasOnePhase = false
   #wasDeclined = false
   #lockedCount = 0
-  /** Positions of mutations that may be locked: a request with them was sent, and no answer has settled what happened. */
+  /** Positions of mutations that may be locked: they were sent, but no response has confirmed the outcome. */
   readonly #uncertain = new Set<number>()
   #hasFailed = false
   #hasSent = false
@@ -72,14 +78,14 @@ export class Prewriter {
     this.#minCommitTs = offer.minCommitTs > seenTs ? offer.minCommitTs : seenTs + 1n
   }
 
-  /** False: no store has heard of the transaction. */
+  /** False if no request has been sent yet. */
   get hasSent(): boolean {
     return this.#hasSent
   }
 
   /**
-   * @throws WriteConflictError, KeyExistsError, TransactionRolledBackError, KeyRefusedError, UndeterminedCommitError, and the errors of
-   * requests. After all but UndeterminedCommitError the transaction cannot become committed any more.
+   * @throws WriteConflictError, KeyExistsError, TransactionRolledBackError, KeyRefusedError, UndeterminedCommitError,
+   * and the errors of requests. After any error except UndeterminedCommitError, the transaction can no longer commit.
    */
   async run(scope: CallScope): Promise<Prewritten> {
     const { mutations } = this.#plan
@@ -88,7 +94,7 @@ export class Prewriter {
     } catch (error) {
       const canBeCommitted = this.#asyncCommit || this.#onePhase || this.#wasOnePhase
       const uncertainCount = this.#uncertain.size
-      // Other clients can take the transaction for committed only if every key may have its lock.
+      // Other clients can consider the transaction committed only if every key may be locked.
       if (canBeCommitted && uncertainCount > 0 && this.#lockedCount + uncertainCount === mutations.length) {
         throw new UndeterminedCommitError(this.#txn.startTs, error)
       }
@@ -121,7 +127,7 @@ export class Prewriter {
 
   async #prewriteBatch(scope: CallScope, batch: Batch): Promise<void> {
     const outcome = await this.#sendBatch(scope, batch)
-    // Not within `#sendBatch`: the new requests watch their own answers.
+    // Retry outside `#sendBatch`, because the new requests track their own outcomes.
     if (outcome === 'moved') await this.#prewrite(scope, batch.indexes, { isFirst: false })
   }
 
@@ -182,8 +188,7 @@ export class Prewriter {
       if (error.locked === undefined) throw failureOf(error, startTs)
       return error.locked
     })
-    // If transactions waited for younger ones, two of them could wait for each other. So the older one gives way, and runs again as the
-    // younger.
+    // Waiting for younger transactions could deadlock, so the older one aborts and retries with a newer timestamp.
     const younger = locks.find(({ lockVersion }) => lockVersion > startTs)
     if (younger !== undefined) throw new WriteConflictError(startTs, younger.key, younger.lockVersion, 0n)
     const blocking = await this.#env.locks.clearForWriter(scope, locks)
@@ -204,7 +209,7 @@ export class Prewriter {
       txnSize: BigInt(regionKeyCount),
       minCommitTs: this.#minCommitTs,
       useAsyncCommit: this.#asyncCommit,
-      // Only the primary's lock lists the secondaries, so the other requests leave them out.
+      // Only the primary's lock lists the secondaries, so the other requests omit them.
       secondaries: this.#asyncCommit && asked.some(({ key }) => key === primary) ? [...secondaries] : [],
       tryOnePc: this.#onePhase,
     })

@@ -14,12 +14,14 @@ export function boundaryRange({ start, end }: ByteRange): ByteRange {
 }
 
 /**
- * The transactional keys of a range that the region holds, without encoding, as requests need them. `undefined` when there are none.
+ * Returns the unencoded range of transactional keys that both `range` and the region cover, or `undefined` if there are
+ * none.
  *
- * A boundary can be any bytes, because a cluster with raw keys is also split between those. So boundaries are never decoded. A request
- * starts at the first transactional key that is not below the boundary. It has no end where the region's own end is enough.
+ * Boundaries are never decoded: they can be arbitrary bytes, because regions are also split at raw keys. The result
+ * starts at the first transactional key that is not below the boundary, and has an empty end where the region's own end
+ * suffices.
  *
- * @param range encoded
+ * @param range an encoded range
  */
 export function keysWithin(region: Region, range: ByteRange): ByteRange | undefined {
   const lower = compareBytes(region.startKey, range.start) > 0 ? region.startKey : range.start
@@ -28,7 +30,7 @@ export function keysWithin(region: Region, range: ByteRange): ByteRange | undefi
   const upper = isBelow(range.end, region.endKey) && range.end.length > 0 ? range.end : region.endKey
   if (upper.length === 0) return { start, end: emptyBytes }
   const end = firstKeyFrom(upper)
-  // TiKV refuses a range that reaches beyond the region.
+  // TiKV rejects a range that extends beyond the region.
   return { start, end: region.endKey.length > 0 && !isAtMost(encodeBytes(end), region.endKey) ? emptyBytes : end }
 }
 

@@ -2,7 +2,7 @@ import type { Clock, Instant, MaybePromise, PlacementDriver, Timestamp } from '@
 import { askUntilAnswered, type CallScope } from '../call-scope.ts'
 import { SnapshotTooOldError, TimestampUnavailableError } from './errors.ts'
 
-/** Longest time that a known safe point is used, in milliseconds, as in client-go. */
+/** How long a fetched safe point is cached, in milliseconds, as in client-go. */
 export const maxSafePointAgeMs = 10_000
 
 export interface SafePointCacheDeps {
@@ -11,8 +11,8 @@ export interface SafePointCacheDeps {
 }
 
 /**
- * Checks the timestamps of reads against the safe point, which TiKV stores do not do. One request to the placement driver serves all reads for
- * ten seconds. Garbage collectors wait at least that long between moving the safe point and dropping versions.
+ * Checks read timestamps against the safe point, which TiKV stores do not do. One PD request serves all reads for ten
+ * seconds. GC waits at least that long between advancing the safe point and deleting versions.
  */
 export class SafePointCache {
   readonly #deps: SafePointCacheDeps
@@ -25,7 +25,7 @@ export class SafePointCache {
   }
 
   /**
-   * To be called after the read, so that the check covers what was read.
+   * Call this after the read, so that the check covers what was read.
    * @throws SnapshotTooOldError, BackoffExhaustedError, CallAbortedError
    */
   check(scope: CallScope, readTs: Timestamp): MaybePromise<void> {
@@ -34,7 +34,7 @@ export class SafePointCache {
     return askUntilAnswered(scope, () => this.#refreshed(), failed).then(() => this.#judge(readTs))
   }
 
-  /** Many reads may find the value outdated at the same moment. They share one request. */
+  /** Concurrent reads that find the cache expired share one request. */
   #refreshed(): Promise<void> {
     this.#refreshing ??= this.#refresh().finally(() => {
       this.#refreshing = undefined
@@ -45,8 +45,8 @@ export class SafePointCache {
   async #refresh(): Promise<void> {
     const { placementDriver, clock } = this.#deps
     const askedAt = clock.now()
-    // Advancing to 0 only returns the transaction safe point. Clients follow that one; it moves before the GC safe point, on which stores
-    // act. Older garbage collectors move only the second.
+    // Advancing to 0 just reads the transaction safe point. Clients follow that one, because it advances before the GC
+    // safe point, which stores act on. Older GC implementations advance only the latter.
     const told = await Promise.all([placementDriver.advanceTxnSafePoint(0n), placementDriver.gcSafePoint()])
     for (const safePoint of told) if (safePoint > this.#safePoint) this.#safePoint = safePoint
     this.#freshUntil = askedAt + maxSafePointAgeMs

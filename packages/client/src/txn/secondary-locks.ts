@@ -3,14 +3,14 @@ import type { CheckSecondaryLocksResponse, LockInfo } from '@stratakv/proto/kvrp
 import { ProtocolViolationError } from './errors.ts'
 import type { Ending } from './txn-fate.ts'
 
-/** `not-async`: one of the locks is an ordinary one, so the primary decides alone. */
+/** `not-async` means that one of the locks is a regular 2PC lock, so the primary alone determines the status. */
 export type AsyncVerdict = Ending | { readonly type: 'not-async' }
 
 /**
- * Decides an async-commit transaction by the state of its secondary keys. Answers may come in any order.
- * - Every key is locked: the transaction is committed, at the greatest min_commit_ts.
- * - A key is committed: the transaction is committed, at the timestamp of that key.
- * - A key is neither locked nor committed: the transaction is rolled back. The request itself has made sure that the key cannot be locked
+ * Determines the status of an async commit transaction from its secondary keys. Responses may arrive in any order.
+ * - If every key is locked, it is committed at the maximum min_commit_ts.
+ * - If a key is committed, it is committed at that key's timestamp.
+ * - If a key is neither locked nor committed, it is rolled back. The check itself prevents the key from being locked
  *   later.
  */
 export class SecondaryLocks {
@@ -23,7 +23,10 @@ export class SecondaryLocks {
     this.#commitTs = primaryLock.minCommitTs
   }
 
-  /** The answer about `askedCount` keys. @throws ProtocolViolationError when it contradicts an earlier one */
+  /**
+   * Adds the response to a request for `requestedCount` keys. @throws ProtocolViolationError if it contradicts an
+   * earlier one
+   */
   add(askedCount: number, { locks, commitTs }: CheckSecondaryLocksResponse): void {
     if (locks.length >= askedCount) {
       for (const lock of locks) this.#addLock(lock)
@@ -39,7 +42,7 @@ export class SecondaryLocks {
     if (before !== undefined && before.type !== 'not-async' && !isSame(before, found)) {
       throw new ProtocolViolationError(`transaction ${this.#startTs}: keys disagree whether and when it was committed`)
     }
-    // A decided key counts more than an ordinary lock: the primary would only say the same.
+    // A committed or rolled-back key takes precedence over a regular lock, because the primary would report the same.
     this.#found = found
   }
 
@@ -49,7 +52,7 @@ export class SecondaryLocks {
 
   #addLock(lock: LockInfo): void {
     if (lock.lockVersion !== this.#startTs) {
-      throw new ProtocolViolationError(`asked for locks of ${this.#startTs}, got one of ${lock.lockVersion}`)
+      throw new ProtocolViolationError(`requested the locks of transaction ${this.#startTs}, but got one of ${lock.lockVersion}`)
     }
     if (!lock.useAsyncCommit) this.#found ??= { type: 'not-async' }
     else if (lock.minCommitTs > this.#commitTs) this.#commitTs = lock.minCommitTs

@@ -14,8 +14,8 @@ import type { TxnEnv } from './txn-env.ts'
 
 export interface SnapshotOptions {
   /**
-   * `si` (default): all keys as they were at the timestamp. `rc`: locks are ignored, so that a transaction that is being
-   * committed may show on one key and not yet on another.
+   * The isolation level. `si` (snapshot isolation, the default) reads all keys as of the timestamp. `rc` (read
+   * committed) ignores locks, so a committing transaction may be visible on one key but not yet on another.
    */
   readonly isolation?: 'si' | 'rc' | undefined
   /** Default: `leader`. */
@@ -23,15 +23,15 @@ export interface SnapshotOptions {
 }
 
 export interface SnapshotReadsOptions extends SnapshotOptions {
-  /** True: the timestamp lies so far back that followers can serve the reads alone. */
+  /** True for stale reads, which followers can serve without contacting the leader. */
   readonly isStale?: boolean
 }
 
-/** Most keys in one KvBatchGet (client-go's batchGetSize). */
+/** Maximum number of keys per KvBatchGet (client-go's batchGetSize). */
 const maxBatchGetKeyCount = 5120
 const maxRequestsInFlight = 16
 
-/** Makes the requests of one snapshot, and remembers what became of the locks that they met. */
+/** Sends the read requests of one snapshot, and caches the status of the locks they encounter. */
 export class SnapshotReads {
   readonly timestamp: Timestamp
   readonly #env: TxnEnv
@@ -62,14 +62,17 @@ export class SnapshotReads {
     }
   }
 
-  /** Values by the `keyName` of their keys. Missing keys are left out. */
+  /** Values by the `keyName` of their keys. Missing keys are omitted. */
   async batchGet(scope: CallScope, keys: readonly Uint8Array[]): Promise<Map<string, Uint8Array>> {
     const found = new Map<string, Uint8Array>()
     await this.#readInto(scope, keys, found)
     return found
   }
 
-  /** The context of a read: its isolation, and the transactions whose locks it need not wait for. `undefined`: the defaults. */
+  /**
+   * Builds the context of a read: its isolation level and the transactions whose locks it can bypass. Returns
+   * `undefined` for the defaults.
+   */
   context(): kvrpcpb.Context | undefined {
     const [isolationLevel, replicaRead, staleRead] = [this.#isolation, this.#replicaRead, this.#staleRead]
     const isPlain = isolationLevel === kvrpcpb.IsolationLevel.SI && !replicaRead && !staleRead
@@ -78,23 +81,23 @@ export class SnapshotReads {
     return kvrpcpb.Context.create({ isolationLevel, replicaRead, staleRead, resolvedLocks, committedLocks })
   }
 
-  /** The lock that a key error is about. @throws the matching error when it is not about a lock */
+  /** Extracts the lock from a key error. @throws the corresponding client error if the key error is not a lock */
   lockOf(error: kvrpcpb.KeyError): kvrpcpb.LockInfo {
     if (error.locked === undefined) throw failureOf(error, this.timestamp)
     return error.locked
   }
 
   /**
-   * Deals with locks that a read has met. The next attempt can step over them or read through them, or their transactions have had time to
-   * end.
+   * Handles the locks that a read encountered, so that the next attempt can bypass them or their transactions have had
+   * time to finish.
    */
   async passLocks(scope: CallScope, locks: readonly kvrpcpb.LockInfo[]): Promise<void> {
     const { locks: resolver, background } = this.#env
     const outcome = await resolver.lookForReader(scope, this.timestamp, locks)
     const isNew = this.#passed.add(outcome.passable, outcome.readable)
     if (outcome.removable.size > 0) {
-      // The store steps over the locks that a request names. If a lock was named and still was in the way, the store does not know
-      // that field, and the lock has to be removed first.
+      // The store bypasses the locks listed in a request. If a listed lock still blocked the read, the store does not
+      // support that field, so the lock must be removed first.
       const remove = (signal: AbortSignal) => resolver.remove(this.#env.openScope(signal), outcome.removable)
       if (!isNew || !background.start(remove)) await resolver.remove(scope, outcome.removable)
     }
@@ -102,12 +105,12 @@ export class SnapshotReads {
       const { key, lockVersion } = outcome.blocking
       await scope.backoff('txn-lock-fast', new KeyLockedError(key, lockVersion))
     } else if (!isNew && outcome.removable.size === 0) {
-      // The lock may be stepped over, and was still in the way. Asking again at once would change nothing.
+      // The lock should have been bypassed but still blocked the read. An immediate retry would change nothing.
       await scope.backoff('txn-lock-fast', new KeyLockedError(locks[0]!.key, locks[0]!.lockVersion))
     }
   }
 
-  /** To be called after a read. @throws SnapshotTooOldError */
+  /** Call this after a read. @throws SnapshotTooOldError */
   checkSafePoint(scope: CallScope): MaybePromise<void> {
     return this.#env.safePoints.check(scope, this.timestamp)
   }
@@ -151,7 +154,7 @@ export class SnapshotReads {
 }
 
 function slices<T>(items: readonly T[], maxCount: number): (readonly T[])[] {
-  assert(maxCount > 0, 'slices hold something')
+  assert(maxCount > 0, 'maxCount must be positive')
   if (items.length <= maxCount) return [items]
   const found: T[][] = []
   for (let at = 0; at < items.length; at += maxCount) found.push(items.slice(at, at + maxCount))

@@ -13,11 +13,11 @@ import type { SnapshotReads } from './snapshot-reads.ts'
 import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
 
 export interface TxnScanOptions extends TxnCallOptions {
-  /** Most pairs in all. Absent: no limit. */
+  /** Maximum number of pairs to return. Default: no limit. */
   readonly limit?: number | undefined
-  /** Values come back empty, and are not sent. */
+  /** If true, values are not fetched and are returned as empty. */
   readonly keyOnly?: boolean | undefined
-  /** Pairs fetched at once, 1 to {@link maxScanPageSize}; default {@link defaultScanPageCount}. */
+  /** Number of pairs fetched per request, from 1 to {@link maxScanPageSize}. Default: {@link defaultScanPageCount}. */
   readonly pageSize?: number | undefined
 }
 
@@ -35,7 +35,7 @@ const scanKind = { name: 'txn_scan', isWrite: false }
 
 type DirectedScanOptions = TxnScanOptions & { readonly reverse: boolean }
 
-/** All pairs, as users get them. Each page is a separate call with its own budget. */
+/** Yields all pairs, as caller-owned bytes. Each page is a separate call with its own backoff budget. */
 export async function* scanPairs(
   env: TxnEnv,
   reads: SnapshotReads,
@@ -61,7 +61,10 @@ export class SnapshotScan {
   readonly #keyOnly: boolean
   readonly #reverse: boolean
   readonly #pageSize: PageSize
-  /** Bounds of the range that is left. They are encoded, because a region may end at bytes that no transactional key has. */
+  /**
+   * Bounds of the remaining range. They are encoded, because a region may end at bytes that are not a valid
+   * transactional key.
+   */
   #start: Uint8Array
   #end: Uint8Array
   #leftCount: number
@@ -108,7 +111,9 @@ export class SnapshotScan {
     return undefined
   }
 
-  /** `again`: the region has moved, or the page has to be smaller. `lock`: this lock blocks the whole request. */
+  /**
+   * Returns `again` if the region has moved or the page must be smaller, and `lock` if a lock blocks the whole request.
+   */
   async #ask(
     scope: CallScope,
     region: Region,
@@ -143,7 +148,7 @@ export class SnapshotScan {
     })
   }
 
-  /** Locked keys are in the list without a value. They are read once more, past the locks. */
+  /** Locked keys are returned without a value, so they are read again after their locks are resolved. */
   async #readThroughLocks(scope: CallScope, pairs: readonly kvrpcpb.KvPair[]): Promise<KeyValue[]> {
     const locks = pairs.flatMap(({ error }) => (error === undefined ? [] : [this.#reads.lockOf(error)]))
     if (locks.length === 0) return pairs.map(({ key, value }) => ({ key, value }))
@@ -165,7 +170,7 @@ export class SnapshotScan {
     return page
   }
 
-  /** Goes on behind the last pair of a full page: more may follow in the same region. */
+  /** Continues after the last pair of a full page, because more may follow in the same region. */
   #moveBehind({ key, error }: kvrpcpb.KvPair): void {
     const lastKey = error?.locked?.key ?? key
     if (this.#reverse) this.#end = encodeBytes(lastKey)
@@ -173,7 +178,7 @@ export class SnapshotScan {
     this.#isDone = this.#end.length > 0 && compareBytes(this.#start, this.#end) >= 0
   }
 
-  /** Goes on with the next region: this one has no more keys of the range. */
+  /** Continues with the next region, because this one has no more keys in the range. */
   #leave({ startKey, endKey }: Region): void {
     const next = this.#reverse ? startKey : endKey
     if (this.#reverse) this.#end = next

@@ -7,18 +7,19 @@ import { scanPairs, type TxnScanOptions, validScanOptions } from './snapshot-sca
 import { type TxnCallOptions, type TxnEnv, validCallOptions } from './txn-env.ts'
 
 /**
- * All keys as they were at one timestamp. Reads wait for transactions that may still commit before it, and remove locks
- * that crashed clients have left. Calls may overlap.
+ * A read-only view of all keys at one timestamp. Reads wait for transactions that may still commit before it, and
+ * resolve locks left by crashed clients. Calls may run concurrently.
  *
- * Text means its UTF-8 bytes. Arguments are copied before the call returns. Results belong to the caller.
+ * Strings are encoded as UTF-8. Arguments are copied before the call returns, and the caller owns the results.
  *
- * **Errors** of every call: InvalidArgumentError, SnapshotTooOldError, BackoffExhaustedError, CallAbortedError, CallRefusedError, ClosedError.
+ * **Errors.** Any call may fail with InvalidArgumentError, SnapshotTooOldError, BackoffExhaustedError,
+ * CallAbortedError, CallRefusedError or ClosedError.
  */
 export class Snapshot {
   readonly #env: TxnEnv
   readonly #reads: SnapshotReads
 
-  /** Made by `TikvClient.snapshot`. */
+  /** Use `TikvClient.snapshot` to create one. */
   constructor(env: TxnEnv, reads: SnapshotReads) {
     this.#env = env
     this.#reads = reads
@@ -28,7 +29,7 @@ export class Snapshot {
     return this.#reads.timestamp
   }
 
-  /** `undefined`: not found. */
+  /** Returns the value of `key`, or `undefined` if it does not exist. */
   async get(key: Bytes, options?: TxnCallOptions, ...surplus: []): Promise<Uint8Array | undefined> {
     const keyBytes = this.#env.bytes.call.takeArgument('key', key)
     checkArgument('options', options, validCallOptions)
@@ -40,7 +41,7 @@ export class Snapshot {
     })
   }
 
-  /** Values in the order of `keys`; `undefined`: not found. */
+  /** Returns the values in the order of `keys`, with `undefined` for missing keys. */
   async batchGet(
     keys: readonly Bytes[],
     options?: TxnCallOptions,
@@ -60,8 +61,8 @@ export class Snapshot {
   }
 
   /**
-   * Pairs in ascending order. Pages are fetched when they are needed, and leaving the loop ends the
-   * scan. Every page has the budget of a separate call.
+   * Iterates over the pairs in `range` in ascending key order. Pages are fetched lazily, and leaving the loop ends the
+   * scan. Each page has its own backoff budget.
    */
   scan(range: KeyRange = {}, options?: TxnScanOptions, ...surplus: []): AsyncGenerator<KeyValue, void, undefined> {
     const bytes = toByteRange(this.#env.bytes.call, range)
@@ -70,7 +71,7 @@ export class Snapshot {
     return scanPairs(this.#env, this.#reads, bytes, { ...options, reverse: false })
   }
 
-  /** Pairs of `[start, end)` in descending order; otherwise as `scan`. */
+  /** Like `scan`, but iterates over `[start, end)` in descending key order. */
   reverseScan(
     range: KeyRange = {},
     options?: TxnScanOptions,

@@ -5,13 +5,13 @@ import { BaseTransaction } from './base-transaction.ts'
 import { Committer } from './committer.ts'
 
 /**
- * An optimistic transaction. It locks nothing before its commit. The commit fails with WriteConflictError when another transaction has
- * committed one of the written keys meanwhile.
+ * An optimistic transaction, which acquires no locks until it commits. The commit fails with WriteConflictError if
+ * another transaction has committed one of the written keys since this one started.
  */
 export class Transaction extends BaseTransaction {
   /**
-   * For keys that were read and must not change before the commit. If one has changed, the commit fails with WriteConflictError. Without
-   * this, two transactions may each change what the other has only read.
+   * Adds keys to the conflict check without writing them: if one has changed, the commit fails with WriteConflictError.
+   * Use it on keys that were only read, to prevent write skew.
    * @throws the errors of `put`
    */
   lock(...keys: readonly Bytes[]): void {

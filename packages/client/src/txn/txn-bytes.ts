@@ -1,6 +1,6 @@
 import { ByteSlab } from '../bytes.ts'
 
-/** Copies bytes between users, who may change their buffers at any time, and messages, which nobody changes. */
+/** Copies bytes between callers, who may modify their buffers at any time, and messages, which are immutable. */
 export class TxnBytes {
   /** For bytes that are needed during one call. */
   readonly call = new ByteSlab()
@@ -9,12 +9,12 @@ export class TxnBytes {
   readonly #results = new ByteSlab()
   readonly #sharesMessages: boolean
 
-  /** `sharesMessages`: the stores are in this process, and their answers contain their own bytes. */
+  /** `sharesMessages` is true if the stores are in this process and their responses reference their own buffers. */
   constructor({ sharesMessages }: { readonly sharesMessages: boolean }) {
     this.#sharesMessages = sharesMessages
   }
 
-  /** Bytes that a caller may keep and change. */
+  /** Returns the bytes in a form that the caller may keep and modify, copying them if necessary. */
   own(bytes: Uint8Array): Uint8Array {
     return this.#sharesMessages ? this.#results.take(bytes) : bytes
   }

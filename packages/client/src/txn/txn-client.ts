@@ -35,12 +35,17 @@ export interface TxnClientDeps {
   readonly scopes: CallScopes
   readonly clock: Clock
   readonly telemetry: Telemetry
-  /** True: the stores are in this process and their messages contain their own bytes, so results are copied. */
+  /**
+   * True if the stores are in this process and their messages reference their own buffers, so results must be copied.
+   */
   readonly sharesMessages: boolean
 }
 
 export interface TxnClientOptions {
-  /** Limit for all waits of one call together, in milliseconds. For `run` it limits the waits between its attempts. */
+  /**
+   * Maximum total backoff time of one call, in milliseconds. For `txn()`, it limits the backoff between attempts.
+   * Default: 40,000.
+   */
   readonly budgetMs: number
   readonly background: BackgroundTasksOptions
   readonly lockResolver: LockResolverOptions
@@ -53,28 +58,32 @@ export const defaultTxnClientOptions: TxnClientOptions = {
 }
 
 export interface SnapshotAtOptions extends SnapshotOptions, TxnCallOptions {
-  /** Default: now, so that everything committed before this call is seen. Reads at a future timestamp are not repeatable. */
+  /**
+   * The read timestamp. Default: now, which includes everything committed before this call. Reads at a future timestamp
+   * are not repeatable.
+   */
   readonly at?: Timestamp
   /**
-   * Shows the keys as they were this many milliseconds ago. Unless `readFrom` is `leader`, followers serve the reads alone, without asking their
-   * leader, and also after they have lost it. A follower that does not know yet that it has everything up to then leaves the read to the leader:
-   * by default followers know it after 5 to 10 seconds. Not together with `at`.
+   * Makes a stale read, as of this many milliseconds ago. Unless `readFrom` is `leader`, followers serve the reads
+   * without contacting the leader, even if they have lost contact with it. If a follower's safe timestamp has not
+   * reached the read timestamp, the read falls back to the leader; by default, it lags by 5 to 10 seconds. Cannot be
+   * combined with `at`.
    */
   readonly ageMs?: number
 }
 
-/** The kinds of transactions by their names. */
+/** Maps each transaction mode to its class. */
 export interface TransactionByMode {
-  /** Locks nothing before the commit, and runs again after a conflict. Good when conflicts are rare. */
+  /** Acquires no locks until the commit, and is retried after a conflict. Best when conflicts are rare. */
   readonly optimistic: Transaction
-  /** Locks keys first, and waits for other transactions. Good when many transactions change the same keys. */
+  /** Locks keys up front and waits for other transactions. Best under high contention. */
   readonly pessimistic: PessimisticTransaction
 }
 
 export type TransactionMode = keyof TransactionByMode
 
 export interface RunOptions<Mode extends TransactionMode = 'optimistic'> extends TransactionOptions, TxnCallOptions {
-  /** Default `optimistic`. */
+  /** Default: `optimistic`. */
   readonly mode?: Mode | undefined
 }
 
@@ -90,11 +99,11 @@ export class TxnClient {
     const { regions, placementDriver, scopes, clock, telemetry, sharesMessages } = deps
     const lostSecondaries = telemetry.counter({
       name: 'tikv_client_txn_lost_secondaries_total',
-      help: 'Keys of committed transactions whose locks were gone before they were committed. Anything but 0 is a bug somewhere.',
+      help: 'Secondary keys of committed transactions whose locks were lost before they could be committed. Any value above 0 indicates a bug.',
     })
     this.#calls = new UserCalls(
       { clock, telemetry, scopes },
-      { name: 'tikv_client_txn_cmd_seconds', help: 'Transactional calls as their callers see them.' },
+      { name: 'tikv_client_txn_cmd_seconds', help: 'End-to-end latency of transactional API calls.' },
     )
     this.#env = {
       regions,
@@ -111,7 +120,7 @@ export class TxnClient {
     }
   }
 
-  /** A timestamp greater than every one given out before, by any client. @throws BackoffExhaustedError, CallAbortedError */
+  /** See `TikvClient.timestamp`. @throws BackoffExhaustedError, CallAbortedError */
   timestamp({ signal }: TxnCallOptions = {}): Promise<Timestamp> {
     return this.#env.call(timestampKind, signal, (scope) => freshTimestamp(this.#env, scope))
   }
@@ -129,10 +138,7 @@ export class TxnClient {
     )
   }
 
-  /**
-   * Begins a transaction that the caller commits or rolls back. `signal` can abort only the beginning.
-   * @throws the errors of `timestamp`
-   */
+  /** See `TikvClient.begin`. @throws the errors of `timestamp` */
   async begin<Mode extends TransactionMode = 'optimistic'>({
     signal,
     mode,
@@ -151,7 +157,7 @@ export class TxnClient {
     return begun as TransactionByMode[Mode]
   }
 
-  /** As `TikvClient.txn`. */
+  /** See `TikvClient.txn`. */
   async run<T, Mode extends TransactionMode = 'optimistic'>(
     work: (txn: TransactionByMode[Mode]) => Promise<T> | T,
     options: RunOptions<Mode> = {},
@@ -162,7 +168,7 @@ export class TxnClient {
       try {
         const result = await work(txn)
         if (txn.state === 'active') await txn.commit({ signal: options.signal })
-        // `work` has started the commit without awaiting it, so nobody can say how it ends.
+        // `work` started the commit without awaiting it, so its outcome is unknown.
         if (txn.state === 'committing') throw new TransactionFinishedError(txn.startTs, txn.state)
         return result
       } catch (error) {
@@ -172,12 +178,12 @@ export class TxnClient {
     }
   }
 
-  /** As `TikvClient.versions`. */
+  /** See `TikvClient.versions`. */
   versions(key: Bytes, options: TxnCallOptions = {}): Promise<KeyVersions> {
     return readVersions(this.#env, key, options)
   }
 
-  /** As `TikvClient.resolveLocksBefore`. @throws BackoffExhaustedError, CallAbortedError */
+  /** See `TikvClient.resolveLocksBefore`. @throws BackoffExhaustedError, CallAbortedError */
   resolveLocksBefore(
     safePoint: Timestamp,
     range: KeyRange = {},

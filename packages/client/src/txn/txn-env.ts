@@ -25,9 +25,12 @@ export interface TxnEnv {
   readonly safePoints: SafePointCache
   readonly offers: CommitOffers
   readonly background: BackgroundTasks
-  /** Runs a call of a user, with a budget, a span and a measured duration. Never throws: errors of `body` become rejections. */
+  /**
+   * Runs an API call with a backoff budget, a span and a latency metric. Never throws: errors from `body` become
+   * rejections.
+   */
   call<T>(kind: CallKind, signal: AbortSignal | undefined, body: (scope: CallScope) => MaybePromise<T>): Promise<T>
-  /** A scope for work behind the calls of a user. It has the budget of one call, and no span. */
+  /** Opens a scope for background work. It has the backoff budget of one call, and no span. */
   openScope(signal: AbortSignal | undefined): CallScope
   /** Called when a key of a committed transaction can never be committed, because its lock was lost. Nothing in this client causes that. */
   onLostSecondary(error: StrataError): void

@@ -2,21 +2,21 @@ import { physicalMs, type Timestamp } from '@stratakv/core'
 import type { CheckTxnStatusResponse, LockInfo } from '@stratakv/proto/kvrpcpb'
 import { Action } from '@stratakv/proto/kvrpcpb'
 
-/** How a transaction ended. This never changes. */
+/** The status of a finished transaction, which never changes. */
 export type Ending = { readonly type: 'committed'; readonly commitTs: Timestamp } | { readonly type: 'rolled-back' }
 
 /** What is known about the transaction that holds a lock. */
 export type TxnFate =
   | Ending
-  /** The pessimistic lock is no longer valid, but its transaction is not decided. */
-  | { readonly type: 'lock-void' }
-  /** `isBeyondReader`: the transaction can only commit after the reader's timestamp. */
+  /** The pessimistic lock is no longer valid, but its transaction may still be running. */
+  | { readonly type: 'stale-lock' }
+  /** If `isMinCommitTsPushed` is true, the transaction can commit only after the reader's timestamp. */
   | { readonly type: 'alive'; readonly ttlLeftMs: number; readonly isBeyondReader: boolean }
 
-/** What the primary says about the transaction. `async-commit`: the primary does not decide alone, so look at the secondaries. */
+/** The status according to the primary key. `async-commit` means that the secondary keys must be checked too. */
 export type PrimaryWord = TxnFate | { readonly type: 'async-commit'; readonly primaryLock: LockInfo }
 
-/** True when the lock's time to live is over at `currentTs`. Stores decide it in the same way. */
+/** True if the lock's TTL has expired at `currentTs`. Stores use the same rule. */
 export function isExpired(lockStartTs: Timestamp, ttlMs: number, currentTs: Timestamp): boolean {
   return ttlLeftMs(lockStartTs, ttlMs, currentTs) < 0
 }
@@ -25,7 +25,7 @@ export function ttlLeftMs(lockStartTs: Timestamp, ttlMs: number, currentTs: Time
   return physicalMs(lockStartTs) + ttlMs - physicalMs(currentTs)
 }
 
-/** Interprets an answer of KvCheckTxnStatus without an error (TiKV `src/storage/txn/commands/check_txn_status.rs`). */
+/** Interprets a successful KvCheckTxnStatus response (TiKV `src/storage/txn/commands/check_txn_status.rs`). */
 export function readPrimaryWord(
   response: CheckTxnStatusResponse,
   lockStartTs: Timestamp,
@@ -45,7 +45,7 @@ export function readPrimaryWord(
     }
   }
   if (action === Action.TTLExpirePessimisticRollback || action === Action.LockNotExistDoNothing) {
-    return { type: 'lock-void' }
+    return { type: 'stale-lock' }
   }
   return { type: 'rolled-back' }
 }

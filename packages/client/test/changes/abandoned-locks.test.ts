@@ -9,7 +9,7 @@ import { BackoffExhaustedError, ServerError } from '../../src/index.ts'
 const everything = { start: emptyBytes, end: emptyBytes }
 const source = changeSources(everything, 'txn', 0)[0]!
 
-describe('locks that hold back changes', () => {
+describe('locks that stall a change feed', () => {
   const clock = simulatedClock()
   let span: Span
   let searches: { readonly upTo: Timestamp; readonly range: unknown }[]
@@ -40,14 +40,14 @@ describe('locks that hold back changes', () => {
     }
   }
 
-  it('are looked for when a region stands still, in the keys of the user', async () => {
+  it('are resolved, by user key range, when a region stops advancing', async () => {
     const end = watch()
     await clock.advance(2 * maxStalledMs)
     expect(searches).toEqual([{ upTo: 11n, range: everything }])
     end()
   })
 
-  it('are not looked for while changes go on', async () => {
+  it('are not resolved while the feed advances', async () => {
     const end = watch()
     for (let round = 0; round < 5; round++) {
       span.resolved++
@@ -57,7 +57,7 @@ describe('locks that hold back changes', () => {
     end()
   })
 
-  it('are looked for again when nobody could be asked', async () => {
+  it('are resolved again later if the region was unavailable', async () => {
     failure = new BackoffExhaustedError(1, new Map(), [], new Error('no leader'))
     const end = watch()
     await clock.advance(4 * maxStalledMs)
@@ -66,7 +66,7 @@ describe('locks that hold back changes', () => {
     end()
   })
 
-  it('end the iteration when they can never be removed', async () => {
+  it('end the iteration on a non-retryable error', async () => {
     failure = new ServerError('kv_scan_lock', 'no')
     const end = watch()
     await clock.advance(4 * maxStalledMs)

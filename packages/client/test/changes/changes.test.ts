@@ -27,7 +27,7 @@ function open(storeCount = 3): void {
   client = createClient({ rpc, placementDriver, clock, random: seededRandom(1), telemetry: noTelemetry() })
 }
 
-/** Lets everything settle, and all scans end. */
+/** Runs until everything has settled and all scans have finished. */
 async function settle(): Promise<void> {
   for (let round = 0; round < 4; round++) {
     await clock.advance(1000)
@@ -60,7 +60,7 @@ function reader(batches: AsyncIterable<ChangeBatch>) {
 describe('changes', () => {
   beforeEach(() => open())
 
-  it('come in commit order over all regions', async () => {
+  it('arrive in commit order across regions', async () => {
     store.cluster.split(encodeBytes(bytes('m')))
     const { shown } = await following(async () => {
       const early = store.timestamp()
@@ -85,7 +85,7 @@ describe('changes', () => {
     expect(reading.shown).toEqual(['b=2'])
   })
 
-  it('that wait for regions of another store make that store hurry, once', async () => {
+  it('blocked by another store trigger one resolved timestamp request to it', async () => {
     store.cluster.split(encodeBytes(bytes('m')))
     store.cluster.transferLeader(encodeBytes(bytes('a')), 1)
     store.cluster.transferLeader(encodeBytes(bytes('z')), 2)
@@ -104,14 +104,14 @@ describe('changes', () => {
       expect(reading.shown).toEqual(['a=1', 'a=2'])
       store.write(new Map([['a', '3']]))
       await clock.advance(1)
-      // TiKV 6.1 has answered with an error, and is left alone.
+      // TiKV 6.1 responded with an error, so it gets no further requests.
       expect(store.hurried).toEqual(knows ? [2, 2] : [2])
       stop.abort()
       await reading.done.catch(() => {})
     }
   })
 
-  it('of one transaction come together, whatever regions they are in', async () => {
+  it('of one transaction arrive together, even across regions', async () => {
     store.cluster.split(encodeBytes(bytes('m')))
     const reading = reader(client.changes({ from: store.now }).batches())
     await settle()
@@ -133,7 +133,7 @@ describe('changes', () => {
     expect(batch!.checkpoint >= commitTs).toBe(true)
   })
 
-  it('are only those of the wanted keys', async () => {
+  it('are limited to the subscribed range', async () => {
     const { shown } = await following(
       async () => {
         store.write(new Map([['city/ulm', '1']]))
@@ -145,7 +145,7 @@ describe('changes', () => {
     expect(shown).toEqual(['city/ulm=1'])
   })
 
-  it('continue at a saved checkpoint, without a gap and without a repetition', async () => {
+  it('resume from a saved checkpoint without gaps or duplicates', async () => {
     store.write(new Map([['a', '1']]))
     const first = await following(async () => void store.write(new Map([['a', '2']])))
     store.write(new Map([['a', '3']]))
@@ -154,7 +154,7 @@ describe('changes', () => {
     expect([...first.shown, ...second.shown]).toEqual(['a=2', 'a=3', 'a=4'])
   })
 
-  it('give new checkpoints when nothing changes, once a second', async () => {
+  it('yield a new checkpoint once a second while idle', async () => {
     const reading = reader(client.changes().batches())
     await settle()
     const before = reading.seen.length
@@ -168,7 +168,7 @@ describe('changes', () => {
     expect(idle.every(({ changes }) => changes.length === 0)).toBe(true)
   })
 
-  it('are refused when garbage collection has passed them', async () => {
+  it('are rejected below the GC safe point', async () => {
     store.now = 100n
     store.gcSafePoint = 50n
     const reading = reader(client.changes({ from: 49n }).batches())
@@ -179,7 +179,7 @@ describe('changes', () => {
     expect(store.subscriptionCount).toBe(0)
   })
 
-  it('are kept for a consumer that names itself, from where it has finished', async () => {
+  it('are retained for a named consumer, from its last processed checkpoint', async () => {
     const stop = new AbortController()
     const from = store.now
     const keepFor = { name: 'mailer', seconds: 30 }
@@ -189,7 +189,7 @@ describe('changes', () => {
     expect(store.holds).toEqual(new Map([['changes/mailer', from]]))
     const { checkpoint } = (await first).value as ChangeBatch
     await clock.advance(15_000)
-    expect(store.holds.get('changes/mailer'), 'the first batch is still being worked on').toBe(from)
+    expect(store.holds.get('changes/mailer'), 'the first batch is still being processed').toBe(from)
     void batches.next().catch(() => {})
     await clock.advance(10_000)
     expect(store.holds.get('changes/mailer')).toBe(checkpoint)
@@ -203,7 +203,7 @@ describe('changes', () => {
     expect(() => client.changes({ kind: 'raw' })).toThrow(InvalidArgumentError)
   })
 
-  it('survive a store that takes the end of a subscription for a new one', async () => {
+  it('survive a store that treats a deregistration as a new subscription', async () => {
     store.knowsDeregister = false
     store.cluster.split(encodeBytes(bytes('m')))
     const reading = reader(client.changes({ from: store.now }).batches())
@@ -221,7 +221,7 @@ describe('changes', () => {
 describe('an iteration over changes', () => {
   beforeEach(() => open())
 
-  it('frees everything when its loop is left', async () => {
+  it('releases all resources when the loop exits', async () => {
     const loop = (async () => {
       for await (const { key } of client.changes({ from: store.now })) return text.decode(key)
       return undefined
@@ -236,7 +236,7 @@ describe('an iteration over changes', () => {
     clock.assertIdle()
   })
 
-  it('can be left while it waits for a change', async () => {
+  it('can be ended while it waits for a change', async () => {
     const changes = client.changes()[Symbol.asyncIterator]()
     const step = changes.next()
     await settle()
@@ -271,7 +271,7 @@ describe('an iteration over changes', () => {
   })
 })
 
-describe('the memory of changes', () => {
+describe('the change buffer', () => {
   beforeEach(() => open())
   const value = 'x'.repeat(700)
 
@@ -292,7 +292,7 @@ describe('the memory of changes', () => {
     expect(reading.shown).toEqual([...Array.from({ length: 200 }, (_, count) => `z${count}=${value}`), 'a=late'])
   })
 
-  it('makes the stores wait while the caller does', async () => {
+  it('pauses the streams while the consumer is slow', async () => {
     const batches = client.changes({ from: store.now, maxBufferBytes: 20_000 }).batches()[Symbol.asyncIterator]()
     const first = batches.next()
     await settle()
@@ -315,7 +315,7 @@ describe('the memory of changes', () => {
     await batches.return?.()
   })
 
-  it('has room for one transaction that is larger than the limit', async () => {
+  it('accepts a single transaction that exceeds the limit', async () => {
     const { shown } = await following(
       async () => {
         store.write(new Map(Array.from({ length: 50 }, (_, count) => [`a${count}`, value])))
@@ -329,7 +329,7 @@ describe('the memory of changes', () => {
   })
 })
 
-/** Follows changes while `work` runs and until all have arrived, and then leaves. */
+/** Consumes changes while `work` runs and until all have arrived, and then ends the iteration. */
 async function following(work: () => Promise<void>, options: Parameters<TikvClient['changes']>[0] = {}) {
   const stop = new AbortController()
   const reading = reader(client.changes({ from: store.now, ...options, signal: stop.signal }).batches())
@@ -341,7 +341,7 @@ async function following(work: () => Promise<void>, options: Parameters<TikvClie
   return { seen: reading.seen, shown: reading.shown }
 }
 
-it('replayed into a map, changes equal the store at each checkpoint, whatever happens to regions and stores', async () => {
+it('replaying changes into a map matches the store at each checkpoint, under region changes and store failures', async () => {
   const keys = Array.from('abcdefghijkl')
   await forSeeds(150, async (_seed, random) => {
     open()
@@ -358,10 +358,10 @@ it('replayed into a map, changes equal the store at each checkpoint, whatever ha
         for await (const batch of client.changes({ from: checkpoint, signal: stop.signal, maxBufferBytes }).batches()) {
           const once = new Set<string>()
           for (const { key, value, timestamp } of batch.changes) {
-            expect(timestamp >= last, 'changes come in commit order').toBe(true)
-            expect(timestamp > checkpoint, 'no change comes twice').toBe(true)
+            expect(timestamp >= last, 'changes arrive in commit order').toBe(true)
+            expect(timestamp > checkpoint, 'no change arrives twice').toBe(true)
             const name = `${timestamp} ${text.decode(key)}`
-            expect(once.has(name), 'no change comes twice in a batch').toBe(false)
+            expect(once.has(name), 'no change arrives twice in a batch').toBe(false)
             once.add(name)
             last = timestamp
             if (value === undefined) replayed.delete(text.decode(key))
@@ -427,7 +427,7 @@ it('replayed into a map, changes equal the store at each checkpoint, whatever ha
     await reading.catch((error: unknown) => {
       if (!(error instanceof CallAbortedError)) throw error
     })
-    expect(checkpoint >= end, 'the changes arrive in the end').toBe(true)
+    expect(checkpoint >= end, 'all changes eventually arrive').toBe(true)
     expect(replayed).toEqual(store.contents(end))
     await client.close()
   })

@@ -39,7 +39,7 @@ interface Subscription {
   readonly storeId: number
   readonly stream: FeedStream
   readonly request: ChangeDataRequest
-  /** Rows of the scan that were not sent yet. Absent: the scan has ended. */
+  /** Incremental scan rows that have not been sent yet. Undefined once the scan has finished. */
   scan: Event_Row[] | undefined
 }
 
@@ -58,20 +58,20 @@ interface Version {
 const bytes = (text: string) => new TextEncoder().encode(text)
 
 /**
- * Transactional data on the regions of a {@link ScriptedCluster}, and its changes as TiKV sends them. Everything happens when the test says so:
- * the steps of a transaction, those of a scan, and the sending of resolved timestamps. Rows that are written during a scan overtake it.
+ * A fake transactional store on the regions of a {@link ScriptedCluster}, which emits changes as TiKV does. The test
+ * drives every step of transactions, incremental scans and resolved timestamps. Rows written during a scan overtake it.
  */
 export class ScriptedChanges {
   readonly cluster: ScriptedCluster
   readonly rpc: Rpc
-  /** The last timestamp that was given out. */
+  /** The last allocated timestamp. */
   now: Timestamp = 1n
   gcSafePoint: Timestamp = 0n
-  /** False: as in TiKV 6.1, a request that ends a subscription is taken for a new one. */
+  /** If false, a deregistration is treated as a new subscription, as in TiKV 6.1. */
   knowsDeregister = true
-  /** Safe points by the names of the services that asked for them. */
+  /** Service safe points by service ID. */
   readonly holds = new Map<string, Timestamp>()
-  /** Stores that a client has asked to hurry, in the order of the requests. */
+  /** The stores from which a client requested newer resolved timestamps, in request order. */
   readonly hurried: number[] = []
   /** Subscriptions so far. */
   requestCount = 0
@@ -165,7 +165,7 @@ export class ScriptedChanges {
       stream.onMessage((request) => this.#receive(storeId, stream, request))
       stream.signal.addEventListener('abort', () => this.#forget(stream))
     }
-    // Clients look for locks of crashed clients. Those of the tests are all alive.
+    // Clients scan for the locks of crashed clients. In these tests there are none.
     const scanLock = unary(tikvMethods.kvScanLock, () => ScanLockResponse.create())
     const methods = [streaming(changeDataMethods.eventFeed, serve), scanLock]
     const server = this.#servers.serve(`store-${storeId}:20160`, methods)
@@ -180,7 +180,7 @@ export class ScriptedChanges {
     this.#subscriptions = this.#subscriptions.filter((one) => one.storeId !== storeId)
   }
 
-  /** To be called after regions or leaders have changed: ends the subscriptions that are not valid any more, or only those of one region. */
+  /** Call this after regions or leaders have changed. Ends the stale subscriptions of all regions, or of one. */
   endOutdated(regionId?: number): void {
     this.#subscriptions = this.#subscriptions.filter((one) => {
       if (regionId !== undefined && one.request.regionId !== regionId) return true
@@ -190,7 +190,7 @@ export class ScriptedChanges {
     })
   }
 
-  /** Ends all subscriptions of a region, as a store does that has no memory left for them. */
+  /** Ends all subscriptions to a region, like a store that has run out of memory for them. */
   congest(key: string): void {
     const { id: regionId } = this.cluster.regionOf(encodeBytes(bytes(key)))
     const error = FeedError.create({ congested: { regionId } })
@@ -213,7 +213,7 @@ export class ScriptedChanges {
     }
   }
 
-  /** Tells all subscribers how far the regions are. */
+  /** Sends the resolved timestamps to all subscribers. */
   sendResolved(): void {
     const ts = this.timestamp()
     for (const one of this.#subscriptions) {
@@ -226,7 +226,7 @@ export class ScriptedChanges {
     }
   }
 
-  /** Does one random thing that may happen in a cluster. */
+  /** Applies one random cluster event. */
   disturb(random: Random, keys: readonly string[]): void {
     const key = encodeBytes(bytes(keys[below(random, keys.length)]!))
     const storeId = 1 + below(random, this.#running.size === 0 ? 1 : 3)

@@ -21,7 +21,7 @@ import type * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { ScriptedRawStore, type StoredPair } from './scripted-raw-store.ts'
 
 /** How the next call fails. */
-export type Scripted = Partial<errorpb.Error> | RpcStatusError | 'never-answer' | 'executed-but-no-answer'
+export type Scripted = Partial<errorpb.Error> | RpcStatusError | 'no-response' | 'executed-without-response'
 
 export interface SeenCall {
   readonly address: string
@@ -44,18 +44,19 @@ interface RawRequest {
 }
 
 /**
- * Several stores and regions in one object. They check epoch, leader and range as TiKV does, in front of a raw key-value map. Tests can
- * split, merge and move regions, and script how the next calls fail. Answers come at once, or a microtask later with `isSlow`.
+ * A fake cluster of stores and regions over a raw key-value map. It checks epoch, leader and range as TiKV does. Tests
+ * can split, merge and move regions, and script failures of the next calls. Responses are synchronous, or delayed by a
+ * microtask with `isSlow`.
  */
 export class ScriptedCluster {
   readonly calls: SeenCall[] = []
   readonly placementDriverCalls: string[] = []
   /** Failures of the next calls, in order. When the list is empty, calls are served. */
   readonly script: Scripted[] = []
-  /** Errors of the next requests to the placement driver, in order. */
+  /** Errors for the next PD requests, in order. */
   readonly placementDriverScript: Error[] = []
   isSlow = false
-  /** If set, the placement driver answers with these regions instead of the real ones. */
+  /** If set, PD returns these regions instead of the real ones. */
   placementDriverView: readonly RegionWithLeader[] | undefined
   readonly #raw: ScriptedRawStore
   readonly #boundaryOf: (key: Uint8Array) => Uint8Array
@@ -64,7 +65,7 @@ export class ScriptedCluster {
   #regions: ScriptedRegion[] = []
   #nextId = 100
 
-  /** `boundaryOf` gives the form that keys have in region boundaries: with API V1 the raw key itself. */
+  /** `boundaryOf` encodes a key like a region boundary. In API V1, that is the raw key itself. */
   constructor(storeCount: number, boundaryOf: (key: Uint8Array) => Uint8Array = (key) => key) {
     this.#raw = new ScriptedRawStore(boundaryOf)
     this.#boundaryOf = boundaryOf
@@ -223,7 +224,7 @@ export class ScriptedCluster {
       throw new RpcStatusError(rpcStatus.unavailable, `${address} refuses connections`)
     }
     const scripted = this.script.shift()
-    if (scripted === 'never-answer') {
+    if (scripted === 'no-response') {
       return new Promise((_, reject) => {
         const fail = () => reject(new RpcStatusError(rpcStatus.cancelled, 'cancelled'))
         options?.signal?.addEventListener('abort', fail)
@@ -236,7 +237,7 @@ export class ScriptedCluster {
     if (regionError !== undefined) return { ...empty, regionError }
     const region = this.#regions.find(({ id }) => id === context.regionId)!
     const result = this.#raw.execute(method.path, request, region)
-    if (scripted === 'executed-but-no-answer') throw new RpcStatusError(rpcStatus.unavailable, 'the connection broke')
+    if (scripted === 'executed-without-response') throw new RpcStatusError(rpcStatus.unavailable, 'the connection broke')
     return { ...empty, ...result }
   }
 
@@ -259,7 +260,7 @@ export class ScriptedCluster {
     if (own.id !== peer.id) return errorpb.Error.create({ message: `mismatch peer id ${peer.id} != ${own.id}` })
     if (regionEpoch?.version !== region.epoch.version || regionEpoch.confVer !== region.epoch.confVer) {
       const at = this.#regions.indexOf(region)
-      // As a store answers after a split: the region itself, and the next one, which was split off.
+      // Like a store after a split, report the region itself and the next one, which was split off.
       const currentRegions = this.#regions.slice(at, at + 2).map((known) => regionToMessage(this.#route(known).region))
       return errorpb.Error.create({ message: 'epoch not match', epochNotMatch: { currentRegions } })
     }

@@ -23,7 +23,7 @@ interface Named {
 
 const maxKeyBytes = 8192
 
-/** The raw commands over a map, with TiKV's error texts. Keys and values are neither copied when they come in nor when they go out. */
+/** Implements the raw commands on a map, with TiKV's error messages. Keys and values are never copied. */
 export class ScriptedRawStore {
   readonly #families = new Map<string, Map<string, StoredPair>>(
     ['default', 'lock', 'write'].map((name) => [name, new Map()]),
@@ -31,7 +31,7 @@ export class ScriptedRawStore {
 
   readonly #boundaryOf: (key: Uint8Array) => Uint8Array
 
-  /** `boundaryOf` gives the form that keys have in region boundaries. */
+  /** `boundaryOf` encodes a key like a region boundary. */
   constructor(boundaryOf: (key: Uint8Array) => Uint8Array) {
     this.#boundaryOf = boundaryOf
   }

@@ -11,7 +11,7 @@ const mutation = (name: string, kind: Mutation['kind'] = 'put', value = none): M
 const named = (key: Uint8Array) => new TextDecoder().decode(key)
 
 describe('a commit', () => {
-  it('is decided by the first key that leaves a lock', () => {
+  it('uses the first key that leaves a lock as the primary', () => {
     const plan = planCommit([mutation('a', 'check-not-exists'), mutation('b'), mutation('c', 'lock')])
     expect(named(plan.primary)).toBe('b')
     expect(plan.secondaries.map(named)).toEqual(['c'])
@@ -29,7 +29,7 @@ describe('a commit', () => {
     expect(planCommit(mutations).fitsAsyncCommit).toBe(fits)
   })
 
-  it('gives locks a time by size, beyond the age of the transaction', () => {
+  it('derives the lock TTL from its size plus the age of the transaction', () => {
     expect(lockTtlMs(0, 0)).toBe(3000)
     expect(lockTtlMs(maxBatchBytes - 1, 0)).toBe(3000)
     expect(lockTtlMs(2 ** 20, 0)).toBe(6000)
@@ -37,7 +37,7 @@ describe('a commit', () => {
     expect(lockTtlMs(100 * 2 ** 20, 0)).toBe(20_000)
   })
 
-  it('goes in requests that end with the entry that crosses the line', () => {
+  it('is split into batches that end with the entry that reaches the size limit', () => {
     const half = new Uint8Array(maxBatchBytes / 2)
     const mutations = [
       mutation('a', 'put', half),

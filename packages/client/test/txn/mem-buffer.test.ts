@@ -24,7 +24,7 @@ describe('a buffer of mutations', () => {
     ['lock, put', 'put', 'value'],
     ['put, lock', 'put', 'value'],
     ['lock, insert', 'insert', 'value'],
-  ])('makes of %s: %s, in which a read sees %s', (steps, kind, seen) => {
+  ])('merges %s into %s, which reads as %s', (steps, kind, seen) => {
     const buffer = new MemBuffer(limits)
     for (const step of steps.split(', ')) {
       if (step === 'put' || step === 'insert') buffer[step](key, none)
@@ -35,13 +35,13 @@ describe('a buffer of mutations', () => {
     expect(buffer.read(key)).toEqual({ value: none, deleted: 'deleted', nothing: undefined }[seen])
   })
 
-  it('refuses to insert what it holds', () => {
+  it('rejects an insert of a buffered key', () => {
     const buffer = new MemBuffer(limits)
     buffer.put(key, none)
     expect(() => buffer.insert(key, none)).toThrow(KeyExistsError)
   })
 
-  it('refuses what passes a limit, and is as before', () => {
+  it('rejects a write over a limit and stays unchanged', () => {
     const buffer = new MemBuffer({ maxEntryCount: 2, maxEntryBytes: 5, maxTransactionBytes: 8 })
     expect(() => buffer.put(key, bytes('12345'))).toThrow(EntryTooLargeError)
     buffer.put(key, bytes('1234'))
@@ -52,7 +52,7 @@ describe('a buffer of mutations', () => {
     expect([buffer.entryCount, buffer.bytes]).toEqual([2, 6])
   })
 
-  it('has what was found when keys were locked, until they are written', () => {
+  it('returns the values of locked keys until they are written', () => {
     const buffer = new MemBuffer({ ...limits, maxTransactionBytes: 8 })
     buffer.put(bytes('own'), bytes('w'))
     buffer.found(
@@ -83,7 +83,7 @@ describe('a buffer of mutations', () => {
     expect([buffer.entryCount, buffer.bytes]).toEqual([3, 8])
   })
 
-  it('is what a sorted list of key and value is', async () => {
+  it('matches a sorted list of pairs', async () => {
     await forSeeds(50, (_, random) => {
       const buffer = new MemBuffer(limits)
       const twin: { key: Uint8Array; value: Uint8Array | undefined }[] = []

@@ -18,12 +18,12 @@ const all = { start: bytes(), end: bytes() }
 /** Few different values, among them those with a meaning in the encoding. */
 const byte = fc.constantFrom(0, 1, 0x61, 0xf6, 0xf7, 0xf8, 0xfe, 0xff)
 const anyBytes = fc.array(byte, { maxLength: 20 }).map((values) => Uint8Array.from(values))
-/** The key cut, extended or changed in one place. */
+/** The key truncated, extended or changed at one position. */
 const almostEncoded = fc
   .tuple(anyBytes, fc.nat(30), anyBytes)
   .map(([key, length, tail]) => Uint8Array.from([...encodeBytes(key).subarray(0, length), ...tail.subarray(0, 3)]))
 
-it('finds the smallest transactional key behind any boundary', () => {
+it('finds the smallest transactional key at or after any boundary', () => {
   fc.assert(
     fc.property(fc.oneof(anyBytes, almostEncoded), anyBytes, (boundary, key) => {
       const first = firstKeyFrom(boundary)
@@ -35,13 +35,13 @@ it('finds the smallest transactional key behind any boundary', () => {
   )
 })
 
-it('gives back the key of a boundary that is an encoded key', () => {
+it('decodes a boundary that is an encoded key', () => {
   for (const key of ['', 'a', 'abcdefg', 'abcdefgh', 'abcdefghi']) {
     expect(firstKeyFrom(encodeBytes(text(key)))).toEqual(text(key))
   }
 })
 
-it('asks a region that ends at a raw key up to its own end', () => {
+it('uses an empty end for a region that ends at a raw key', () => {
   const region = regionOf(encodeBytes(text('a')), text('raw:city'))
   expect(keysWithin(region, all)).toEqual({ start: text('a'), end: bytes() })
   expect(keysWithin(region, { start: encodeBytes(text('b')), end: encodeBytes(text('c')) })).toEqual({
@@ -50,7 +50,7 @@ it('asks a region that ends at a raw key up to its own end', () => {
   })
 })
 
-it('passes over a region between two raw keys that no transactional key lies between', () => {
+it('skips a region between two raw keys that contains no transactional key', () => {
   expect(keysWithin(regionOf(text('raw:city'), text('raw:city:x')), all)).toBeUndefined()
   expect(keysWithin(regionOf(bytes(), bytes(0)), all)).toBeUndefined()
 })

@@ -8,7 +8,7 @@ import { isExpired, readPrimaryWord } from '../../src/txn/txn-fate.ts'
 const startTs = composeTimestamp(1000, 0)
 const at = (ms: number) => composeTimestamp(ms, 0)
 
-describe('what the primary key says', () => {
+describe('the status from the primary key', () => {
   const lockInfo = LockInfo.create({ lockVersion: startTs, useAsyncCommit: false })
   const asyncLock = LockInfo.create({ lockVersion: startTs, useAsyncCommit: true })
   const { NoAction, TTLExpireRollback, LockNotExistRollback, MinCommitTSPushed } = Action
@@ -16,37 +16,37 @@ describe('what the primary key says', () => {
   it.each([
     ['a commit record', { commitVersion: 7n }, { type: 'committed', commitTs: 7n }],
     ['a rollback record', { action: NoAction }, { type: 'rolled-back' }],
-    ['a lock whose time is over', { action: TTLExpireRollback }, { type: 'rolled-back' }],
-    ['nothing, and made it stay so', { action: LockNotExistRollback }, { type: 'rolled-back' }],
-    ['a pessimistic lock whose time is over', { action: TTLExpirePessimisticRollback }, { type: 'lock-void' }],
-    ['nothing, for a pessimistic lock', { action: LockNotExistDoNothing }, { type: 'lock-void' }],
+    ['an expired lock', { action: TTLExpireRollback }, { type: 'rolled-back' }],
+    ['no lock, now rolled back', { action: LockNotExistRollback }, { type: 'rolled-back' }],
+    ['an expired pessimistic lock', { action: TTLExpirePessimisticRollback }, { type: 'stale-lock' }],
+    ['no primary lock, for a pessimistic lock', { action: LockNotExistDoNothing }, { type: 'stale-lock' }],
     ['a live lock', { lockTtl: 500, lockInfo }, { type: 'alive', ttlLeftMs: 300, isBeyondReader: false }],
     [
-      'a live lock behind the reader',
+      'a live lock pushed past the reader',
       { lockTtl: 500, lockInfo, action: MinCommitTSPushed },
       { type: 'alive', ttlLeftMs: 300, isBeyondReader: true },
     ],
     ['a live async-commit lock', { lockTtl: 500, lockInfo: asyncLock }, { type: 'alive', ttlLeftMs: 300 }],
-    ['an async-commit lock whose time is over', { lockTtl: 100, lockInfo: asyncLock }, { type: 'async-commit' }],
+    ['an expired async commit lock', { lockTtl: 100, lockInfo: asyncLock }, { type: 'async-commit' }],
   ])('%s', (_, response, word) => {
     const read = readPrimaryWord(CheckTxnStatusResponse.create(response), startTs, at(1200), { forceSyncCommit: false })
     expect(read).toMatchObject(word)
   })
 
-  it('takes an async-commit lock for an ordinary one when told to', () => {
+  it('treats an async commit lock as a regular one with forceSyncCommit', () => {
     const response = CheckTxnStatusResponse.create({ lockTtl: 100, lockInfo: asyncLock })
     const read = readPrimaryWord(response, startTs, at(1200), { forceSyncCommit: true })
     expect(read).toEqual({ type: 'alive', ttlLeftMs: 0, isBeyondReader: false })
   })
 
-  it('reckons time to live as stores do: the last millisecond counts', () => {
+  it('computes the TTL as stores do, including the last millisecond', () => {
     expect(isExpired(startTs, 200, at(1200))).toBe(false)
     expect(isExpired(startTs, 199, at(1200))).toBe(true)
     expect(isExpired(startTs, 3_600_000, maxTimestamp)).toBe(true)
   })
 })
 
-describe('what the secondary keys add up to', () => {
+describe('the status from the secondary keys', () => {
   const lock = (minCommitTs: bigint, useAsyncCommit = true) =>
     LockInfo.create({ lockVersion: startTs, useAsyncCommit, minCommitTs })
   const primary = lock(10n)
@@ -74,7 +74,7 @@ describe('what the secondary keys add up to', () => {
       { type: 'committed', commitTs: 15n },
     ],
     [
-      'one committed, heard first',
+      'one committed, received first',
       [
         [2, committed(15n)],
         [1, locked(lock(12n))],
@@ -111,7 +111,7 @@ describe('what the secondary keys add up to', () => {
     expect(found.verdict()).toEqual(verdict)
   })
 
-  it('refuses answers that contradict each other', () => {
+  it('rejects contradictory responses', () => {
     const found = new SecondaryLocks(primary)
     found.add(1, committed(15n))
     expect(() => found.add(1, committed(16n))).toThrow(ProtocolViolationError)

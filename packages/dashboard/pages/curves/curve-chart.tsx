@@ -8,18 +8,21 @@ import { type CurveSet, peakOf, tableRows } from './curves.ts'
 interface CurveChartProps {
   readonly title: string
   readonly set: CurveSet
-  /** A value for people, with its unit. */
+  /** Formats a value with its unit. */
   readonly format: (value: number) => string
-  /** The store whose profile explains a time. Absent: a profile does not help here. */
+  /** Returns the store whose profile best explains a point in time. If omitted, there are no profile links. */
   readonly storeAt?: (timeMs: number) => number | undefined
-  /** Shown instead of curves when there are none. */
+  /** Shown when there are no series. */
   readonly empty: string
 }
 
 const height = 160
 const maxRowCount = 20
 
-/** Curves with a legend and a table. A drag chooses a time for all curves; a click leads to the profile of that moment. */
+/**
+ * A line chart with a legend and a data table. Dragging selects a time range for all charts; clicking opens the profile
+ * for that time.
+ */
 export function CurveChart({ title, set, format, storeAt, empty }: CurveChartProps) {
   const [cursor, setCursor] = useState<number | undefined>()
   const peak = useMemo(() => peakOf(set), [set])
@@ -30,7 +33,7 @@ export function CurveChart({ title, set, format, storeAt, empty }: CurveChartPro
       : `?page=profiles&node=${storeId}&from=${timeMs}&to=${timeMs + set.intervalMs}`
   }
   const summary =
-    peak === undefined ? 'always 0' : `highest ${format(peak.value)} at ${clockText(peak.timeMs)}, ${peak.curve}`
+    peak === undefined ? 'always 0' : `peak ${format(peak.value)} at ${clockText(peak.timeMs)}, ${peak.curve}`
   const toProfile = peak && profileAt(peak.timeMs)
   return (
     <figure class="curve-chart">
@@ -49,18 +52,18 @@ export function CurveChart({ title, set, format, storeAt, empty }: CurveChartPro
           </ul>
           <Curves label={`${title}: ${summary}`} {...{ set, format, setCursor, profileAt }} />
           <p class="curve-foot quiet">
-            {peak === undefined ? 'Always 0' : `Highest: ${format(peak.value)}, ${clockText(peak.timeMs)}`}
+            {peak === undefined ? 'Always 0' : `Peak: ${format(peak.value)}, ${clockText(peak.timeMs)}`}
             {toProfile && (
               <>
                 {' · '}
-                <Link to={toProfile}>Profile of that moment</Link>
+                <Link to={toProfile}>View profile</Link>
               </>
             )}
           </p>
           <details>
             <summary>Table</summary>
             <Table
-              caption={`${title}, the highest value in each time`}
+              caption={`${title}, maximum per interval`}
               columns={[
                 { title: 'From', cell: ({ timeMs }) => clockText(timeMs) },
                 ...set.curves.map(({ name }, index) => ({
@@ -81,17 +84,17 @@ export function CurveChart({ title, set, format, storeAt, empty }: CurveChartPro
 }
 
 interface CurvesProps extends Pick<CurveChartProps, 'set' | 'format'> {
-  /** What people hear who do not see the curves. */
+  /** Accessible description for screen readers. */
   readonly label: string
   readonly setCursor: (index: number | undefined) => void
   readonly profileAt: (timeMs: number) => string | undefined
 }
 
-/** The drawing, which uPlot makes. */
+/** The plot itself, drawn by uPlot. */
 function Curves({ label, set, format, setCursor, profileAt }: CurvesProps) {
   const field = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot>()
-  /** The drawing lives longer than one rendering, and must call the functions of the newest. */
+  /** The plot outlives a render, so it must call the callbacks of the latest one. */
   const newest = useRef({ format, profileAt })
   newest.current = { format, profileAt }
   const names = set.curves.map(({ name }) => name).join()
@@ -107,7 +110,7 @@ function Curves({ label, set, format, setCursor, profileAt }: CurvesProps) {
       element,
     )
     plot.current = made
-    // uPlot lets no click through that ends a drag.
+    // uPlot suppresses the click that ends a drag.
     made.over.addEventListener('click', () => {
       const profile = newest.current.profileAt(timeAt(made, made.cursor.left ?? 0))
       if (profile !== undefined) go(profile)
@@ -133,7 +136,7 @@ interface CurveEvents {
   readonly onChoice: (fromMs: number, toMs: number) => void
 }
 
-/** Colours come from the style sheet: those of the axes from the field, those of the curves from the legend. */
+/** Colors come from the style sheet: the axes use the container's, and the series use the legend's. */
 function optionsOf(element: HTMLElement, curveCount: number, events: CurveEvents): uPlot.Options {
   const text = () => getComputedStyle(element).color
   const grid = { stroke: () => getComputedStyle(element).borderTopColor, width: 1 }
@@ -145,7 +148,7 @@ function optionsOf(element: HTMLElement, curveCount: number, events: CurveEvents
     legend: { show: false },
     cursor: {
       y: false,
-      // The charts share the place of the mouse. A drag is told to one chart only, or each would change the address.
+      // All charts share the cursor position. Drags are not synchronized, or every chart would update the URL.
       sync: { key: 'curves', filters: { pub: (type) => type === 'mousemove' || type === 'mouseleave' } },
       drag: { x: true, y: false, setScale: false },
     },
@@ -186,7 +189,7 @@ function optionsOf(element: HTMLElement, curveCount: number, events: CurveEvents
   }
 }
 
-/** The time at a distance from the left edge, Unix milliseconds. */
+/** Returns the time at a pixel offset from the left edge, in Unix milliseconds. */
 function timeAt(chart: uPlot, left: number): number {
   return Math.floor(chart.posToVal(left, 'x') * 1000)
 }
@@ -195,7 +198,7 @@ function dataOf({ times, curves }: CurveSet): uPlot.AlignedData {
   return [times.map((time) => time / 1000), ...curves.map(({ values }) => [...values])]
 }
 
-/** Where a curve ends. The newest interval is mostly not over yet. */
+/** Returns the index of the last value. The latest interval is usually still incomplete. */
 function lastIndex(values: readonly (number | null)[]): number {
   return values.findLastIndex((value) => value !== null)
 }
@@ -204,7 +207,7 @@ function valueText(value: number | null | undefined, format: (value: number) => 
   return value === null || value === undefined ? '–' : format(value)
 }
 
-/** The time of a tick, or its day if it begins one. @param seconds from one tick to the next */
+/** Formats a tick as a time, or as a date at midnight. @param seconds the tick spacing */
 function tickText(unixMs: number, seconds: number): string {
   const moment = new Date(unixMs)
   const isMidnight = moment.getHours() === 0 && moment.getMinutes() === 0

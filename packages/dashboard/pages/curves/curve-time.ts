@@ -1,6 +1,6 @@
 const minuteMs = 60_000
 
-/** The lengths of time that can be chosen. */
+/** The selectable time spans. */
 export const spans = {
   '15m': { title: '15 minutes', ms: 15 * minuteMs },
   '1h': { title: '1 hour', ms: 60 * minuteMs },
@@ -11,14 +11,14 @@ export const spans = {
 
 export type SpanName = keyof typeof spans
 
-/** Which time the curves show. */
+/** The time range that the charts show. */
 export interface CurveTime {
-  /** The time up to now. It counts while no fixed time is set. */
+  /** A span that ends now. Used unless `fixed` is set. */
   readonly span: SpanName
   readonly fixed: { readonly fromMs: number; readonly toMs: number } | undefined
 }
 
-/** Reads the time from the values of the address. Values that make no sense count as absent. */
+/** Reads the time range from the URL parameters, ignoring invalid values. */
 export function curveTime(read: (name: string) => string | undefined): CurveTime {
   const span = read('span') ?? ''
   const [fromMs, toMs] = ['from', 'to'].map((name) => {

@@ -1,30 +1,30 @@
 import type { StoreHistory } from '../data/store-histories.ts'
 
-/** Values at the times of its {@link CurveSet}. `null`: there is none. */
+/** One value per time of its {@link CurveSet}. `null` means no data. */
 export interface Curve {
   readonly name: string
   readonly values: readonly (number | null)[]
 }
 
-/** Curves over the same time. */
+/** Series that share a time axis. */
 export interface CurveSet {
-  /** When the intervals began, Unix milliseconds, ascending. */
+  /** Interval start times in Unix milliseconds, ascending. */
   readonly times: readonly number[]
   readonly intervalMs: number
   readonly curves: readonly Curve[]
 }
 
-/** A value in a curve, and where it is. */
+/** The maximum value of a chart, with its series and time. */
 export interface Peak {
   readonly curve: string
   readonly timeMs: number
   readonly value: number
 }
 
-/** More curves in one picture cannot be told apart. */
+/** More series than this are hard to distinguish in one chart. */
 const maxKinds = 5
 
-/** The kinds of command that were called most, such as `kv_get`. */
+/** Returns the most frequent command types, such as `kv_get`. */
 export function busiestKinds(histories: readonly StoreHistory[]): string[] {
   const sums = new Map<string, number>()
   for (const [name, values] of histories.flatMap(({ report }) => Object.entries(report?.figures ?? {}))) {
@@ -36,7 +36,7 @@ export function busiestKinds(histories: readonly StoreHistory[]): string[] {
   return busy.slice(0, maxKinds).map(([kind]) => kind)
 }
 
-/** One curve for each kind of command, of all stores together: the sum of their `rate`, or the highest of their `p99_ms`. */
+/** Returns one series per command type across all stores: the sum of `rate`, or the maximum of `p99_ms`. */
 export function curvesByKind(
   histories: readonly StoreHistory[],
   kinds: readonly string[],
@@ -53,7 +53,7 @@ export function curvesByKind(
   )
 }
 
-/** Failed calls a second of all kinds, one curve for each store that has any. */
+/** Returns failed requests per second, with one series for each store that has failures. */
 export function failureCurves(histories: readonly StoreHistory[]): CurveSet {
   const failing = histories.map((history) => {
     const names = Object.keys(history.report?.figures ?? {}).filter((name) => name.startsWith('failures:'))
@@ -66,7 +66,7 @@ export function failureCurves(histories: readonly StoreHistory[]): CurveSet {
   )
 }
 
-/** One curve for each store. */
+/** Returns one series per store. */
 export function curvesByStore(histories: readonly StoreHistory[], figure: string): CurveSet {
   return curveSet(
     histories,
@@ -81,7 +81,7 @@ export function curvesByStore(histories: readonly StoreHistory[], figure: string
 interface CurveParts {
   readonly name: string
   readonly figures: readonly ReadonlyMap<number, number>[]
-  /** Makes one value of those at the same time. */
+  /** Combines values that have the same time. */
   readonly join: (one: number, other: number) => number
 }
 
@@ -115,7 +115,7 @@ function valuesByTime({ report }: StoreHistory, figure: string): ReadonlyMap<num
   )
 }
 
-/** The highest value of all curves. `undefined`: all are 0, or there are none. */
+/** Returns the maximum over all series, or `undefined` if they are empty or all zero. */
 export function peakOf({ times, curves }: CurveSet): Peak | undefined {
   let peak: Peak | undefined
   for (const { name, values } of curves) {
@@ -126,7 +126,10 @@ export function peakOf({ times, curves }: CurveSet): Peak | undefined {
   return peak
 }
 
-/** The store with the highest value at a time, among the figures whose name begins so. Its profile explains a peak best. */
+/**
+ * Returns the store with the highest value at `timeMs` among the metrics with the given name prefix. Its profile best
+ * explains a peak.
+ */
 export function storeAt(histories: readonly StoreHistory[], figure: string, timeMs: number): number | undefined {
   let found: { readonly storeId: number; readonly value: number } | undefined
   for (const { storeId, report } of histories) {
@@ -142,7 +145,7 @@ export function storeAt(histories: readonly StoreHistory[], figure: string, time
   return found?.storeId
 }
 
-/** Intervals put together until a table of them can be read. Each row has the highest value of its time. */
+/** Downsamples the series to at most `maxRowCount` table rows, keeping the maximum of each. */
 export function tableRows({ times, curves }: CurveSet, maxRowCount: number) {
   const length = Math.max(1, Math.ceil(times.length / maxRowCount))
   return Array.from({ length: Math.ceil(times.length / length) }, (_, row) => ({

@@ -3,21 +3,21 @@ import { bytesText, countText, msText } from '../ui/amount.ts'
 import { CurveChart } from './curve-chart.tsx'
 import { curvesByStore, storeAt } from './curves.ts'
 
-/** What the processes of stores use, one curve for each store. */
+/** Charts of resource usage, with one series per store. */
 export function StoreCurves({ histories }: { readonly histories: readonly StoreHistory[] }) {
   const explain = (figure: string) => (timeMs: number) => storeAt(histories, figure, timeMs)
-  const shared = { empty: 'No store has told it.' }
+  const shared = { empty: 'No data.' }
   return (
     <>
       <CurveChart
-        title="Processor cores in use"
+        title="CPU usage (cores)"
         set={curvesByStore(histories, 'cpu_cores')}
         format={(cores) => cores.toFixed(2)}
         storeAt={explain('cpu_cores')}
         {...shared}
       />
       <CurveChart
-        title="Delay of the event loop"
+        title="Event loop delay"
         set={curvesByStore(histories, 'loop_delay_p99_ms')}
         format={msText}
         storeAt={explain('loop_delay_p99_ms')}
@@ -31,7 +31,7 @@ export function StoreCurves({ histories }: { readonly histories: readonly StoreH
         {...shared}
       />
       <CurveChart
-        title="Free space on the disk"
+        title="Available disk space"
         set={curvesByStore(histories, 'disk_available_bytes')}
         format={bytesText}
         {...shared}

@@ -1,7 +1,7 @@
 import { changeAddress } from '../shell/address.ts'
 import { type CurveTime, spans } from './curve-time.ts'
 
-/** Chooses the time that curves show. */
+/** Selects the time range of the charts. */
 export function TimeChoice({ time }: { readonly time: CurveTime }) {
   const newest = { from: undefined, to: undefined }
   return (
@@ -25,7 +25,7 @@ export function TimeChoice({ time }: { readonly time: CurveTime }) {
             {new Date(time.fixed.fromMs).toLocaleString()} to {new Date(time.fixed.toMs).toLocaleTimeString()}
           </span>
           <button type="button" onClick={() => changeAddress(newest)}>
-            Show the newest
+            Show latest
           </button>
         </>
       )}

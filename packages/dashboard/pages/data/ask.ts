@@ -1,9 +1,9 @@
 /**
- * Asks for a path below `/dashboard/api/`. If the node wants to know first who is asking, the browser goes to the form that asks for the
- * token, and comes back to the same view.
+ * Fetches a path under `/dashboard/api/`. If the node requires authentication, redirects to the sign-in form, which
+ * returns to the same view.
  *
- * @param change the method and the body of a request that changes something
- * @throws with the text of the answer when it is no success
+ * @param init the method and body of a mutating request
+ * @throws an error with the response body if the request fails
  */
 export async function ask(path: string, signal?: AbortSignal, change: RequestInit = {}): Promise<Response> {
   const answer = await fetch(`api/${path}`, { ...change, ...(signal && { signal }) })
@@ -12,5 +12,5 @@ export async function ask(path: string, signal?: AbortSignal, change: RequestIni
     location.replace(`sign-in${location.search}`)
     throw new Error('you are not signed in')
   }
-  throw new Error((await answer.text()).trim() || `the node answers ${answer.status}`)
+  throw new Error((await answer.text()).trim() || `the node returned HTTP ${answer.status}`)
 }

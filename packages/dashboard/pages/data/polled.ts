@@ -1,27 +1,30 @@
 import { useEffect, useState } from 'preact/hooks'
 import { ask } from './ask.ts'
 
-/** The newest answer to a question that is asked again and again. */
+/** The latest result of a polled request. */
 export interface Polled<T> {
-  /** `undefined` until the first answer. It stays when later ones fail. */
+  /** `undefined` until the first response. Retained when later requests fail. */
   readonly value: T | undefined
-  /** When `value` came, Unix milliseconds. */
+  /** When `value` was received, in Unix milliseconds. */
   readonly at: number | undefined
-  /** Why the last request has no answer. `undefined`: it has one. */
+  /** The error of the last request, or `undefined` if it succeeded. */
   readonly error: string | undefined
 }
 
 const nothingYet = { value: undefined, at: undefined, error: undefined }
 
 /**
- * Reads JSON from a path below `/dashboard/api/` and keeps it fresh. Asks again `everyMs` after each answer, and not while the page is
- * hidden. `path` undefined: asks nothing.
+ * Polls JSON from a path under `/dashboard/api/`, waiting `pollIntervalMs` after each response. Pauses while the page
+ * is hidden. Does nothing if `path` is undefined.
  */
 export function usePolled<T>(path: string | undefined, everyMs = 5000): Polled<T> {
   return usePolling(path, (signal) => readJson<T>(path!, signal), everyMs)
 }
 
-/** The same for any question. `name` tells one question from another: when it changes, the old answer is gone. `undefined`: asks nothing. */
+/**
+ * Like {@link usePolled}, for any request. `name` identifies the request: when it changes, the old result is discarded.
+ * Does nothing if `name` is undefined.
+ */
 export function usePolling<T>(
   name: string | undefined,
   read: (signal: AbortSignal) => Promise<T>,
@@ -59,7 +62,7 @@ export function usePolling<T>(
   return polled
 }
 
-/** Reads JSON from a path below `/dashboard/api/`. @throws as `ask` does */
+/** Fetches JSON from a path under `/dashboard/api/`. @throws like `apiFetch` */
 export async function readJson<T>(path: string, signal?: AbortSignal): Promise<T> {
   return (await (await ask(path, signal)).json()) as T
 }

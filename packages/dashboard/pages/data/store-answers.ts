@@ -1,11 +1,11 @@
 import { type Polled, readJson, usePolling } from './polled.ts'
 
-/** What one store answers. */
+/** The response of one store. */
 export interface StoreAnswer<T> {
   readonly storeId: number
-  /** `undefined`: it has not answered. */
+  /** `undefined` if the request failed. */
   readonly value: T | undefined
-  /** Why it has not answered. */
+  /** Why the request failed. */
   readonly error: string | undefined
 }
 
@@ -13,7 +13,7 @@ interface StoreList {
   readonly stores: readonly { readonly store: { readonly id: number } }[]
 }
 
-/** Asks the status ports of all stores for the same path. A store that is away does not keep the others from being shown. */
+/** Polls the same path on the status port of every store. An unreachable store does not affect the others. */
 export function useStoreAnswers<T>(path: string, everyMs?: number): Polled<readonly StoreAnswer<T>[]> {
   return usePolling(
     path,
@@ -34,7 +34,7 @@ export function useStoreAnswers<T>(path: string, everyMs?: number): Polled<reado
   )
 }
 
-/** The entries of all stores that have answered, each with its store. */
+/** Returns the entries of all stores that responded, each tagged with its store ID. */
 export function entriesOf<T, Entry>(
   answers: readonly StoreAnswer<T>[],
   of: (value: T) => readonly Entry[],

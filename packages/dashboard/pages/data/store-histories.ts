@@ -1,24 +1,24 @@
 import type { HistoryReport } from '../../src/history-report.ts'
 import { type Polled, readJson, usePolling } from './polled.ts'
 
-/** The key figures of a store, or the reason why there are none. */
+/** A store's metrics history, or the error from fetching it. */
 export interface StoreHistory {
   readonly storeId: number
-  /** `undefined`: the store has not answered. */
+  /** `undefined` if the request failed. */
   readonly report: HistoryReport | undefined
   readonly error: string | undefined
-  /** When the browser asked and when it had the answer, by its own clock. */
+  /** When the request was sent and the response received, by the browser's clock. */
   readonly askedMs: number
   readonly answeredMs: number
 }
 
-/** A new value comes this often. */
+/** The sampling interval of the history. */
 const intervalMs = 10_000
 
 /**
- * Reads the key figures of stores. One that is away does not keep the others from being shown.
+ * Polls the metrics history of stores. An unreachable store does not affect the others.
  *
- * @param lengthMs how much of the past; ignored with `time`
+ * @param lengthMs how far back to read; ignored if `time` is given
  */
 export function useStoreHistories(
   storeIds: readonly number[],
@@ -43,7 +43,7 @@ async function readHistory(storeId: number, query: string, signal: AbortSignal):
     const report = await readJson<HistoryReport>(`stores/${storeId}/history?${query}`, signal)
     return { storeId, report, error: undefined, askedMs, answeredMs: Date.now() }
   } catch (error) {
-    // Nobody waits for the answer any more.
+    // The request was canceled.
     if (signal.aborted) throw error
     const reason = error instanceof Error ? error.message : String(error)
     return { storeId, report: undefined, error: reason, askedMs, answeredMs: Date.now() }

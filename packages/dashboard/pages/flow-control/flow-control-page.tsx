@@ -39,12 +39,12 @@ function FlowControl() {
 
 function Stores({ flows, chosenId }: { readonly flows: AllFlows; readonly chosenId: number | undefined }) {
   return (
-    <Panel title="What clients may write now" data={flows}>
+    <Panel title="Current write limits" data={flows}>
       {(answers) => (
         <>
           <SilentStores answers={answers} />
           <Table
-            caption="Stores with their limits and what compaction still has to do"
+            caption='Write limit and compaction backlog per store'
             columns={[
               {
                 title: 'Store',
@@ -56,12 +56,12 @@ function Stores({ flows, chosenId }: { readonly flows: AllFlows; readonly chosen
               },
               { title: 'Limit', cell: ({ flow }) => limitText(flow) },
               { title: 'Policy', cell: ({ flow }) => flow.policy ?? 'off' },
-              { title: 'Left to compact', cell: ({ flow }) => bytesText(pendingBytesOf(flow.debts)), isNumber: true },
-              { title: 'Files at level 0', cell: ({ flow }) => level0FilesOf(flow.debts), isNumber: true },
+              { title: 'Pending compaction bytes', cell: ({ flow }) => bytesText(pendingBytesOf(flow.debts)), isNumber: true },
+              { title: 'L0 files', cell: ({ flow }) => level0FilesOf(flow.debts), isNumber: true },
             ]}
             rows={answers.flatMap(({ storeId, value }) => (value === undefined ? [] : [{ storeId, flow: value }]))}
             keyOf={({ storeId }) => storeId}
-            empty="No store has answered."
+            empty="No store responded."
           />
         </>
       )}
@@ -74,37 +74,37 @@ interface StoreFlow {
   readonly storeId: number
 }
 
-/** @param at when `flow` came, Unix milliseconds */
+/** @param at when `flow` was received, in Unix milliseconds */
 function Curves({ flow, storeId, at }: StoreFlow & { readonly at: number }) {
   const { times, bytesPerSecond, pendingBytes, level0Files } = useMemo(() => flowCurves(flow, at), [flow, at])
   if (times.length < 2) return null
   const limits = bytesPerSecond.filter((limit) => limit !== null)
   const most = (values: readonly number[]) => Math.max(...values)
   return (
-    <section class="panel" aria-label={`Curves of store ${storeId}`}>
+    <section class="panel" aria-label={`Charts of store ${storeId}`}>
       <h2>
         Store {storeId} since {momentText(times[0]! * 1000)}
       </h2>
       <StepCurve
-        title="What clients may write"
+        title="Write limit"
         summary={
           limits.length === 0
             ? 'There was no limit.'
-            : `The lowest limit was ${bytesText(Math.min(...limits))} a second.`
+            : `The lowest limit was ${bytesText(Math.min(...limits))}/s.`
         }
         times={times}
         values={bytesPerSecond}
         textOf={(value) => `${bytesText(value)}/s`}
       />
       <StepCurve
-        title="Left to compact"
+        title="Pending compaction bytes"
         summary={`At most ${bytesText(most(pendingBytes))}.`}
         times={times}
         values={pendingBytes}
         textOf={bytesText}
       />
       <StepCurve
-        title="Files at level 0"
+        title="L0 files"
         summary={`At most ${most(level0Files)}.`}
         times={times}
         values={level0Files}
@@ -120,24 +120,24 @@ function Steps({ flow: { steps }, storeId }: StoreFlow) {
     .slice(-maxShownCount)
     .reverse()
   return (
-    <section class="panel" aria-label={`Steps of store ${storeId}`}>
-      <h2>Steps of store {storeId} and their causes</h2>
+    <section class="panel" aria-label={`Flow control events of store ${storeId}`}>
+      <h2>Flow control events of store {storeId}</h2>
       <Table
-        caption="What flow control has done, the newest first"
+        caption='Flow control events, newest first'
         columns={[
           { title: 'Time', cell: ({ time }) => momentText(Date.parse(time)) },
-          { title: 'Step', cell: ({ action }) => action },
+          { title: 'Action', cell: ({ action }) => action },
           { title: 'Cause', cell: ({ cause }) => cause },
           { title: 'Column family', cell: ({ column_family }) => column_family },
-          { title: 'Limit from then on', cell: limitText },
+          { title: 'New limit', cell: limitText },
           {
-            title: 'What ran then',
+            title: 'Profile',
             cell: ({ time }) => <ProfileLink storeId={storeId} from={Date.parse(time)} to={Date.parse(time) + 1} />,
           },
         ]}
         rows={shown}
         keyOf={({ index }) => index}
-        empty="Flow control had nothing to do since the store was started: clients write at full speed."
+        empty='No flow control events since the store started: writes are not throttled.'
       />
     </section>
   )

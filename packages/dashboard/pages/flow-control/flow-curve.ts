@@ -1,12 +1,12 @@
-/** What `GET /flow-control` tells of the limits of clients. */
+/** The write limits reported by `GET /flow-control`. */
 export interface FlowLimits {
-  /** `null`: clients write as fast as they like. */
+  /** `null` if writes are not throttled. */
   readonly bytes_per_second: number | null
-  /** Share of the commands that are refused, from 0 to 1. */
+  /** Fraction of commands that are rejected, from 0 to 1. */
   readonly refused_share: number
 }
 
-/** What a part of the engine still has to do. */
+/** The flush and compaction backlog of one LSM tree. */
 export interface FlowDebt {
   readonly column_families: readonly string[]
   readonly waiting_memtables: number
@@ -22,16 +22,16 @@ export interface FlowStep extends FlowLimits {
   readonly debts: readonly FlowDebt[]
 }
 
-/** The answer to `GET /flow-control`. */
+/** The response to `GET /flow-control`. */
 export interface Flow extends FlowLimits {
-  /** `null`: flow control is switched off. */
+  /** `null` if flow control is disabled. */
   readonly policy: string | null
   readonly debts: readonly FlowDebt[]
-  /** The newest last. */
+  /** Oldest first. */
   readonly steps: readonly FlowStep[]
 }
 
-/** Values at the times of the steps and at the present. Each holds until the next. */
+/** Values at the time of each step and now. Each value holds until the next. */
 export interface FlowCurves {
   /** Unix seconds, ascending. */
   readonly times: readonly number[]
@@ -41,13 +41,13 @@ export interface FlowCurves {
   readonly level0Files: readonly number[]
 }
 
-/** Turns the steps into curves that go on until `nowMs`, Unix milliseconds. */
+/** Converts the steps to series that extend to `nowMs` (Unix milliseconds). */
 export function flowCurves(flow: Flow, nowMs: number): FlowCurves {
   const points = [
     ...flow.steps.map((step) => ({ ...step, seconds: Date.parse(step.time) / 1000 })),
     { ...flow, seconds: nowMs / 1000 },
   ]
-  // Several steps may have the same millisecond. Only the last of them lasted.
+  // If several steps share a millisecond, keep only the last.
   const lasting = points.filter(
     ({ seconds }, index) => (points[index + 1]?.seconds ?? Number.POSITIVE_INFINITY) > seconds,
   )
@@ -63,7 +63,7 @@ export function pendingBytesOf(debts: readonly FlowDebt[]): number {
   return debts.reduce((sum, { pending_compaction_bytes }) => sum + pending_compaction_bytes, 0)
 }
 
-/** The engine stops its writers when one of its trees has too many, so the largest number counts. */
+/** Returns the maximum, because the engine stalls writes when any one LSM tree has too many L0 files. */
 export function level0FilesOf(debts: readonly FlowDebt[]): number {
   return Math.max(0, ...debts.map(({ level0_files }) => level0_files))
 }

@@ -4,23 +4,23 @@ import { momentText } from '../ui/time-words.ts'
 
 interface StepCurveProps {
   readonly title: string
-  /** Describes the curve to people who do not see it. */
+  /** Accessible description for screen readers. */
   readonly summary: string
   /** Unix seconds, ascending. */
   readonly times: readonly number[]
-  /** `null`: a gap. */
+  /** `null` is a gap. */
   readonly values: readonly (number | null)[]
   readonly textOf: (value: number) => string
 }
 
 const heightPx = 150
 const axisWidthPx = 76
-/** Room for a time with its day. */
+/** Width of a date and time label. */
 const timeSpacePx = 150
-/** Distances between the lines of the scale, so that sizes in bytes are round. */
+/** Tick increments that give round byte sizes. */
 const powersOfTwo = Array.from({ length: 50 }, (_, power) => 2 ** power)
 
-/** A curve whose values hold until the next one. All curves of a page show the time at which the mouse is. */
+/** A chart whose values hold until the next one. All step charts on a page share the cursor. */
 export function StepCurve({ title, summary, times, values, textOf }: StepCurveProps) {
   const box = useRef<HTMLDivElement>(null)
   const plot = useRef<UPlot>()
@@ -28,7 +28,7 @@ export function StepCurve({ title, summary, times, values, textOf }: StepCurvePr
   format.current = textOf
   useEffect(() => {
     const element = box.current!
-    // Colours depend on whether the screen is light or dark, and are asked for at each drawing.
+    // Colors depend on the light or dark theme, so they are read on every redraw.
     const colour = (name: string) => getComputedStyle(element.querySelector(`.curve-${name}`)!).color
     const axis = {
       stroke: () => colour('text'),

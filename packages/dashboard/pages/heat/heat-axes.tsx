@@ -1,6 +1,6 @@
 import type { Tick } from './heat-ticks.ts'
 
-/** Labels along one side of the heat map. Its summary has the same in words. */
+/** Axis labels of the heatmap. Hidden from screen readers, which get the text summary. */
 export function Axis({ ticks, side }: { readonly ticks: readonly Tick[]; readonly side: 'left' | 'bottom' }) {
   return (
     <div class={`heat-axis heat-${side}`} aria-hidden="true">

@@ -14,7 +14,7 @@ interface ChosenCellProps {
   readonly view: HeatView
 }
 
-/** All that is known of the chosen cell. */
+/** Details of the selected cell. */
 export function ChosenCell({ model, view }: ChosenCellProps) {
   const { timeMs = 0, key = '' } = view.cell ?? {}
   const [column, row] = [partAt(model.times, timeMs), partAt(model.keys, key)]
@@ -24,7 +24,7 @@ export function ChosenCell({ model, view }: ChosenCellProps) {
   const place = useRegionPlaces([startKey]).get(startKey)
   const [isCopied, setCopied] = useState(false)
   const section = useRef<HTMLElement>(null)
-  // The cell may have been chosen in the table further down, so its figures have to be scrolled into view.
+  // The cell may have been selected in the table further down, so scroll its details into view.
   useEffect(() => {
     section.current?.scrollIntoView({ block: 'nearest' })
     setCopied(false)
@@ -40,7 +40,7 @@ export function ChosenCell({ model, view }: ChosenCellProps) {
     setCopied(true)
   }
   return (
-    <section class="heat-cell" aria-label="Chosen cell" ref={section}>
+    <section class="heat-cell" aria-label="Selected cell" ref={section}>
       <dl>
         {facts.map(([name, value]) => (
           <div key={name}>
@@ -53,7 +53,7 @@ export function ChosenCell({ model, view }: ChosenCellProps) {
             <dt>Now in region {place.regionId}</dt>
             <dd>
               {place.storeId === undefined ? (
-                'without a leader'
+                'no leader'
               ) : (
                 <Link to={`?page=stores&store=${place.storeId}`}>Store {place.storeId}</Link>
               )}
@@ -62,14 +62,14 @@ export function ChosenCell({ model, view }: ChosenCellProps) {
         )}
       </dl>
       <p class="heat-actions">
-        {/* Browsers have a clipboard only for pages that come encrypted or from this machine. */}
+        {/* Browsers only expose the clipboard in secure contexts (HTTPS or localhost). */}
         {navigator.clipboard !== undefined && (
           <button type="button" onClick={copy}>
             {isCopied ? 'Copied' : 'Copy'}
           </button>
         )}
         <button type="button" onClick={() => changeAddress({ k0: startKey || undefined, k1: endKey || undefined })}>
-          Show only these keys
+          Zoom to these keys
         </button>
         <button type="button" onClick={() => changeAddress({ at: undefined, key: undefined })}>
           Close
@@ -79,18 +79,18 @@ export function ChosenCell({ model, view }: ChosenCellProps) {
   )
 }
 
-/** The mean rate of each of `types` in the time and the keys of the view. `undefined` until they are known. */
+/** Returns the mean rate of each of `types` over the view's time and key range, or `undefined` while loading. */
 function useRates(view: HeatView): readonly number[] | undefined {
   const [rates, setRates] = useState<readonly number[]>()
   const path = heatPath(view, 0)
-  // The view is another object each time. The path has all of it that matters here.
+  // `view` is a new object on every render; `path` captures the parts that matter.
   useEffect(() => {
     const end = new AbortController()
     setRates(undefined)
     const asked = types.map((type) => readJson<HeatAnswer>(heatPath({ ...view, type }, 0), end.signal))
     Promise.all(asked).then(
       (answers) => setRates(answers.map((answer) => meanRate(heatModel(answer)))),
-      // The heat map asks again, and says what is wrong.
+      // The heatmap retries and shows the error.
       () => {},
     )
     return () => end.abort()

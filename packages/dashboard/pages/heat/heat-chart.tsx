@@ -14,7 +14,7 @@ interface HeatChartProps {
   readonly view: HeatView
 }
 
-/** Movements of the mouse that are shorter than this are a click, in pixels. */
+/** A drag shorter than this many pixels counts as a click. */
 const maxClickPixels = 4
 
 const arrows: Readonly<Record<string, readonly [right: number, down: number]>> = {
@@ -24,14 +24,17 @@ const arrows: Readonly<Record<string, readonly [right: number, down: number]>> =
   ArrowDown: [0, 1],
 }
 
-/** The heat map with its axes. Dragging zooms in, a click chooses a cell. Arrows, Enter, space and Esc do the same. */
+/**
+ * The heatmap with its axes. Dragging zooms in and clicking selects a cell. Arrow keys, Enter, Space and Esc are the
+ * keyboard equivalents.
+ */
 export function HeatChart({ model, view }: HeatChartProps) {
   const { canvas, size } = useCanvas(model, view)
   const [selection, setSelection] = useState<HeatSelection>()
   const [pressed, setPressed] = useState<{ readonly x: number; readonly y: number }>()
   const text = useMemo(() => summary(model, view.type), [model, view.type])
   const [rows, columns] = useMemo(() => [rowPoints(model), timePoints(model)], [model])
-  // Keys are decoded once, and not with each movement of the mouse.
+  // Decode the keys once, not on every mouse move.
   const maxTickCount = Math.max(1, Math.floor(size.height / 24))
   const ticks = useMemo(() => keyTicks(model.keys, view.separator, maxTickCount), [model, view.separator, maxTickCount])
   const chosen = view.cell && {
@@ -124,10 +127,10 @@ export function HeatChart({ model, view }: HeatChartProps) {
   )
 }
 
-/** Shows all keys again, and the time up to now. */
+/** URL changes that reset the view to all keys and the latest time range. */
 export const wholeMap = { from: undefined, to: undefined, k0: undefined, k1: undefined }
 
-/** Draws the heat map whenever it, its colours or its size on the screen change. */
+/** Redraws the heatmap whenever its data, colors or on-screen size change. */
 function useCanvas(model: HeatModel, { palette, brightness }: HeatView) {
   const canvas = useRef<HTMLCanvasElement>(null)
   const [size, setSize] = useState({ width: 0, height: 0 })
@@ -141,7 +144,7 @@ function useCanvas(model: HeatModel, { palette, brightness }: HeatView) {
   }, [])
   const scale = Math.min(devicePixelRatio, 2)
   const [width, height] = [Math.round(size.width * scale), Math.round(size.height * scale)]
-  // Other colours need no look at the cells.
+  // A color change does not need to recompute the levels.
   const levels = useMemo(() => pixelLevels(model, { width, height }), [model, width, height])
   useLayoutEffect(() => {
     if (levels.length === 0) return
@@ -167,7 +170,7 @@ function Mark({ name, place }: { readonly name: string; readonly place: HeatPlac
   )
 }
 
-/** What the cell under the mouse or the cursor stands for. */
+/** Describes the cell under the pointer or keyboard cursor. */
 function Tip({ model, view, cell }: HeatChartProps & { readonly cell: HeatCell }) {
   const { left, top, width } = placeOf(model, { anchor: cell, cursor: cell })
   const rate = model.columns[cell.column]?.[cell.row]
@@ -178,7 +181,7 @@ function Tip({ model, view, cell }: HeatChartProps & { readonly cell: HeatCell }
       role="status"
       style={{ ...side, ...(top > 0.5 ? { bottom: `${(1 - top) * 100}%` } : { top: `${top * 100}%` }) }}
     >
-      <strong>{rate === undefined ? 'Nothing is known of this time' : rateText(view.type, rate)}</strong>
+      <strong>{rate === undefined ? 'No data' : rateText(view.type, rate)}</strong>
       <span>{rowText(model, cell.row)}</span>
       <span>{timeText(model.times[cell.column]!, model.times[cell.column + 1]!)}</span>
     </div>

@@ -4,7 +4,7 @@ import { wholeMap } from './heat-chart.tsx'
 import { palettes } from './heat-picture.ts'
 import { type HeatView, maxBrightness, spans, trafficTypes } from './heat-view.ts'
 
-/** What the heat map shows, and how. */
+/** Controls for the heatmap's data and appearance. */
 export function HeatControls({ view }: { readonly view: HeatView }) {
   const isZoomed = view.time !== undefined || view.startKey !== '' || view.endKey !== ''
   return (
@@ -15,8 +15,8 @@ export function HeatControls({ view }: { readonly view: HeatView }) {
         options={titlesOf(spans)}
         change={(span) => ({ span, from: undefined, to: undefined })}
       />
-      <Choice label="Traffic" value={view.type} options={titlesOf(trafficTypes)} change={(type) => ({ type })} />
-      <Choice label="Colours" value={view.palette} options={titlesOf(palettes)} change={(palette) => ({ palette })} />
+      <Choice label="Metric" value={view.type} options={titlesOf(trafficTypes)} change={(type) => ({ type })} />
+      <Choice label="Colors" value={view.palette} options={titlesOf(palettes)} change={(palette) => ({ palette })} />
       <Field label="Brightness">
         <input
           type="range"
@@ -26,18 +26,18 @@ export function HeatControls({ view }: { readonly view: HeatView }) {
           onInput={({ currentTarget }) => changeAddress({ bright: currentTarget.value }, true)}
         />
       </Field>
-      <Field label="Keys are divided at">
+      <Field label="Key separator">
         <input
           class="heat-separator"
           type="text"
           value={view.separator}
-          placeholder="such as /"
+          placeholder="e.g. /"
           onInput={({ currentTarget }) => changeAddress({ sep: currentTarget.value || undefined }, true)}
         />
       </Field>
       {isZoomed && (
         <button type="button" onClick={() => changeAddress(wholeMap)}>
-          Show everything
+          Reset zoom
         </button>
       )}
     </form>

@@ -3,14 +3,14 @@ import { type Polled, readJson } from '../data/polled.ts'
 import { type HeatAnswer, type HeatModel, heatModel } from './heat-model.ts'
 import { type HeatView, heatPath } from './heat-view.ts'
 
-/** A new column comes once a minute. */
+/** A new column is added once per minute. */
 const everyMs = 30_000
 
-/** The heat map of a view. While another one is on its way, the last one stays. */
+/** Polls the heatmap for a view. The previous heatmap stays visible while the next one loads. */
 export function useHeat(view: HeatView): Polled<HeatModel> {
   const [polled, setPolled] = useState<Polled<HeatModel>>({ value: undefined, at: undefined, error: undefined })
   const { span, time, startKey, endKey, type } = view
-  // The view is another object each time. The list below the effect has the parts that matter here.
+  // `view` is a new object on every render; the dependency list has the parts that matter.
   useEffect(() => {
     const end = new AbortController()
     const ask = async () => {
@@ -24,7 +24,7 @@ export function useHeat(view: HeatView): Polled<HeatModel> {
       }
     }
     void ask()
-    // What is past does not change.
+    // A fixed time range does not change, so it is not polled.
     const timer = time === undefined ? setInterval(() => document.hidden || void ask(), everyMs) : undefined
     return () => {
       end.abort()

@@ -1,32 +1,32 @@
-/** What typical patterns mean, and how to use the heat map. */
+/** Explains typical patterns and how to use the heatmap. */
 export function HeatHelp() {
   return (
     <details class="panel heat-help">
-      <summary>How to read this</summary>
+      <summary>How to read the heatmap</summary>
       <p>
-        Time runs from left to right, and keys from top to bottom. Each row is a region, or several with little traffic.
-        The lighter a cell, the more was read and written there. Hatched time is unknown: no region has reported, or the
-        placement driver was away.
+        Time runs from left to right, and keys from top to bottom. Each row is a region, or several low-traffic regions.
+        Brighter cells have more reads and writes. Hatched areas have no data: no region reported, or PD was
+        unavailable.
       </p>
       <dl>
         <dt>A bright horizontal line</dt>
         <dd>
-          One range of keys is hot. If one store has it, that store limits the whole cluster. Spread these keys, or
+          A key range is a hotspot. The store that serves it limits the whole cluster. Spread these keys out, or
           split the range.
         </dd>
         <dt>A bright diagonal</dt>
         <dd>
-          Keys are written in ascending order, so that the last region gets all of them. Put something in front that
-          varies.
+          Keys are written in ascending order, so the last region receives all writes. Add a prefix that varies, such as
+          a hash.
         </dd>
         <dt>Vertical bands</dt>
-        <dd>A job runs now and then and touches many keys: a backup, a report, a deletion of old data.</dd>
-        <dt>An even shimmer</dt>
-        <dd>The load is spread well.</dd>
+        <dd>A periodic job touches many keys, such as a backup, a report or a cleanup of old data.</dd>
+        <dt>Uniform brightness</dt>
+        <dd>The load is evenly distributed.</dd>
       </dl>
       <p id="heat-keys">
-        Drag over the map to zoom in, click to choose a cell. With the keyboard: arrows move, with Shift they select,
-        Enter zooms in, space chooses, Esc goes back.
+        Drag to zoom in, and click to select a cell. Keyboard: arrow keys move, Shift+arrow selects an area,
+        Enter zooms in, Space selects a cell, Esc goes back.
       </p>
     </details>
   )

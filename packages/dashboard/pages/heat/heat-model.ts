@@ -1,27 +1,27 @@
-/** The answer of `keyvisual/heatmaps`. */
+/** The response of `keyvisual/heatmaps`. */
 export interface HeatAnswer {
-  /** Unix seconds: one more than there are columns. */
+  /** Column boundaries in Unix seconds: one more than the number of columns. */
   readonly timeAxis: readonly number[]
-  /** One more than there are rows. Keys are hex. */
+  /** Row boundaries as hex keys: one more than the number of rows. */
   readonly keyAxis: readonly { readonly key: string }[]
-  /** For the asked type: for each column the rate of each row, per minute. */
+  /** Per-minute rates of the requested type, indexed by column and then by row. */
   readonly data: Readonly<Record<string, readonly (readonly number[])[]>>
-  /** Columns of which nothing is known. */
+  /** Indexes of the columns that have no data. */
   readonly gaps?: readonly number[]
 }
 
-/** A heat map that can be drawn: time against key ranges. */
+/** Heatmap data ready for drawing: time against key ranges. */
 export interface HeatModel {
-  /** Borders of the columns, Unix ms. */
+  /** Column boundaries in Unix milliseconds. */
   readonly times: readonly number[]
-  /** Borders of the rows, hex. */
+  /** Row boundaries as hex keys. */
   readonly keys: readonly string[]
-  /** For each column the rate of each row, per minute. `undefined`: nothing is known. */
+  /** Per-minute rates, indexed by column and then by row. A column without data is `undefined`. */
   readonly columns: readonly (readonly number[] | undefined)[]
   readonly maxRate: number
-  /** What each row took in the whole time. */
+  /** Total traffic of each row over the whole time range. */
   readonly rowSums: Float64Array
-  /** What all rows of each column took per minute. */
+  /** Per-minute traffic of each column, summed over all rows. */
   readonly columnSums: Float64Array
 }
 
@@ -53,7 +53,7 @@ export function heatModel({ timeAxis, keyAxis, data, gaps = [] }: HeatAnswer): H
   return { times, keys: keyAxis.map(({ key }) => key), columns, maxRate, rowSums, columnSums }
 }
 
-/** The column or row that holds `value`. Outside the map that is the first or the last one. @param borders ascending */
+/** Returns the column or row that contains `value`, clamped to the first or last one. @param boundaries ascending */
 export function partAt<T extends number | string>(borders: readonly T[], value: T): number {
   let low = 0
   let high = borders.length - 2
@@ -65,18 +65,18 @@ export function partAt<T extends number | string>(borders: readonly T[], value: 
   return low
 }
 
-/** A range with much traffic. */
+/** A high-traffic key range. */
 export interface HotRange {
   readonly row: number
-  /** Traffic of the range in the whole shown time. */
+  /** Total traffic of the range over the displayed time. */
   readonly sum: number
-  /** Part of all traffic, from 0 to 1. */
+  /** Fraction of all traffic, from 0 to 1. */
   readonly share: number
-  /** The column in which it took most. */
+  /** The column with the range's peak traffic. */
   readonly peakColumn: number
 }
 
-/** The rows with the most traffic, the first one with most. */
+/** Returns the rows with the most traffic, hottest first. */
 export function hottestRanges({ rowSums, columns }: HeatModel, maxCount: number): HotRange[] {
   const total = rowSums.reduce((sum, each) => sum + each, 0)
   return [...rowSums.keys()]

@@ -14,7 +14,7 @@ import { type HeatView, heatView } from './heat-view.ts'
 import { amountText, rowText, timeText } from './heat-words.ts'
 import { useRegionPlaces } from './region-place.ts'
 
-export const heatPage: Page = { name: 'heat', title: 'Key heat', Content: Heat }
+export const heatPage: Page = { name: 'keyviz', title: 'Key Visualizer', Content: Heat }
 
 const hottestCount = 20
 
@@ -32,8 +32,8 @@ function Heat() {
               <HeatChart model={model} view={view} />
             ) : (
               <p class="quiet">
-                Nothing is known of this time. Regions report once a minute, and the first column comes two minutes
-                after the start of a cluster.
+                No data for this time range. Regions report once per minute, and the first column appears two minutes
+                after the cluster starts.
               </p>
             )}
             {isKnown && view.cell !== undefined && <ChosenCell model={model} view={view} />}
@@ -53,7 +53,7 @@ function Hottest({ heat, view }: { readonly heat: Polled<HeatModel>; readonly vi
     <Panel title="Hottest ranges" data={heat}>
       {(model) => (
         <Table
-          caption="The key ranges with the most traffic in this time"
+          caption='Key ranges with the most traffic in this time range'
           columns={[
             {
               title: 'Keys',
@@ -66,11 +66,11 @@ function Hottest({ heat, view }: { readonly heat: Polled<HeatModel>; readonly vi
             { title: 'Traffic', cell: ({ sum }) => amountText(view.type, sum), isNumber: true },
             { title: 'Share', cell: ({ share }) => `${(share * 100).toFixed(1)}%`, isNumber: true },
             {
-              title: 'Most at',
+              title: 'Peak time',
               cell: ({ peakColumn }) => timeText(model.times[peakColumn]!, model.times[peakColumn + 1]!),
             },
             {
-              title: 'Leader now',
+              title: 'Current leader',
               cell: ({ row }) => {
                 const storeId = places.get(model.keys[row]!)?.storeId
                 return storeId === undefined ? '' : <Link to={`?page=stores&store=${storeId}`}>Store {storeId}</Link>
@@ -79,7 +79,7 @@ function Hottest({ heat, view }: { readonly heat: Polled<HeatModel>; readonly vi
           ]}
           rows={ranges}
           keyOf={({ row }) => row}
-          empty="There was no traffic in this time."
+          empty='No traffic in this time range.'
         />
       )}
     </Panel>

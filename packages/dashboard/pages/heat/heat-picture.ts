@@ -1,6 +1,9 @@
 import { type HeatModel, partAt } from './heat-model.ts'
 
-/** Colours from no traffic to the most, each as red, green, blue. Each next one is lighter, so they can be told apart without seeing colours. */
+/**
+ * RGB color stops from no traffic to peak traffic. Lightness increases monotonically, so they are distinguishable
+ * without color vision.
+ */
 export const palettes = {
   fire: {
     title: 'Fire',
@@ -14,7 +17,7 @@ export const palettes = {
     ],
   },
   sea: {
-    title: 'Sea (for colour-blind people)',
+    title: 'Sea (colorblind-friendly)',
     stops: [
       [8, 12, 28],
       [24, 44, 104],
@@ -28,12 +31,12 @@ export const palettes = {
 
 export type PaletteName = keyof typeof palettes
 
-/** Colour 0 is transparent: nothing is known. Colour 1 stands for no traffic. */
+/** Color 0 is transparent and means no data. Color 1 means no traffic. */
 const maxColour = 255
-/** The scale is logarithmic over this many doublings. Less traffic than one part in 4096 of the most is as dark as none. */
+/** The logarithmic scale spans this many doublings. Traffic below 1/4096 of the peak gets the darkest shade. */
 const doublingCount = 12
 
-/** The colours of a palette, as a picture has them in memory on a little-endian machine. Browsers run on no other. */
+/** Returns a palette's colors as little-endian RGBA pixels. Browsers only run on little-endian machines. */
 export function colours(name: PaletteName): Uint32Array {
   const { stops } = palettes[name]
   return Uint32Array.from({ length: maxColour + 1 }, (_, colour) => {
@@ -48,36 +51,36 @@ export function colours(name: PaletteName): Uint32Array {
   })
 }
 
-/** Level of no traffic, below all others but {@link unknown}. */
+/** Level of no traffic, below all others except {@link unknown}. */
 const none = -1e9
-/** Level of a time of which nothing is known. */
+/** Level of a time without data. */
 const unknown = Number.NEGATIVE_INFINITY
 
-/** The place of a rate on the logarithmic scale: how many doublings it is above the most traffic of the map, so 0 or less. */
+/** Returns a rate's position on the logarithmic scale: log2 of its ratio to the peak rate, so at most 0. */
 export function levelOf(rate: number, maxRate: number): number {
   return rate <= 0 || maxRate <= 0 ? none : Math.log2(rate / maxRate)
 }
 
 /**
- * The number of a level's colour. More traffic never has a lower one.
- * @param brightness 0: the most traffic has the lightest colour. With each further step, half as much has it
+ * Returns the color index of a level. Monotonic in traffic.
+ * @param brightness at 0, only the peak gets the lightest color; each step halves that threshold
  */
 export function colourOf(level: number, brightness: number): number {
   if (level <= none) return level === unknown ? 0 : 1
   const place = 1 + (level + brightness) / doublingCount
-  // Any traffic at all can be told from none.
+  // Any nonzero traffic is distinguishable from none.
   return Math.max(2, Math.min(maxColour, Math.round(1 + place * (maxColour - 1))))
 }
 
-/** Pixels. */
+/** In pixels. */
 export interface PictureSize {
   readonly width: number
   readonly height: number
 }
 
 /**
- * The level of each pixel of a heat map, line by line. Time runs evenly from left to right, whatever the width of the columns; all rows have the
- * same height. Where several cells share a pixel, it has the one with the most traffic, so that no hot range gets lost.
+ * Returns the level of each heatmap pixel in row-major order. The time axis is linear regardless of column widths, and
+ * all rows have the same height. A pixel that covers several cells takes their maximum, so that no hotspot is lost.
  */
 export function pixelLevels(
   model: Pick<HeatModel, 'times' | 'columns' | 'rowSums' | 'maxRate'>,
@@ -101,7 +104,7 @@ export function pixelLevels(
   return levels
 }
 
-/** Gives each pixel its colour. Time of which nothing is known is transparent. */
+/** Maps each pixel's level to its color. Times without data are transparent. */
 export function painted(
   levels: Float32Array,
   { palette, brightness }: { readonly palette: PaletteName; readonly brightness: number },
@@ -112,7 +115,7 @@ export function painted(
   return pixels
 }
 
-/** The level of each column in each line of pixels: that of the most traffic among the rows of this line. */
+/** Returns the level of each column in each pixel row: the maximum of the key ranges that the pixel row covers. */
 function columnLevels(
   { columns, rowSums, maxRate }: Pick<HeatModel, 'columns' | 'rowSums' | 'maxRate'>,
   height: number,
@@ -131,10 +134,10 @@ function columnLevels(
   return lines
 }
 
-/** The first and the last column in a part of the time. @param from from 0 to 1 @param to from 0 to 1 */
+/** Returns the first and last column of an interval of the time axis. `from` and `to` are fractions from 0 to 1. */
 function columnsAt(times: readonly number[], from: number, to: number): readonly [number, number] {
   const [start, end] = [times[0]!, times.at(-1)!]
   const first = partAt(times, start + from * (end - start))
-  // A column that begins where the part ends is not in it.
+  // A column that starts exactly at the end of the interval is excluded.
   return [first, Math.max(first, partAt(times, start + to * (end - start) - 1))]
 }

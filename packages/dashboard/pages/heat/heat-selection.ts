@@ -6,7 +6,7 @@ export interface HeatSelection {
   readonly cursor: HeatCell
 }
 
-/** A place in the heat map, each part from 0 to 1. */
+/** A rectangle in the heatmap, in fractions from 0 to 1. */
 export interface HeatPlace {
   readonly left: number
   readonly top: number
@@ -45,7 +45,7 @@ export function rangeOf({ times, keys }: Axes, selection: HeatSelection) {
   return { fromMs: times[firstColumn]!, toMs: times[endColumn]!, startKey: keys[firstRow]!, endKey: keys[endRow]! }
 }
 
-/** A quarter of the map around a cell, for those who zoom without having selected anything. */
+/** Returns a quarter of each axis around a cell, for zooming without a selection. */
 export function around({ times, keys }: Axes, { column, row }: HeatCell): HeatSelection {
   const [columnCount, rowCount] = [times.length - 1, keys.length - 1]
   const near = (index: number, count: number, sign: number) =>
@@ -56,7 +56,7 @@ export function around({ times, keys }: Axes, { column, row }: HeatCell): HeatSe
   }
 }
 
-/** Moves by steps that can be seen: at least a hundredth of the map, and at least one cell. */
+/** Moves the cursor by a visible step: at least 1% of the heatmap and at least one cell. */
 export function moved({ times, keys }: Axes, { column, row }: HeatCell, right: number, down: number): HeatCell {
   const [columnCount, rowCount] = [times.length - 1, keys.length - 1]
   const step = (times.at(-1)! - times[0]!) / 100

@@ -1,13 +1,13 @@
 import { borderText, keyGroups } from './region-key.ts'
 
-/** A label beside the heat map. */
+/** An axis label of the heatmap. */
 export interface Tick {
   /** From 0, at the first key or time, to 1. */
   readonly at: number
   readonly text: string
 }
 
-/** Labels at the left: the keys at even distances, or the groups of keys if there is a separator. */
+/** Returns the key axis labels: evenly spaced keys, or key groups if there is a separator. */
 export function keyTicks(keys: readonly string[], separator: string, maxCount: number): Tick[] {
   const rowCount = keys.length - 1
   const texts = keys.map((key, index) => borderText(key, index === rowCount))
@@ -26,10 +26,10 @@ export function keyTicks(keys: readonly string[], separator: string, maxCount: n
   })
 }
 
-/** Steps between two times on the axis, in minutes. */
+/** Candidate tick intervals of the time axis, in minutes. */
 const timeSteps = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1440, 2880, 10_080]
 
-/** Labels at the bottom: full hours, days or other round times. @param offsetMinutes of local time behind UTC, as Date has it */
+/** Returns the time axis labels at round times. @param offsetMinutes as returned by `Date.getTimezoneOffset` */
 export function timeTicks(fromMs: number, toMs: number, maxCount: number, offsetMinutes: number): Tick[] {
   const minutes = (toMs - fromMs) / 60_000
   const step = (timeSteps.find((each) => minutes / each <= maxCount) ?? timeSteps.at(-1)!) * 60_000

@@ -1,6 +1,6 @@
 import { type PaletteName, palettes } from './heat-picture.ts'
 
-/** The lengths of time that can be chosen. */
+/** The selectable time spans. */
 export const spans = {
   '1h': { title: '1 hour', hours: 1 },
   '6h': { title: '6 hours', hours: 6 },
@@ -10,7 +10,7 @@ export const spans = {
   '5w': { title: '5 weeks', hours: 35 * 24 },
 } as const
 
-/** What can be shown, with the names of TiDB Dashboard. */
+/** The available metrics, keyed by their TiDB Dashboard names. */
 export const trafficTypes = {
   integration: { title: 'Bytes read and written', unit: 'bytes' },
   written_bytes: { title: 'Bytes written', unit: 'bytes' },
@@ -23,27 +23,27 @@ export type SpanName = keyof typeof spans
 export type TrafficType = keyof typeof trafficTypes
 export const maxBrightness = 10
 
-/** What the page shows. All of it is in the address. */
+/** The state of the page, stored entirely in the URL. */
 export interface HeatView {
-  /** The time up to now. It counts while no fixed time is set. */
+  /** A span that ends now. Used unless `time` is set. */
   readonly span: SpanName
-  /** A fixed time, Unix ms. */
+  /** A fixed time range in Unix milliseconds. */
   readonly time: { readonly fromMs: number; readonly toMs: number } | undefined
-  /** Hex. Empty: from the first key. */
+  /** Hex. Empty means unbounded. */
   readonly startKey: string
-  /** Hex. Empty: up to the last key. */
+  /** Hex. Empty means unbounded. */
   readonly endKey: string
   readonly type: TrafficType
   readonly palette: PaletteName
   /** From 0 to `maxBrightness`. */
   readonly brightness: number
-  /** Divides keys into parts, by which rows are grouped. Empty: they are not. */
+  /** Splits keys into segments by which rows are grouped. Empty disables grouping. */
   readonly separator: string
-  /** The chosen cell: a time in its column, Unix ms, and a key in its row, hex. */
+  /** The selected cell: a time in its column (Unix milliseconds) and a key in its row (hex). */
   readonly cell: { readonly timeMs: number; readonly key: string } | undefined
 }
 
-/** Reads the view from the values of the address. Values that make no sense count as absent. */
+/** Reads the view from the URL parameters, ignoring invalid values. */
 export function heatView(read: (name: string) => string | undefined): HeatView {
   const choice = <T extends string>(name: string, choices: Readonly<Record<T, unknown>>, usual: T): T => {
     const value = read(name)
@@ -71,7 +71,7 @@ export function heatView(read: (name: string) => string | undefined): HeatView {
   }
 }
 
-/** The path below `/dashboard/api/` that has the heat map of a view. */
+/** Returns the path under `/dashboard/api/` of a view's heatmap. */
 export function heatPath({ span, time, startKey, endKey, type }: HeatView, nowMs: number): string {
   const { fromMs, toMs } = time ?? { fromMs: nowMs - spans[span].hours * 3_600_000, toMs: nowMs }
   const query = new URLSearchParams({

@@ -11,12 +11,12 @@ export function rateText(type: TrafficType, rate: number): string {
   return `${amountText(type, rate)}/min`
 }
 
-/** The start and the end of a row. */
+/** Formats the start and end keys of a row. */
 export function rowText({ keys }: Pick<HeatModel, 'keys'>, row: number): string {
   return `${borderText(keys[row]!)} … ${borderText(keys[row + 1]!, true)}`
 }
 
-/** A stretch of time, in local time: `12-23 14:05 – 14:06`. */
+/** Formats a time range in local time: `12-23 14:05 – 14:06`. */
 export function timeText(fromMs: number, toMs: number): string {
   const [from, to] = [fromMs, toMs].map((ms) => {
     const date = new Date(ms)
@@ -30,7 +30,7 @@ export function timeText(fromMs: number, toMs: number): string {
   return `${from!.day} ${from!.time} – ${from!.day === to!.day ? '' : `${to!.day} `}${to!.time}`
 }
 
-/** What the heat map shows, for people who do not see it. */
+/** Describes the heatmap for screen readers. */
 export function summary(model: HeatModel, type: TrafficType): string {
   const [hottest] = hottestRanges(model, 1)
   const time = timeText(model.times[0]!, model.times.at(-1)!)

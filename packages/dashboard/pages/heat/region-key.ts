@@ -1,38 +1,42 @@
-/** The start key of a region, for people. */
+/** A region boundary key, decoded for display. */
 export interface RegionKey {
   /** The keyspace, in clusters with API V2. */
   readonly keyspace: number | undefined
   /** `raw` and `txn` are only known in clusters with API V2. */
   readonly mode: 'raw' | 'txn' | undefined
-  /** The user's key: text, or `0x` and hex if it is no text. */
+  /** The user key as text, or as `0x` plus hex if it is not printable. */
   readonly text: string
 }
 
-/** Length of a group of an encoded key: 8 bytes and a marker, which tells how many of them are only filling. */
+/** Length of a memcomparable group: 8 bytes plus a marker that encodes the number of padding bytes. */
 const groupBytes = 9
 
 /**
- * Decodes a border between regions. In most clusters these are encoded so that they sort well: TiKV's memcomparable format. With API V2, they
- * begin with the mode and the keyspace. Raw keys of API V1 are as the user wrote them.
+ * Decodes a region boundary. Most clusters use TiKV's memcomparable format, and with API V2 the key starts with the
+ * mode and keyspace. API V1 raw keys are not encoded.
  */
 export function regionKey(hex: string): RegionKey {
   const stored = Uint8Array.from(hex.match(/../g) ?? [], (digits) => Number.parseInt(digits, 16))
   const decoded = decodeGroups(stored)
   const key = decoded ?? stored
-  // A user's key of API V1 may begin with the same letter. But then no zero follows, as it does in all keyspaces below 65,536.
+  // An API V1 user key may start with the same letter, but is not followed by a zero byte as keyspace IDs below 65,536
+  // are.
   const isV2 = decoded !== undefined && key.length >= 4 && (key[0] === 0x72 || key[0] === 0x78) && key[1] === 0
   if (!isV2) return { keyspace: undefined, mode: undefined, text: keyText(key) }
   return { keyspace: (key[2]! << 8) | key[3]!, mode: key[0] === 0x72 ? 'raw' : 'txn', text: keyText(key.subarray(4)) }
 }
 
-/** A border in one line, such as `users/17` or `keyspace 3: users/17`. */
+/** Formats a boundary on one line, such as `users/17` or `keyspace 3: users/17`. */
 export function borderText(hex: string, isEnd = false): string {
   if (hex === '') return isEnd ? 'the last key' : 'the first key'
   const { keyspace, text } = regionKey(hex)
   return keyspace === undefined ? text : `keyspace ${keyspace}: ${text || 'its first key'}`
 }
 
-/** `undefined`: the bytes are not encoded. The end of a long key may be missing, because the heat map cuts it off. */
+/**
+ * Returns `undefined` if the bytes are not encoded. The end of a long key may be missing, because the heatmap truncates
+ * keys.
+ */
 function decodeGroups(stored: Uint8Array): Uint8Array | undefined {
   if (stored.length === 0 || stored.length % groupBytes !== 0) return undefined
   const key: number[] = []
@@ -52,12 +56,12 @@ function keyText(key: Uint8Array): string {
     const text = new TextDecoder('utf-8', { fatal: true }).decode(key)
     if (!/\p{C}/u.test(text)) return text
   } catch {
-    // Not every key is text.
+    // Not valid UTF-8.
   }
   return `0x${Array.from(key, (byte) => byte.toString(16).padStart(2, '0')).join('')}`
 }
 
-/** Rows whose keys begin with the same part. */
+/** Rows whose keys share a prefix. */
 export interface KeyGroup {
   readonly label: string
   readonly startRow: number
@@ -66,8 +70,8 @@ export interface KeyGroup {
 }
 
 /**
- * Groups rows by the part of their keys up to a separator, such as `users` of `users/17`. If all of them begin with the same part, the next
- * part counts, too, and so on.
+ * Groups rows by the key segment before a separator, such as `users` in `users/17`. If all rows share that segment, the
+ * next one is included, and so on.
  * @param texts the start key of each row
  */
 export function keyGroups(texts: readonly string[], separator: string): KeyGroup[] {
@@ -81,7 +85,7 @@ export function keyGroups(texts: readonly string[], separator: string): KeyGroup
       if (last?.label === label) groups[groups.length - 1] = { ...last, endRow: row + 1 }
       else groups.push({ label, startRow: row, endRow: row + 1 })
     })
-    // The first row begins at the first key, which says nothing about its group.
+    // The first row starts at the empty key, so its group does not count.
     if (groups.length > 2 || depth >= maxDepth) return groups
   }
 }

@@ -1,10 +1,10 @@
 import { useEffect, useState } from 'preact/hooks'
 import { readJson } from '../data/polled.ts'
 
-/** The region that has a key now. Its border may be another one than at the time that the heat map shows. */
+/** The region that currently contains a key. Its boundaries may have changed since the time that the heatmap shows. */
 export interface RegionPlace {
   readonly regionId: number
-  /** The store with its leader; `undefined` while it has none. */
+  /** The leader's store, or `undefined` if there is no leader. */
   readonly storeId: number | undefined
 }
 
@@ -12,7 +12,7 @@ interface RegionList {
   readonly regions?: readonly { readonly id: number; readonly leader?: { readonly store_id?: number } }[] | null
 }
 
-/** Asks the placement driver where keys are. A key of which it knows nothing is missing in the answer. @param keys hex */
+/** Looks up the regions of keys in PD. Keys that PD cannot locate are omitted. @param keys hex */
 export function useRegionPlaces(keys: readonly string[]): ReadonlyMap<string, RegionPlace> {
   const [places, setPlaces] = useState<ReadonlyMap<string, RegionPlace>>(new Map())
   const joined = keys.join()
@@ -20,7 +20,7 @@ export function useRegionPlaces(keys: readonly string[]): ReadonlyMap<string, Re
     const end = new AbortController()
     const find = async (key: string) => {
       const query = `format=hex&limit=1&key=${key}`
-      // Without an answer the table has no link, and the heat map itself says what is wrong.
+      // On failure the table just has no link; the heatmap shows the error.
       const answer = await readJson<RegionList>(`pd/regions/key?${query}`, end.signal).catch(() => undefined)
       const region = answer?.regions?.[0]
       return region && ([key, { regionId: region.id, storeId: region.leader?.store_id }] as const)

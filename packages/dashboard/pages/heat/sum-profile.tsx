@@ -1,9 +1,9 @@
 import { type HeatModel, partAt } from './heat-model.ts'
 
-/** Points of a profile. More would be finer than the pixels. */
+/** Maximum number of points. More would exceed the pixel resolution. */
 const maxPointCount = 400
 
-/** Sums of all rows, from top to bottom. A point that stands for several rows shows the largest. */
+/** Returns the row totals from top to bottom. A point that covers several rows takes their maximum. */
 export function rowPoints({ rowSums }: Pick<HeatModel, 'rowSums'>): number[] {
   const count = Math.min(rowSums.length, maxPointCount)
   return Array.from({ length: count }, (_, point) => {
@@ -12,7 +12,7 @@ export function rowPoints({ rowSums }: Pick<HeatModel, 'rowSums'>): number[] {
   })
 }
 
-/** Sums of all columns at even distances of time. */
+/** Returns the column totals at evenly spaced times. */
 export function timePoints({ times, columnSums }: Pick<HeatModel, 'times' | 'columnSums'>): number[] {
   const [start, end] = [times[0]!, times.at(-1)!]
   return Array.from({ length: maxPointCount }, (_, point) => {
@@ -22,11 +22,11 @@ export function timePoints({ times, columnSums }: Pick<HeatModel, 'times' | 'col
 
 interface SumProfileProps {
   readonly points: readonly number[]
-  /** `rows`: the points are below each other, and their bars go to the right. `columns`: they are side by side, and go down. */
+  /** `rows` draws horizontal bars, stacked vertically. `columns` draws downward bars, side by side. */
   readonly of: 'rows' | 'columns'
 }
 
-/** How much each row or each column took, beside the heat map. The table and the summary say the same in words. */
+/** Row or column totals beside the heatmap. The table and the summary give the same information as text. */
 export function SumProfile({ points, of }: SumProfileProps) {
   const top = Math.max(...points, 1)
   const [along, across, box] =

@@ -11,15 +11,15 @@ import { type KeysView, keysView, listPath } from './keys-view.ts'
 import { OpenedKey } from './opened-key.tsx'
 import { type StoredValue, shortText } from './value-text.ts'
 
-/** The answer to `GET data/keys`. */
+/** The response to `GET data/keys`. */
 interface KeyList {
   readonly api_version: string
   readonly keys: readonly { readonly key: string; readonly value: StoredValue | null }[]
-  /** The first key that is left out. `null`: these are all. */
+  /** The first key of the next page, or `null` if there is none. */
   readonly next: string | null
 }
 
-/** Data are read again this often while somebody looks at them. */
+/** Refresh interval while the page is visible. */
 const refreshMs = 15_000
 
 export const dataPage: Page = { name: 'data', title: 'Data', Content: Data }
@@ -28,14 +28,14 @@ function Data() {
   const view = keysView(addressValue)
   const asked = listPath(view)
   const polled = usePolled<KeyList>('path' in asked ? asked.path : undefined, refreshMs)
-  // A text that is no key is shown like a refusal of the node.
+  // An invalid key is displayed like an error from the node.
   const keys = 'error' in asked ? { ...polled, value: undefined, error: asked.error } : polled
   return (
     <>
       <section class="panel" aria-label="Search">
         <KeySearch view={view} hasKeyspaces={keys.value?.api_version === 'V2' || view.keyspace !== ''} />
         <p class="quiet">
-          Write a byte that is no text as <code>\x00</code>, and a backslash as <code>\\</code>.
+          Escape a binary byte as <code>\x00</code>, and a backslash as <code>\\</code>.
         </p>
       </section>
       {view.key !== undefined && <OpenedKey view={view} text={view.key} />}
@@ -50,7 +50,7 @@ function Keys({ keys, view }: { readonly keys: Polled<KeyList>; readonly view: K
       {(list) => (
         <>
           <Table
-            caption="Keys with the beginning of their values"
+            caption='Keys with value previews'
             columns={[
               {
                 title: 'Key',
@@ -77,12 +77,12 @@ function Keys({ keys, view }: { readonly keys: Polled<KeyList>; readonly view: K
             ]}
             rows={list.keys}
             keyOf={({ key }) => key}
-            empty="There are no such keys."
+            empty='No matching keys.'
           />
           <p class="key-pages">
-            {view.from !== '' && <Link to={addressWith({ start: undefined })}>First keys</Link>}
+            {view.from !== '' && <Link to={addressWith({ start: undefined })}>First page</Link>}
             {list.next !== null && (
-              <Link to={addressWith({ start: toEscapedText(fromHex(list.next)) })}>Next keys</Link>
+              <Link to={addressWith({ start: toEscapedText(fromHex(list.next)) })}>Next page</Link>
             )}
           </p>
         </>

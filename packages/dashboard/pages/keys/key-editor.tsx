@@ -10,7 +10,10 @@ interface KeyEditorProps {
   readonly value: StoredValue | null
 }
 
-/** Puts a new value, or deletes the key after a second question. Long values are not edited here: a person would save only their beginning. */
+/**
+ * Writes a new value, or deletes the key after confirmation. Truncated values cannot be edited, because saving would
+ * lose the rest.
+ */
 export function KeyEditor({ view, text, value }: KeyEditorProps) {
   const [news, setNews] = useState<string>()
   const [isSure, setSure] = useState(false)
@@ -21,7 +24,7 @@ export function KeyEditor({ view, text, value }: KeyEditorProps) {
     try {
       const body = method === 'PUT' ? JSON.stringify({ value: toHex(fromEscapedText(typed)) }) : undefined
       await ask(target.path, undefined, { method, ...(body === undefined ? {} : { body }) })
-      setNews(method === 'PUT' ? 'The value is stored.' : 'The key is deleted.')
+      setNews(method === 'PUT' ? 'Value saved.' : 'Key deleted.')
     } catch (error) {
       setNews(error instanceof Error ? error.message : String(error))
     }
@@ -30,7 +33,7 @@ export function KeyEditor({ view, text, value }: KeyEditorProps) {
   const submit = (event: SubmitEvent) => {
     event.preventDefault()
     const typed = new FormData(event.currentTarget as HTMLFormElement).get('value') as string
-    // A form sends lines with two characters at their end.
+    // Forms submit line breaks as CRLF.
     void change('PUT', typed.replaceAll('\r\n', '\n'))
   }
   return (
@@ -45,16 +48,16 @@ export function KeyEditor({ view, text, value }: KeyEditorProps) {
             spellcheck={false}
             defaultValue={value === null ? '' : valueText(value, 'text')}
           />
-          <button type="submit">Put this value</button>
+          <button type="submit">Save value</button>
         </>
       )}
       {isSure ? (
         <button type="button" onClick={() => void change('DELETE')}>
-          Yes, delete the key for good
+          Confirm deletion
         </button>
       ) : (
         <button type="button" onClick={() => setSure(true)}>
-          Delete the key
+          Delete key
         </button>
       )}
       <p role="status">{news}</p>

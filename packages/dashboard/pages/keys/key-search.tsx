@@ -8,7 +8,7 @@ interface KeySearchProps {
   readonly hasKeyspaces: boolean
 }
 
-/** Asks which keys to list. Enter or the button starts the search. */
+/** The search form that selects which keys to list. */
 export function KeySearch({ view, hasKeyspaces }: KeySearchProps) {
   const search = (event: SubmitEvent) => {
     event.preventDefault()
@@ -24,9 +24,9 @@ export function KeySearch({ view, hasKeyspaces }: KeySearchProps) {
     })
   }
   return (
-    // The fields are made anew when the address changes, so that they show what is listed.
+    // Recreate the fields when the URL changes, so that they match the list.
     <form class="key-search" onSubmit={search} key={JSON.stringify({ ...view, key: '', format: '' })}>
-      <Field label="Kind">
+      <Field label="Mode">
         <select name="mode" defaultValue={view.mode}>
           {Object.entries(modes).map(([mode, { title }]) => (
             <option key={mode} value={mode} selected={mode === view.mode}>
@@ -36,9 +36,9 @@ export function KeySearch({ view, hasKeyspaces }: KeySearchProps) {
         </select>
       </Field>
       {hasKeyspaces && <TextField name="keyspace" label="Keyspace" value={view.keyspace} placeholder="DEFAULT" />}
-      <TextField name="prefix" label="Keys that begin with" value={view.prefix} placeholder="users/" />
-      <TextField name="start" label="From" value={view.from} placeholder="the first key" />
-      <TextField name="end" label="Before" value={view.to} placeholder="the last key" />
+      <TextField name="prefix" label="Prefix" value={view.prefix} placeholder="users/" />
+      <TextField name="start" label="Start key" value={view.from} placeholder="inclusive" />
+      <TextField name="end" label="End key" value={view.to} placeholder="exclusive" />
       <button type="submit">Search</button>
     </form>
   )

@@ -2,7 +2,7 @@ import { compareBytes, fromEscapedText, InvalidEscapeError, toHex } from '@strat
 
 export const modes = {
   raw: { title: 'Raw keys' },
-  txn: { title: 'Keys of transactions' },
+  txn: { title: 'Transactional keys' },
 } as const
 
 /** How a value is shown. */
@@ -12,23 +12,23 @@ export const formats = {
   hex: { title: 'Hexadecimal' },
 } as const
 
-/** What the page Data shows. All of it is in the address. Keys are texts with escapes, as people type them. */
+/** The state of the Data page, stored entirely in the URL. Keys are escaped strings, as the user types them. */
 export interface KeysView {
   readonly mode: keyof typeof modes
-  /** Empty: the usual one of the cluster. */
+  /** Empty means the cluster's default keyspace. */
   readonly keyspace: string
-  /** Only keys that begin with this are listed. */
+  /** Only keys with this prefix are listed. */
   readonly prefix: string
-  /** The list begins here. */
+  /** Start key, inclusive. */
   readonly from: string
-  /** The list ends before this key. Empty: the last key. */
+  /** End key, exclusive. Empty means unbounded. */
   readonly to: string
-  /** The opened key. `undefined`: none. */
+  /** The key whose details are shown, if any. */
   readonly key: string | undefined
   readonly format: keyof typeof formats
 }
 
-/** Reads the view from the values of the address. */
+/** Reads the view from the URL parameters. */
 export function keysView(read: (name: string) => string | undefined): KeysView {
   const named = <T extends string>(name: string, choices: Readonly<Record<T, unknown>>, usual: T): T => {
     const value = read(name)
@@ -45,7 +45,7 @@ export function keysView(read: (name: string) => string | undefined): KeysView {
   }
 }
 
-/** What to ask the node for, or why a text of the view is no key. */
+/** The request path, or the error if the view contains an invalid key. */
 export type DataPath = { readonly path: string } | { readonly error: string }
 
 const listCount = 50
@@ -69,7 +69,7 @@ export function listPath({ mode, keyspace, prefix, from, to }: KeysView): DataPa
   })
 }
 
-/** The path of the opened key, or of its whole value. */
+/** Returns the path of a key's details or of its full value. */
 export function keyPath({ mode, keyspace }: KeysView, key: string, what: 'key' | 'value'): DataPath {
   return orError(() => `data/${what}?${new URLSearchParams({ mode, keyspace, key: toHex(fromEscapedText(key)) })}`)
 }
@@ -83,7 +83,7 @@ function orError(path: () => string): DataPath {
   }
 }
 
-/** The first key after all that begin with `prefix`. Empty: there is none. */
+/** Returns the first key after all keys with `prefix`, or an empty key if there is none. */
 function endOfPrefix(prefix: Uint8Array): Uint8Array {
   let length = prefix.length
   while (length > 0 && prefix[length - 1] === 0xff) length--

@@ -7,19 +7,19 @@ interface LockNoteProps {
 }
 
 const purposes: Readonly<Record<string, string>> = {
-  put: 'to put a value',
-  delete: 'to delete it',
-  lock: 'so that nobody else changes it',
+  put: 'for a put',
+  delete: 'for a delete',
+  lock: 'without a write',
 }
 
-/** Says which transaction has locked a key, and why. */
+/** Shows which transaction has locked a key, and why. */
 export function LockNote({ lock: { kind, start_ts, primary } }: LockNoteProps) {
   return (
     <p class="failure">
       Locked since {momentText(timestampMs(start_ts))} by transaction <span class="key">{start_ts}</span>,{' '}
-      {purposes[kind] ?? kind}. The fate of the transaction is decided at its first key,{' '}
+      {purposes[kind] ?? kind}. The transaction's status is determined by its primary key,{' '}
       <span class="key">{toEscapedText(fromHex(primary))}</span>. See also{' '}
-      <Link to="?page=transactions">who waits for whom</Link>.
+      <Link to="?page=transactions">lock waits</Link>.
     </p>
   )
 }

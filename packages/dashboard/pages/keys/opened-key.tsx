@@ -10,9 +10,9 @@ import { formats, type KeysView, keyPath } from './keys-view.ts'
 import { LockNote } from './lock-note.tsx'
 import { type StoredValue, shortText, valueText } from './value-text.ts'
 
-/** The answer to `GET data/key`. */
+/** The response to `GET data/key`. */
 export interface KeyDetails {
-  /** True when the node lets operators change data. */
+  /** Whether the node allows editing data from the dashboard. */
   readonly can_change: boolean
   readonly value: StoredValue | null
   readonly lock: { readonly kind: string; readonly start_ts: string; readonly primary: string } | null
@@ -33,7 +33,7 @@ interface OpenedKeyProps {
 
 const refreshMs = 15_000
 
-/** Everything about one key: its value, and in transactions also its lock and its versions. */
+/** Shows a key's value and, for a transactional key, its lock and versions. */
 export function OpenedKey({ view, text }: OpenedKeyProps) {
   const asked = keyPath(view, text, 'key')
   const whole = keyPath(view, text, 'value')
@@ -63,25 +63,25 @@ export function OpenedKey({ view, text }: OpenedKeyProps) {
                   </select>
                 </label>
                 <span>{bytesText(value.byte_count)}</span>
-                {'path' in whole && <a href={`api/${whole.path}`}>Download the value</a>}
+                {'path' in whole && <a href={`api/${whole.path}`}>Download value</a>}
               </p>
-              {/* biome-ignore lint/a11y/noNoninteractiveTabindex: whoever uses the keyboard has to be able to scroll it */}
+              {/* biome-ignore lint/a11y/noNoninteractiveTabindex: keyboard users must be able to scroll it */}
               <section class="value" tabIndex={0} aria-label="Value">
                 <pre>{valueText(value, view.format)}</pre>
               </section>
               {value.start.length / 2 < value.byte_count && (
                 <p class="quiet">
-                  These are the first {bytesText(value.start.length / 2)}. Download the value to see all.
+                  Showing the first {bytesText(value.start.length / 2)}. Download the value to see all of it.
                 </p>
               )}
             </>
           )}
           {view.mode === 'txn' && (
             <Table
-              caption="Versions of the key, the newest first"
+              caption='Versions of the key, newest first'
               columns={[
                 { title: 'Committed', cell: ({ commit_ts }) => momentText(timestampMs(commit_ts)) },
-                { title: 'What', cell: ({ kind }) => kind },
+                { title: 'Type', cell: ({ kind }) => kind },
                 { title: 'Commit timestamp', cell: ({ commit_ts }) => <span class="key">{commit_ts}</span> },
                 { title: 'Start timestamp', cell: ({ start_ts }) => <span class="key">{start_ts}</span> },
                 { title: 'Size', cell: ({ value: old }) => old && bytesText(old.byte_count), isNumber: true },
@@ -94,12 +94,12 @@ export function OpenedKey({ view, text }: OpenedKeyProps) {
           )}
           {version_count > versions.length && (
             <p class="quiet">
-              These are the newest {versions.length} of {version_count} versions.
+              Showing the newest {versions.length} of {version_count} versions.
             </p>
           )}
           {can_change && <KeyEditor view={view} text={text} value={value} />}
           <p>
-            <Link to={addressWith({ key: undefined })}>Close this key</Link>
+            <Link to={addressWith({ key: undefined })}>Close</Link>
           </p>
         </>
       )}

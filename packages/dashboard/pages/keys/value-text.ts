@@ -1,9 +1,9 @@
 import { fromHex, toEscapedText } from '@stratakv/core'
 import type { formats } from './keys-view.ts'
 
-/** A value, or its beginning, as the node sends it. */
+/** A value, possibly truncated, as sent by the node. */
 export interface StoredValue {
-  /** Hexadecimal digits. */
+  /** The value or its first bytes, in hex. */
   readonly start: string
   /** Size of the whole value. */
   readonly byte_count: number
@@ -12,21 +12,21 @@ export interface StoredValue {
 const newline = 0x0a
 const hexLineBytes = 16
 
-/** A value for people. Text keeps its lines, and what is no text is shown by its bytes. */
+/** Formats a value for display. Text keeps its line breaks, and binary bytes are escaped. */
 export function valueText({ start, byte_count }: StoredValue, format: keyof typeof formats): string {
   const bytes = fromHex(start)
   if (format === 'hex') return hexLines(bytes)
   if (format === 'text') return textLines(bytes)
   if (bytes.length < byte_count)
-    return `${textLines(bytes)}\n(only the beginning is here, so it cannot be read as JSON)`
+    return `${textLines(bytes)}\n(truncated, so it cannot be parsed as JSON)`
   try {
     return JSON.stringify(JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes)), undefined, 2)
   } catch {
-    return `${textLines(bytes)}\n(this is no JSON)`
+    return `${textLines(bytes)}\n(not valid JSON)`
   }
 }
 
-/** The beginning of a value in one line. */
+/** Formats the start of a value on one line. */
 export function shortText({ start, byte_count }: StoredValue): string {
   const bytes = fromHex(start)
   return `${toEscapedText(bytes)}${bytes.length < byte_count ? '…' : ''}`
@@ -42,7 +42,7 @@ function textLines(bytes: Uint8Array): string {
   return [...lines, toEscapedText(bytes.subarray(from))].join('\n')
 }
 
-/** Each line has its offset, sixteen bytes, and what of them is text. */
+/** Formats a hex dump: each line has the offset, 16 bytes, and their ASCII characters. */
 function hexLines(bytes: Uint8Array): string {
   const lines: string[] = []
   for (let at = 0; at < bytes.length; at += hexLineBytes) {

@@ -4,41 +4,41 @@ import type { StoreAnswer } from '../data/store-answers.ts'
 import type { StoreHistory } from '../data/store-histories.ts'
 import type { StoredProfile } from '../profiles/stored-profile.ts'
 
-/** Something that a person should know, or do something about. */
+/** A health finding for the operator, with a recommended action. */
 export interface Advice {
-  /** `danger`: clients or data are affected. `warning`: they will be. `note`: it passes by itself, or was asked for. */
+  /** `danger`: clients or data are affected. `warning`: they will be. `note`: temporary or intentional. */
   readonly severity: 'danger' | 'warning' | 'note'
-  /** What is the case. */
+  /** Describes the finding. */
   readonly says: string
-  /** What to do about it. */
+  /** The recommended action. */
   readonly help: string
-  /** A command for a terminal, or a configuration key. */
+  /** A related shell command or configuration key. */
   readonly tool?: string
-  /** An address of the pages that shows more. */
+  /** A link to the dashboard page with details. */
   readonly link?: { readonly to: string; readonly title: string }
 }
 
-/** Clocks that are further apart make logs of several nodes hard to compare, and expiry times of keys wrong. */
+/** Greater clock skew makes logs hard to correlate across nodes and distorts key expiry. */
 const maxClockGapMs = 500
-/** Below this part of free space, a store that is lost leaves the others too little room. */
+/** Below this free-space ratio, the remaining stores have too little headroom to absorb a lost store. */
 const minFreePart = 0.2
 const freePartAlarming = 0.05
-/** A delay of the event loop that clients notice. */
+/** An event loop delay above this is noticeable to clients. */
 const maxLoopDelayMs = 100
-/** Flow control that acts for a moment is doing its work. */
+/** Brief throttling is normal, so only longer periods are reported. */
 const minThrottledMs = 2 * 60_000
 
-/** What a store answers to `GET /profiles`, the newest first. */
+/** A store's response to `GET /profiles`, newest first. */
 export interface ProfileList {
   readonly profiles: readonly StoredProfile[]
 }
 
 /**
- * What needs a person, the most urgent first.
+ * Returns the findings, most severe first.
  *
- * @param cluster `undefined`: the placement driver has not answered
- * @param histories of the last minutes
- * @param profiles of the last minutes
+ * @param cluster `undefined` if PD has not responded
+ * @param histories metrics of the last few minutes
+ * @param profiles profiles of the last few minutes
  */
 export function adviceFor(
   cluster: ClusterStatus | undefined,
@@ -62,7 +62,7 @@ const storeLink = (id: number) => ({ to: `?page=stores&store=${id}`, title: `Sto
 
 function storeAdvice({ stores }: ClusterStatus): Advice[] {
   if (stores.length === 0) {
-    const help = 'Start one and name this placement driver.'
+    const help = 'Start a store that points to this PD.'
     return [
       { severity: 'danger', says: 'No store has joined.', help, tool: 'stratakv server --pd-endpoints HOST:PORT' },
     ]
@@ -73,13 +73,13 @@ function storeAdvice({ stores }: ClusterStatus): Advice[] {
     if (isSilent(state)) {
       const lost =
         leader_count === 0
-          ? 'Other stores have taken over its leaders.'
-          : `${countOf(leader_count, 'region')} had the leader there, and no other store has taken over yet: clients may not reach their keys.`
+          ? 'Its leaders have moved to other stores.'
+          : `${countOf(leader_count, 'region')} led by it still without a new leader: those keys may be unavailable.`
       return [
         {
           severity: leader_count === 0 ? 'warning' : 'danger',
-          says: `Store ${id} (${address}) is silent. ${lost}`,
-          help: 'Start it again, or look at its log. If it never comes back, remove it, and its replicas are made anew elsewhere.',
+          says: `Store ${id} (${address}) is unreachable. ${lost}`,
+          help: 'Check its log and restart it. If it is permanently lost, delete it so that its replicas are rebuilt elsewhere.',
           tool: `pd-ctl store delete ${id}`,
           link,
         },
@@ -87,17 +87,17 @@ function storeAdvice({ stores }: ClusterStatus): Advice[] {
     }
     if (state === 'Offline') {
       const says = `Store ${id} is being removed. ${countOf(store.region_count, 'region')} still have a replica there.`
-      return [{ severity: 'note', says, help: 'Let it run until it has none.', tool: 'stratakv pd status', link }]
+      return [{ severity: 'note', says, help: 'Keep it running until it has none.', tool: 'stratakv pd status', link }]
     }
     const found: Advice[] = []
     if (notes.includes('drained')) {
-      const says = `Store ${id} gets no leaders, because it is drained for a restart.`
+      const says = `Store ${id} is drained for a restart and accepts no leaders.`
       const tool = `stratakv drain ${address} --until-back`
-      found.push({ severity: 'note', says, help: 'This ends when the store has been started anew.', tool, link })
+      found.push({ severity: 'note', says, help: 'The drain ends when the store restarts.', tool, link })
     }
     if (notes.includes('slow')) {
-      const says = `The disk of store ${id} has become slow: its log is written late.`
-      const help = 'Look for other programs that use the disk, and for a disk that fails.'
+      const says = `Store ${id} has a slow disk: Raft log writes are delayed.`
+      const help = 'Check for other processes that use the disk, and for a failing disk.'
       found.push({ severity: 'warning', says, help, link })
     }
     return found
@@ -107,21 +107,21 @@ function storeAdvice({ stores }: ClusterStatus): Advice[] {
 function regionAdvice({ regions, stores }: ClusterStatus): Advice[] {
   const { missing_peer_count: missing, down_peer_count: down } = regions
   const found: Advice[] = []
-  const link = { to: '?page=stores', title: 'Moves under way' }
+  const link = { to: '?page=stores', title: 'Running operators' }
   if (missing > 0 && stores.length === 1) {
-    const help = 'That is enough to try things out. Start two more stores, and each region gets three replicas.'
+    const help = 'This is fine for testing. Start two more stores to give each region three replicas.'
     const tool = 'stratakv server --pd-endpoints HOST:PORT'
-    found.push({ severity: 'note', says: 'There is one store, and no second copy of its data.', help, tool })
+    found.push({ severity: 'note', says: 'There is only one store, so its data is not replicated.', help, tool })
   } else if (missing > 0) {
     const says = `${countOf(missing, 'region')} ${missing === 1 ? 'has' : 'have'} too few replicas.`
     const help = stores.some(({ state }) => state !== 'Up')
-      ? 'New ones are made on the stores that are left. If there are too few stores, add one.'
-      : 'New ones are being made. If the number does not fall, there are too few stores: add one, or ask for fewer replicas.'
+      ? 'New replicas are being created on the remaining stores. If there are too few stores, add one.'
+      : 'New replicas are being created. If the count does not drop, add a store or lower the replica count.'
     found.push({ severity: 'warning', says, help, tool: 'replication.max-replicas', link })
   }
   if (down > 0) {
-    const says = `${countOf(down, 'region')} ${down === 1 ? 'has' : 'have'} a replica that is silent.`
-    const help = 'Start the store that has it. After a while it is replaced.'
+    const says = `${countOf(down, 'region')} ${down === 1 ? 'has' : 'have'} a down peer.`
+    const help = 'Restart the affected store. Otherwise the peer is replaced after a timeout.'
     found.push({ severity: 'warning', says, help, tool: 'schedule.max-store-down-time', link })
   }
   return found
@@ -136,8 +136,8 @@ function figureAdvice(storeId: number, report: HistoryReport): Advice[] {
   if (freePart < minFreePart) {
     found.push({
       severity: freePart < freePartAlarming ? 'danger' : 'warning',
-      says: `${Math.floor(freePart * 100)}% of the disk of store ${storeId} are free. New data are refused when its reserve is reached.`,
-      help: 'Add a store, and data move there by themselves, or make room on the disk.',
+      says: `Store ${storeId} has ${Math.floor(freePart * 100)}% disk space left. Writes are rejected once it reaches the reserved space.`,
+      help: 'Free up disk space, or add a store and data is rebalanced automatically.',
       tool: 'storage.reserve-space',
       link,
     })
@@ -146,9 +146,9 @@ function figureAdvice(storeId: number, report: HistoryReport): Advice[] {
   if (throttledMs >= minThrottledMs) {
     found.push({
       severity: 'warning',
-      says: `Store ${storeId} has been slowing down writes for ${Math.floor(throttledMs / 60_000)} minutes, because its disk cannot keep up.`,
+      says: `Store ${storeId} has been throttling writes for ${Math.floor(throttledMs / 60_000)} minutes, because its disk cannot keep up.`,
       help: 'Use a faster disk, more stores or fewer writes.',
-      link: { to: '?page=flow-control', title: 'Why' },
+      link: { to: '?page=flow-control', title: 'Flow control' },
     })
   }
   const delayMs = newest('loop_delay_p99_ms') ?? 0
@@ -156,8 +156,8 @@ function figureAdvice(storeId: number, report: HistoryReport): Advice[] {
     const to = report.unix_ms
     found.push({
       severity: 'warning',
-      says: `Store ${storeId} answers late: its process is busy for ${Math.round(delayMs)} ms at a time.`,
-      help: 'Its profile shows with what.',
+      says: `Store ${storeId} responds slowly: its event loop is blocked for ${Math.round(delayMs)} ms at a time.`,
+      help: 'Check its CPU profile for the cause.',
       link: { to: `?page=profiles&node=${storeId}&from=${to - 60_000}&to=${to}`, title: 'Profile' },
     })
   }
@@ -165,13 +165,13 @@ function figureAdvice(storeId: number, report: HistoryReport): Advice[] {
     .filter((name) => name.startsWith('failures:'))
     .reduce((sum, name) => sum + (newest(name) ?? 0), 0)
   if (failures > 0) {
-    const says = `${failures < 1 ? 'Some' : Math.round(failures)} calls ${failures < 1 ? '' : 'a second '}fail on store ${storeId}.`
-    found.push({ severity: 'warning', says, help: 'The log of the store says why.', link })
+    const says = `${failures < 1 ? 'Some' : Math.round(failures)} requests ${failures < 1 ? '' : 'per second '}are failing on store ${storeId}.`
+    found.push({ severity: 'warning', says, help: 'See the store log for the cause.', link })
   }
   return found
 }
 
-/** How long flow control has been slowing down clients without a break, up to now. */
+/** Returns how long writes have been continuously throttled, up to now. */
 function throttledFor({ figures, interval_ms }: HistoryReport): number {
   const values = (figures.throttled ?? []).filter((value) => value !== null)
   const lastFree = values.lastIndexOf(0)
@@ -182,15 +182,15 @@ function statusPortAdvice({ stores }: ClusterStatus, histories: readonly StoreHi
   return histories.flatMap(({ storeId, error }): Advice[] => {
     const isUp = stores.some(({ id, state }) => id === storeId && state === 'Up')
     if (error === undefined || !isUp) return []
-    const says = `Store ${storeId} does not show its figures: ${error}.`
-    const help = 'Clients may still reach it. Look whether its status port is open for the other stores.'
+    const says = `Cannot fetch metrics from store ${storeId}: ${error}.`
+    const help = 'Clients may still reach it. Check that the other stores can reach its status port.'
     return [{ severity: 'warning', says, help, tool: 'server.status-addr', link: storeLink(storeId) }]
   })
 }
 
 /**
- * How far the clocks of two stores are apart at least, in ms. Each store has read its clock between the question and the answer, so its
- * distance to the clock of the browser is known within the time that the answer took.
+ * Returns a lower bound of the clock skew between two stores, in milliseconds. Each store reads its clock between the
+ * request and the response, so its offset from the browser's clock is known to within the round-trip time.
  */
 export function clockGapMs(one: StoreHistory, other: StoreHistory): number {
   if (one.report === undefined || other.report === undefined) return 0
@@ -215,7 +215,7 @@ function clockAdvice(histories: readonly StoreHistory[]): Advice[] {
     {
       severity: 'warning',
       says: `The clocks of store ${worst.one.storeId} and store ${worst.other.storeId} are ${gap} apart.`,
-      help: 'Let both follow a time server. Keys with a time to live expire too early or too late.',
+      help: 'Synchronize both with NTP. Otherwise keys with a TTL expire too early or too late.',
       tool: 'timedatectl',
     },
   ]
@@ -228,25 +228,25 @@ function versionAdvice(histories: readonly StoreHistory[]): Advice[] {
   }
   if (stores.size < 2) return []
   const versions = [...stores].map(([version, ids]) => `${version} on ${ids.map((id) => `store ${id}`).join(', ')}`)
-  const help = 'This is right in the middle of an upgrade. Otherwise install the same version everywhere.'
+  const help = 'This is expected during an upgrade. Otherwise install the same version everywhere.'
   return [{ severity: 'note', says: `Stores run different versions: ${versions.join('; ')}.`, help }]
 }
 
-/** Only the newest profile counts: an older one that failed is in the list of profiles, and nothing is to be done about it. */
+/** Only the latest profile counts: earlier failures are visible in the profile list and need no action. */
 function profileAdvice(storeId: number, newest: StoredProfile | undefined): Advice[] {
   if (newest === undefined || newest.state === 'finished') return []
   const reason = newest.reason === undefined ? '' : `: ${newest.reason}`
   const link = { to: '?page=profiles', title: 'Profiles' }
   if (newest.state === 'skipped') {
-    const help = 'It goes on by itself when the store has less to do.'
+    const help = 'Profiling resumes automatically when the load drops.'
     return [{ severity: 'note', says: `Store ${storeId} is too busy to record profiles${reason}.`, help, link }]
   }
-  const help = 'Data are not affected, but nobody can see later what the store was doing.'
+  const help = 'Data is not affected, but there will be no profiles for later diagnosis.'
   const tool = 'continuous-profiling.size-limit'
-  return [{ severity: 'warning', says: `Store ${storeId} keeps no profiles${reason}.`, help, tool, link }]
+  return [{ severity: 'warning', says: `Store ${storeId} cannot save profiles${reason}.`, help, tool, link }]
 }
 
-/** The last value of a figure, if it belongs to the last minutes. */
+/** Returns the latest value of a metric, if it is recent. */
 function newestOf({ figures }: HistoryReport, name: string): number | undefined {
   return figures[name]?.slice(-3).findLast((value) => value !== null) ?? undefined
 }

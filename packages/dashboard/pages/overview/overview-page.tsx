@@ -16,7 +16,7 @@ import { type Advice, adviceFor, type ProfileList } from './advice.ts'
 
 export const overviewPage: Page = { name: 'overview', title: 'Overview', Content: Overview }
 
-/** Advice is about now, whatever time the curves show. */
+/** Health findings always use this recent window, regardless of the charts' time range. */
 const adviceMs = 15 * 60_000
 const minuteMs = 60_000
 const hourMs = 60 * minuteMs
@@ -26,16 +26,16 @@ function Overview() {
   const cluster = useCluster()
   const storeIds = cluster.value?.stores.map(({ id }) => id) ?? []
   const recent = useStoreHistories(storeIds, adviceMs)
-  // A time that changes only once an hour, because another question would begin with no answer.
+  // Round to the hour, because changing the request would discard the current result.
   const since = Math.floor((Date.now() - adviceMs) / hourMs) * hourMs
   const profiles = useStoreAnswers<ProfileList>(`profiles?kind=cpu&thread=main&from=${since}`, minuteMs)
   const shown = useStoreHistories(storeIds, spans[time.span].ms, time.fixed)
   return (
     <>
-      <Panel title="Is the cluster well?" data={cluster}>
+      <Panel title="Cluster health" data={cluster}>
         {(status) => <Health status={status} histories={recent.value ?? []} profiles={profiles.value ?? []} />}
       </Panel>
-      <Panel title="What it has been doing" data={shown}>
+      <Panel title="Metrics" data={shown}>
         {(histories) => (
           <>
             <TimeChoice time={time} />
@@ -61,7 +61,7 @@ function Health({ status, histories, profiles }: HealthProps) {
   return (
     <>
       {advice.length === 0 ? (
-        <p class="all-well">Yes. Nothing needs you.</p>
+        <p class="all-well">No issues found.</p>
       ) : (
         <ul class="advice">
           {advice.map((each) => (
@@ -72,13 +72,13 @@ function Health({ status, histories, profiles }: HealthProps) {
       <p class="quiet">
         {stores.length} {stores.length === 1 ? 'store' : 'stores'}, {regions.count}{' '}
         {regions.count === 1 ? 'region' : 'regions'}, {moveCount === 0 ? 'no' : moveCount}{' '}
-        {moveCount === 1 ? 'move' : 'moves'} under way
+        {moveCount === 1 ? 'operator' : 'operators'} running
       </p>
     </>
   )
 }
 
-const severityTitles = { danger: 'Urgent', warning: 'Look at this', note: 'Good to know' }
+const severityTitles = { danger: 'Critical', warning: 'Warning', note: 'Info' }
 
 function AdviceLine({ severity, says, help, tool, link }: Advice) {
   return (
@@ -92,13 +92,13 @@ function AdviceLine({ severity, says, help, tool, link }: Advice) {
   )
 }
 
-/** Sums without a store are smaller than they were, also for the time when it ran. */
+/** Warns that totals exclude unreachable stores, even for times when those were running. */
 function MissingStores({ histories }: { readonly histories: readonly StoreHistory[] }) {
   const silent = histories.filter(({ error }) => error !== undefined).map(({ storeId }) => storeId)
   if (silent.length === 0) return null
   return (
     <p class="failure">
-      {silent.length === 1 ? 'Store' : 'Stores'} {silent.join(', ')} cannot be asked, so the curves are without{' '}
+      {silent.length === 1 ? 'Store' : 'Stores'} {silent.join(', ')} did not respond, so the charts exclude{' '}
       {silent.length === 1 ? 'it' : 'them'}.
     </p>
   )
@@ -110,25 +110,25 @@ function OverviewCurves({ histories }: { readonly histories: readonly StoreHisto
   return (
     <div class="curve-charts">
       <CurveChart
-        title="Calls a second"
+        title="Requests per second"
         set={curvesByKind(histories, kinds, 'rate')}
         format={countText}
         storeAt={explain('rate:')}
-        empty="No client has called in this time."
+        empty='No requests in this time range.'
       />
       <CurveChart
-        title="Latency: 99 of 100 calls are faster"
+        title="P99 latency"
         set={curvesByKind(histories, kinds, 'p99_ms')}
         format={msText}
         storeAt={explain('p99_ms:')}
-        empty="No client has called in this time."
+        empty='No requests in this time range.'
       />
       <CurveChart
-        title="Failed calls a second"
+        title="Failed requests per second"
         set={failureCurves(histories)}
         format={countText}
         storeAt={explain('failures:')}
-        empty="No call has failed."
+        empty='No failed requests.'
       />
       <StoreCurves histories={histories} />
     </div>

@@ -3,7 +3,7 @@ import type { ChosenPanelProps } from './flame-panel.tsx'
 import { ProfileControls } from './profile-controls.tsx'
 import { readActivity, useRead } from './profile-data.ts'
 
-/** What the stores were busy with at the end of the chosen time, as text. */
+/** Shows each store's activity report at the end of the selected time range. */
 export function ActivityPanel({ view, chosen, storeIds, title }: ChosenPanelProps) {
   const asked = storeIds.filter((id) => chosen.storeId === undefined || chosen.storeId === id)
   const texts = useRead(JSON.stringify([asked, chosen]), (signal) =>
@@ -13,7 +13,7 @@ export function ActivityPanel({ view, chosen, storeIds, title }: ChosenPanelProp
           signal.throwIfAborted()
           return error.message
         })
-        return { storeId, text: text || 'nothing was stored' }
+        return { storeId, text: text || 'no activity report' }
       }),
     ),
   )
@@ -25,7 +25,7 @@ export function ActivityPanel({ view, chosen, storeIds, title }: ChosenPanelProp
           {stores.map(({ storeId, text }) => (
             <section key={storeId} aria-label={`Store ${storeId}`}>
               <h3>Store {storeId}</h3>
-              {/* biome-ignore lint/a11y/noNoninteractiveTabindex: whoever uses the keyboard has to be able to scroll it */}
+              {/* biome-ignore lint/a11y/noNoninteractiveTabindex: keyboard users must be able to scroll it */}
               <pre class="scroll" tabIndex={0}>
                 {text}
               </pre>

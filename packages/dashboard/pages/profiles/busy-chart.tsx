@@ -17,7 +17,10 @@ interface BusyChartProps {
 
 const maxTickCount = 6
 
-/** How busy each store was, with a row of bars for each. A click or a drag chooses the profiles of a time. The table below does the same. */
+/**
+ * Event loop utilization, with one row of bars per store. Clicking or dragging selects the profiles of a time range;
+ * the table below is the accessible equivalent.
+ */
 export function BusyChart({ stores, range, chosen }: BusyChartProps) {
   const rows = stores.map((store) => ({ ...store, times: busyTimes(store.entries, range) }))
   const ticks = timeTicks(range.fromMs, range.toMs, maxTickCount, new Date().getTimezoneOffset())
@@ -74,7 +77,7 @@ function BusyRow({ storeId, times, error, range, chosen }: BusyRowProps) {
           viewBox="0 0 1000 100"
           preserveAspectRatio="none"
           role="img"
-          aria-label={`How busy store ${storeId} was. The table below has the same.`}
+          aria-label={`Utilization of store ${storeId}. The table below has the same data.`}
           onPointerDown={(event) => {
             event.currentTarget.setPointerCapture(event.pointerId)
             setDrag({ beginMs: timeAt(event), endMs: timeAt(event) })
@@ -118,15 +121,15 @@ function BusyRow({ storeId, times, error, range, chosen }: BusyRowProps) {
   )
 }
 
-/** Chooses the profiles of a store and a time. What was compared or zoomed before belongs to other profiles. */
+/** Selects the profiles of a store and time range, and resets the zoom, which belonged to other profiles. */
 function chosenTime(storeId: number, { fromMs, toMs }: TimeRange): AddressChange {
   return { node: storeId, from: fromMs, to: toMs, zoom: undefined }
 }
 
 function stateText({ busy, delayMs, problem }: BusyTime): string {
   if (problem !== undefined) return `no profile: ${problem}`
-  if (busy === undefined) return 'the sum of an hour'
-  return `busy ${shareText(busy)}${delayMs >= lateMs ? `, answers up to ${delayMs} ms late` : ''}`
+  if (busy === undefined) return 'hourly aggregate'
+  return `utilization ${shareText(busy)}${delayMs >= lateMs ? `, event loop delay ${delayMs} ms` : ''}`
 }
 
 const shownAtFirst = 12
@@ -135,9 +138,9 @@ function WorstTimes({ times }: { readonly times: readonly (BusyTime & { readonly
   const [count, setCount] = useState(shownAtFirst)
   return (
     <details class="busy-table">
-      <summary>As a table, the worst times first</summary>
+      <summary>Table (worst first)</summary>
       <Table
-        caption="How busy the stores were"
+        caption='Store utilization'
         columns={[
           {
             title: 'Time',
@@ -146,13 +149,13 @@ function WorstTimes({ times }: { readonly times: readonly (BusyTime & { readonly
             ),
           },
           { title: 'Store', cell: ({ storeId }) => storeId, isNumber: true },
-          { title: 'Busy', cell: ({ busy }) => (busy === undefined ? '' : shareText(busy)), isNumber: true },
-          { title: 'Late by', cell: ({ delayMs }) => `${delayMs} ms`, isNumber: true },
-          { title: 'Profile', cell: ({ problem }) => problem ?? 'there' },
+          { title: 'Utilization', cell: ({ busy }) => (busy === undefined ? '' : shareText(busy)), isNumber: true },
+          { title: 'Event loop delay', cell: ({ delayMs }) => `${delayMs} ms`, isNumber: true },
+          { title: 'Profile', cell: ({ problem }) => problem ?? 'available' },
         ]}
         rows={worstFirst(times).slice(0, count)}
         keyOf={({ storeId, fromMs }) => `${storeId} ${fromMs}`}
-        empty="There are no profiles of this time. The first one comes a minute after the start of a store."
+        empty='No profiles in this time range. The first one appears a minute after a store starts.'
       />
       {times.length > count && (
         <button type="button" onClick={() => setCount(count * 4)}>

@@ -1,26 +1,26 @@
 import type { TimeRange } from './profile-view.ts'
 import type { StoredProfile } from './stored-profile.ts'
 
-/** What is known of a store in a short time. */
+/** A store's load during one short time range. */
 export interface BusyTime extends TimeRange {
-  /** How busy the event loop was, from 0 to 1. Absent: it is not known, as in the sums of whole hours. */
+  /** Event loop utilization from 0 to 1. Undefined for hourly aggregates. */
   readonly busy: number | undefined
-  /** One of a hundred timers ran later than this, in ms. */
+  /** 99th percentile of the event loop delay, in milliseconds. */
   readonly delayMs: number
-  /** Why there is no profile. Absent: there is one. */
+  /** Why there is no profile, or `undefined` if there is one. */
   readonly problem: string | undefined
 }
 
-/** Bars that a row of the chart has at most. */
+/** Maximum number of bars per row. */
 const maxBars = 240
 const minuteMs = 60_000
 
-/** Timers that are later than this are felt by clients. */
+/** An event loop delay above this is noticeable to clients. */
 export const lateMs = 100
 
 /**
- * Sums up the profiles of a main thread in bars of equal width, the earliest first. A bar shows the busiest of its profiles. Times without any
- * profile have no bar. Pure.
+ * Groups main-thread profiles into bars of equal width, earliest first. A bar shows its busiest profile, and times
+ * without a profile have no bar.
  */
 export function busyTimes(entries: readonly StoredProfile[], { fromMs, toMs }: TimeRange): BusyTime[] {
   const lengths = entries.map(({ durationMs }) => durationMs).filter((durationMs) => durationMs < 60 * minuteMs)
@@ -29,7 +29,7 @@ export function busyTimes(entries: readonly StoredProfile[], { fromMs, toMs }: T
   const widthMs = Math.max(1, Math.ceil((toMs - fromMs) / maxBars / intervalMs)) * intervalMs
   const bars = new Map<number, StoredProfile[]>()
   for (const entry of entries) {
-    // A sum of an hour is only needed where its profiles are no longer there.
+    // An hourly aggregate is only needed where its individual profiles have been removed.
     const isHidden =
       entry.durationMs === 60 * minuteMs &&
       entries.some(({ unixMs, durationMs }) => durationMs < entry.durationMs && isIn(unixMs, entry))
@@ -56,7 +56,7 @@ function isIn(unixMs: number, { unixMs: beginMs, durationMs }: StoredProfile): b
   return unixMs >= beginMs && unixMs < beginMs + durationMs
 }
 
-/** Times of several stores, those that need somebody's look first: late timers, then missing profiles, then much work. */
+/** Sorts bars by severity: high event loop delay, then missing profiles, then high utilization. */
 export function worstFirst<T extends BusyTime>(times: readonly T[]): T[] {
   const weight = ({ busy = 0, delayMs, problem }: BusyTime) =>
     (delayMs >= lateMs ? 2 + delayMs : 0) + (problem === undefined ? 0 : 1) + busy

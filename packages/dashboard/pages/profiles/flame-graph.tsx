@@ -29,34 +29,35 @@ const steps: Readonly<Record<string, FlameStep>> = {
 
 const rowPixels = 20
 
-/** What the colours mean, by the end of their class. */
+/** Legend entries, keyed by CSS class suffix. */
 const legends = {
   kinds: [
-    ['source', 'the program'],
+    ['source', 'application'],
     ['package', 'packages'],
     ['node', 'Node'],
     ['wasm', 'WebAssembly'],
-    ['native', 'machine code'],
+    ['native', 'native code'],
   ],
   changes: [
-    ['more', '+ takes more'],
-    ['less', '− takes less'],
-    ['noise', 'no difference, or noise'],
+    ['more', '+ increased'],
+    ['less', '− decreased'],
+    ['noise', 'unchanged or noise'],
   ],
 } as const
 
 /**
- * A flame graph that grows downwards: a box stands for a function, its width for what it took, and the boxes below it for what it called.
+ * A top-down flame graph: each box is a function, its width is the function's cost, and the boxes below it are its
+ * callees.
  *
- * The boxes are elements and not drawings on a canvas, so that a screen reader can read them as a tree. The library d3-flame-graph supports
- * neither a screen reader nor the keyboard.
+ * The boxes are DOM elements rather than canvas drawings, so that a screen reader can read them as a tree.
+ * d3-flame-graph supports neither screen readers nor the keyboard.
  */
 export function FlameGraph({ root, kind, zoom, search }: FlameGraphProps) {
   const boxes = useMemo(() => flameLayout(root, zoom), [root, zoom])
   const [chosenId, setChosenId] = useState(wholeId)
   const [pointedId, setPointedId] = useState<string>()
   const placeOf = (id: string | undefined) => boxes.findIndex((box) => box.id === id)
-  // Zooming in and new profiles can take the chosen box away.
+  // Zooming or loading new profiles can remove the selected box.
   const at = Math.max(0, placeOf(chosenId))
   const shown = boxes[placeOf(pointedId)] ?? boxes[at]!
   const zoomTo = (id: string) => {
@@ -76,7 +77,7 @@ export function FlameGraph({ root, kind, zoom, search }: FlameGraphProps) {
     event.preventDefault()
   }
   const idUnder = ({ target }: MouseEvent) => (target as Element).closest<HTMLElement>('[data-box]')?.dataset.box
-  // Thousands of elements, which stay as they are while the mouse moves over them.
+  // Memoized, so that thousands of elements are not re-rendered when the mouse moves.
   const drawn = useMemo(() => <Boxes boxes={boxes} kind={kind} search={search} />, [boxes, kind, search])
   const found = useMemo(() => foundShare(root, search), [root, search])
   return (
@@ -86,7 +87,7 @@ export function FlameGraph({ root, kind, zoom, search }: FlameGraphProps) {
         {search !== '' && (
           <span class="quiet">
             {' '}
-            · “{search}” is in {shareText(found)} of the profile
+            · “{search}” matches {shareText(found)} of the profile
           </span>
         )}
       </p>
@@ -109,7 +110,7 @@ export function FlameGraph({ root, kind, zoom, search }: FlameGraphProps) {
         {drawn}
         <Mark box={boxes[at]!} />
       </div>
-      <ul class="flame-legend" aria-label="Colours">
+      <ul class="flame-legend" aria-label="Legend">
         {legends[root.totalBefore === undefined ? 'kinds' : 'changes'].map(([look, text]) => (
           <li key={look} class={`flame-${look}`}>
             {text}
@@ -117,8 +118,8 @@ export function FlameGraph({ root, kind, zoom, search }: FlameGraphProps) {
         ))}
       </ul>
       <p class="quiet" id="flame-keys">
-        A click or Enter zooms in, Esc shows everything. Arrows lead down to what a function called, up to its caller,
-        and to its neighbours.
+        Click or press Enter to zoom in, and Esc to reset. Arrow keys move down to callees, up to the caller,
+        and sideways to neighbors.
       </p>
     </div>
   )
@@ -132,7 +133,7 @@ function placeStyle({ left, width, depth }: FlameBox) {
   return { left: `${left * 100}%`, width: `${width * 100}%`, top: `${depth * rowPixels}px` }
 }
 
-/** Shows which box the keyboard is at. */
+/** Outlines the box that has the keyboard focus. */
 function Mark({ box }: { readonly box: FlameBox }) {
   return <div class="flame-mark" role="presentation" style={placeStyle(box)} />
 }
@@ -169,5 +170,5 @@ function lookOf({ kind, total, totalBefore, isNoise }: FlameNode): string {
   return isNoise ? 'flame-noise' : total > totalBefore ? 'flame-more' : 'flame-less'
 }
 
-/** Narrow boxes have no text: it would only be cut off. */
+/** Narrower boxes have no label, because it would be clipped. */
 const minTextWidth = 0.02

@@ -5,28 +5,28 @@ export type FlameNode = StackNode & Partial<Change>
 
 /** A function call as a box of the flame graph. Callers are above what they call. */
 export interface FlameBox {
-  /** Names the way from the outermost caller. It is the same after a reload. */
+  /** Identifies the call path from the root. Stable across reloads. */
   readonly id: string
   readonly node: FlameNode
-  /** 0 for the box of the whole profile. */
+  /** 0 for the root. */
   readonly depth: number
-  /** Left edge and width, as parts of the graph from 0 to 1. */
+  /** Left edge and width, as fractions of the graph from 0 to 1. */
   readonly left: number
   readonly width: number
-  /** Place of its caller among the boxes. `undefined` for the first. */
+  /** Index of the caller's box, or `undefined` for the root. */
   readonly caller: number | undefined
 }
 
-/** Narrower boxes could not be seen. */
+/** Narrower boxes would be invisible. */
 const minWidth = 0.001
 
-/** Id of the box of the whole profile. */
+/** ID of the root box. */
 export const wholeId = '0'
 
 /**
- * Places the calls of a tree. Among the calls of one function, larger ones are further left.
+ * Lays out a call tree. Callees are ordered by size, largest on the left.
  *
- * @param zoom id of the box that gets the whole width, with its callers above it. When there is none with this id, nothing is zoomed
+ * @param zoom ID of the box that gets the full width, with its callers above it; ignored if there is no such box
  */
 export function flameLayout(root: FlameNode, zoom = wholeId): FlameBox[] {
   const way = wayTo(root, zoom) ?? []
@@ -34,7 +34,7 @@ export function flameLayout(root: FlameNode, zoom = wholeId): FlameBox[] {
   for (const { id, node } of way) {
     boxes.push({ id, node, depth: boxes.length, left: 0, width: 1, caller: boxes.length - 1 })
   }
-  // Grows while it is read: each box adds those below it.
+  // Breadth-first: each box appends its callees to the list being iterated.
   for (let place = boxes.length - 1; place < boxes.length; place++) {
     const { id, node, depth, left, width } = boxes[place]!
     let at = left
@@ -52,7 +52,7 @@ function sortedCallees({ callees }: FlameNode): [string, FlameNode][] {
   return [...callees].sort(([, left], [, right]) => right.total - left.total)
 }
 
-/** The calls on the way to one of them, without the root. `undefined`: there is none with this id. */
+/** Returns the call path to a box, excluding the root, or `undefined` if there is no box with that ID. */
 function wayTo(node: FlameNode, wanted: string, id = wholeId): { id: string; node: FlameNode }[] | undefined {
   if (id === wanted) return []
   for (const [key, callee] of node.callees) {
@@ -63,17 +63,17 @@ function wayTo(node: FlameNode, wanted: string, id = wholeId): { id: string; nod
   return undefined
 }
 
-/** Hashes the way to a call (FNV-1a, 32 bits). The way itself would be too long for an address. */
+/** Hashes a call path (32-bit FNV-1a), because the path itself would be too long for a URL. */
 function idOf(callerId: string, key: string): string {
   let hash = 0x811c9dc5
   for (const character of `${callerId} ${key}`) hash = Math.imul(hash ^ character.codePointAt(0)!, 0x01000193)
   return (hash >>> 0).toString(36)
 }
 
-/** Directions in which the keyboard leads. */
+/** Keyboard navigation directions. */
 export type FlameStep = 'caller' | 'callee' | 'previous' | 'next' | 'first'
 
-/** The place of the box that a step leads to, or `at` when there is none. */
+/** Returns the index of the box that a step leads to, or `at` if there is none. */
 export function steppedTo(boxes: readonly FlameBox[], at: number, step: FlameStep): number {
   const { depth, caller } = boxes[at]!
   if (step === 'first') return 0
@@ -82,17 +82,17 @@ export function steppedTo(boxes: readonly FlameBox[], at: number, step: FlameSte
     const callee = boxes.findIndex((box) => box.caller === at)
     return callee < 0 ? at : callee
   }
-  // Boxes of one depth stand beside each other in the list, too.
+  // Boxes of the same depth are adjacent in the list.
   const beside = step === 'next' ? at + 1 : at - 1
   return boxes[beside]?.depth === depth ? beside : at
 }
 
-/** True when the name or the file of a function has the text, in small or capital letters. */
+/** Whether a function's name or file contains the search string, ignoring case. */
 export function isFound({ name, file }: Pick<StackNode, 'name' | 'file'>, search: string): boolean {
   return search !== '' && `${name} ${file}`.toLowerCase().includes(search.toLowerCase())
 }
 
-/** The part of a profile that has a function on its stacks which a search finds, from 0 to 1. */
+/** Returns the fraction of a profile whose stacks contain a matching function. */
 export function foundShare(root: StackNode, search: string): number {
   const sum = (node: StackNode): number =>
     isFound(node, search) ? node.total : Array.from(node.callees.values(), sum).reduce((all, each) => all + each, 0)

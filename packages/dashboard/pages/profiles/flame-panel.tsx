@@ -20,13 +20,13 @@ export interface ChosenPanelProps {
 }
 
 interface ShownProfiles {
-  /** Absent: there are no profiles of the chosen time. */
+  /** Undefined if the selected time range has no profiles. */
   readonly answer: ProfileAnswer | undefined
   readonly threads: readonly string[]
   readonly problems: readonly string[]
 }
 
-/** The chosen profiles: a flame graph and all functions, perhaps with the difference to other profiles. */
+/** Shows the selected profiles as a flame graph and a function table, optionally compared with other profiles. */
 export function FlamePanel({ view, kind, chosen, storeIds, title }: ChosenPanelProps & { readonly kind: ValueKind }) {
   const { thread, search, zoom } = view
   const compared = comparedProfiles(view, chosen)
@@ -58,7 +58,7 @@ export function FlamePanel({ view, kind, chosen, storeIds, title }: ChosenPanelP
             </p>
           ))}
           {answer === undefined ? (
-            <p class="quiet">There is no profile of this time. A minute is stored when it is over.</p>
+            <p class="quiet">No profile for this time range. Profiles are saved at the end of each minute.</p>
           ) : (
             <div class={`profile ${shown.isReading ? 'profile-old' : ''}`} aria-busy={shown.isReading}>
               <div class="profile-tools">
@@ -105,10 +105,10 @@ function Saving({ title, kind }: { readonly title: string; readonly kind: ValueK
       <button type="button" title="For go tool pprof, speedscope and Pyroscope" onClick={() => save('pprof')}>
         Save as pprof
       </button>
-      <button type="button" title="A line for each stack" onClick={() => save('collapsed')}>
+      <button type="button" title="Collapsed stacks, one per line" onClick={() => save('collapsed')}>
         Save as text
       </button>
-      {error !== undefined && <span role="alert">It could not be saved: {error}</span>}
+      {error !== undefined && <span role="alert">Failed to save: {error}</span>}
     </>
   )
 }

@@ -15,22 +15,22 @@ interface FunctionColumn {
   readonly title: string
   readonly help: string
   readonly value: (row: FunctionTotal & Partial<ChangedFunction>) => number
-  /** For changes, which have a sign. */
+  /** Only set for the change columns, whose values are signed. */
   readonly isNoise?: (row: FunctionTotal & Partial<ChangedFunction>) => boolean
 }
 
-const self: FunctionColumn = { title: 'Self', help: 'What the function took itself', value: (row) => row.self }
-const total: FunctionColumn = { title: 'Total', help: 'With all that it called', value: (row) => row.total }
+const self: FunctionColumn = { title: 'Self', help: 'Cost of the function itself', value: (row) => row.self }
+const total: FunctionColumn = { title: 'Total', help: 'Cost including callees', value: (row) => row.total }
 const changeColumns: readonly FunctionColumn[] = [
   {
     title: 'Self change',
-    help: 'How much more the function takes itself',
+    help: 'Change in the cost of the function itself',
     value: (row) => row.self - (row.selfBefore ?? 0),
     isNoise: (row) => row.isSelfNoise ?? false,
   },
   {
     title: 'Total change',
-    help: 'How much more it takes with all that it calls',
+    help: 'Change in the cost including callees',
     value: (row) => row.total - (row.totalBefore ?? 0),
     isNoise: (row) => row.isNoise ?? false,
   },
@@ -38,7 +38,7 @@ const changeColumns: readonly FunctionColumn[] = [
 
 const rowsAtFirst = 30
 
-/** All functions, whoever called them. A click on one marks it in the flame graph. */
+/** Lists all functions, aggregated over their callers. Clicking one highlights it in the flame graph. */
 export function FunctionTable({ answer, kind, search }: FunctionTableProps) {
   const columns = answer.isCompared ? [changeColumns[0]!, changeColumns[1]!, self] : [self, total]
   const [sortTitle, setSortTitle] = useState<string>()
@@ -46,15 +46,15 @@ export function FunctionTable({ answer, kind, search }: FunctionTableProps) {
   const sorted = columns.find(({ title }) => title === sortTitle) ?? columns[0]!
   const rows = useMemo(() => {
     const found = answer.functions.filter((row) => search === '' || isFound(row, search))
-    // Noise comes last: somebody who looks for a change must not have to skip it.
+    // Sort noise last, so that real changes come first.
     const weight = (row: FunctionTotal) => (sorted.isNoise?.(row) ? Number.NEGATIVE_INFINITY : sorted.value(row))
     return found.toSorted((left, right) => weight(right) - weight(left) || sorted.value(right) - sorted.value(left))
   }, [answer, search, sorted])
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: whoever uses the keyboard has to be able to scroll it
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: keyboard users must be able to scroll it
     <section class="scroll functions" aria-label="Functions" tabIndex={0}>
       <table>
-        <caption class="unseen">Functions and what they took</caption>
+        <caption class="unseen">Cost per function</caption>
         <thead>
           <tr>
             <th scope="col">Function</th>
@@ -96,7 +96,7 @@ export function FunctionTable({ answer, kind, search }: FunctionTableProps) {
           Show more
         </button>
       )}
-      {rows.length === 0 && <p class="quiet">No function has this name.</p>}
+      {rows.length === 0 && <p class="quiet">No matching functions.</p>}
     </section>
   )
 }

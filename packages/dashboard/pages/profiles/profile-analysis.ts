@@ -16,26 +16,26 @@ import {
   timesOf,
 } from '@stratakv/profiler/stacks'
 
-/** The profiles of one store, as it sent them. */
+/** The encoded profiles of one store. */
 export type StoreProfiles = readonly Uint8Array[]
 
 export interface ProfileQuestion {
   readonly kind: 'cpu' | 'heap'
   /** At least one store with at least one profile. */
   readonly stores: readonly StoreProfiles[]
-  /** Absent: nothing is compared. */
+  /** The baseline profiles, or `undefined` for no comparison. */
   readonly before: readonly StoreProfiles[] | undefined
 }
 
 /**
- * Profiles that were added up. Values are those of an average store: how many processors it kept busy (`cpu`), or how many bytes it had
- * (`heap`). So long and short times, or one store and several, can be compared.
+ * Aggregated profiles. Values are per-store averages of CPU cores in use (`cpu`) or bytes in use (`heap`), so that
+ * different time ranges and store counts are comparable.
  */
 export type ProfileAnswer =
   | { readonly isCompared: false; readonly root: StackNode; readonly functions: readonly FunctionTotal[] }
   | { readonly isCompared: true; readonly root: ChangedNode; readonly functions: readonly ChangedFunction[] }
 
-/** An answer, and the profile to be saved as a file. */
+/** A report, and the merged profile for export. */
 export interface ProfileAnalysis {
   readonly answer: ProfileAnswer
   readonly merged: Profile
@@ -43,7 +43,7 @@ export interface ProfileAnalysis {
 
 const valueTypes = { cpu: 'cpu', heap: 'inuse_space' } as const
 
-/** Reads profiles, adds them up and compares them. */
+/** Decodes, merges and optionally compares profiles. */
 export async function analyseProfiles({ kind, stores, before }: ProfileQuestion): Promise<ProfileAnalysis> {
   const { merged, tree } = await addUp(kind, stores)
   if (before === undefined) {
@@ -60,10 +60,10 @@ export async function analyseProfiles({ kind, stores, before }: ProfileQuestion)
   }
 }
 
-/** Calls with a smaller part of the profile are left out. Even at ten times the size, nobody could see them. */
+/** Nodes with a smaller fraction of the profile are pruned. They would be invisible even at 10x zoom. */
 const minPart = 0.0001
 
-/** A tree without its smallest calls. Profiles of hours have very many, and handing them over to the page would hold it up. */
+/** Removes the smallest nodes. Multi-hour profiles have so many that transferring them would block the page. */
 function withoutDust<Node extends StackNode>(root: Node): Node {
   const minTotal = root.total * minPart
   const visit = (node: StackNode): StackNode => ({
@@ -86,7 +86,7 @@ async function addUp(
   for (const files of stores) {
     const profiles = await Promise.all(files.map(decodeProfile))
     const merged = mergeProfiles(profiles)
-    // Several heap profiles show several moments, and their sum means nothing: the average does.
+    // Heap profiles are snapshots, so they are averaged rather than summed.
     const momentCount = new Set(profiles.map((profile) => timesOf(profile).unixMs)).size
     divisor += kind === 'cpu' ? timesOf(merged).durationMs * 1e6 : momentCount
     perStore.push(merged)
@@ -95,10 +95,10 @@ async function addUp(
   return { merged, tree: stackTree(merged, valueTypes[kind], divisor || 1) }
 }
 
-/** A form in which a profile is saved. */
+/** A file format for exporting a profile. */
 export type FileForm = 'pprof' | 'collapsed'
 
-/** Writes a profile for other tools: pprof's own form, or a line of text for each stack. */
+/** Encodes a profile for other tools, as pprof or as collapsed stacks. */
 export async function profileFile(merged: Profile, kind: ProfileQuestion['kind'], form: FileForm): Promise<Uint8Array> {
   if (form === 'pprof') return encodeProfile(merged)
   return new TextEncoder().encode(collapsedStacks(stackTree(merged, valueTypes[kind])))

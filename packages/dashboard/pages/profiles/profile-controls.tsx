@@ -9,7 +9,7 @@ interface ProfileControlsProps {
   readonly threads: readonly string[]
 }
 
-/** Choices of what is shown. Each is a value of the address. */
+/** Controls for what the page shows. Each one is a URL parameter. */
 export function ProfileControls({ view, chosen, storeIds, threads }: ProfileControlsProps) {
   const { kind, storeId, thread, than, kept, time } = view
   const stores = storeIds.map((id) => [`${id}`, `store ${id}`] as const)
@@ -23,7 +23,7 @@ export function ProfileControls({ view, chosen, storeIds, threads }: ProfileCont
         change={(node) => ({ node: node || undefined })}
       />
       <Choice
-        label="What"
+        label="Type"
         value={kind}
         options={titlesOf(kinds)}
         change={(name) => ({ kind: name, zoom: undefined })}
@@ -37,34 +37,34 @@ export function ProfileControls({ view, chosen, storeIds, threads }: ProfileCont
             change={(name) => ({ thread: name || undefined })}
           />
           <Choice
-            label="Compared with"
+            label="Compare with"
             value={than}
             options={[
               ...titlesOf(comparisons),
               ...stores.map(([id, title]) => [`store-${id}`, title] as const),
-              ...(kept === undefined ? [] : ([['kept', 'what was kept']] as const)),
+              ...(kept === undefined ? [] : ([['baseline', 'the baseline']] as const)),
             ]}
             change={(name) => ({ than: name === 'none' ? undefined : name })}
           />
           <button
             type="button"
-            title="Then choose another time or store, which is compared with this one"
-            onClick={() => changeAddress({ kept: keptText(chosen), than: 'kept' })}
+            title='Then select another time range or store to compare with this one'
+            onClick={() => changeAddress({ kept: keptText(chosen), than: 'baseline' })}
           >
-            Keep for a comparison
+            Set as baseline
           </button>
         </>
       )}
       {time !== undefined && (
         <button type="button" onClick={() => changeAddress({ from: undefined, to: undefined })}>
-          Show the newest
+          Show latest
         </button>
       )}
     </form>
   )
 }
 
-/** Chooses how much time the chart of busy times shows. */
+/** Selects the time span of the utilization chart. */
 export function SpanChoice({ view }: Pick<ProfileControlsProps, 'view'>) {
   return (
     <form class="profile-controls" onSubmit={(event) => event.preventDefault()}>

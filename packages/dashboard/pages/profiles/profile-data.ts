@@ -5,11 +5,11 @@ import { type Polled, readJson } from '../data/polled.ts'
 import type { ProfileChoice, TimeRange } from './profile-view.ts'
 import type { ProfileKind, StoredProfile } from './stored-profile.ts'
 
-/** Names of profiles of one store. */
+/** The profile index entries of one store. */
 export interface StoreEntries {
   readonly storeId: number
   readonly entries: readonly StoredProfile[]
-  /** Why the store did not answer. */
+  /** Why the request failed. */
   readonly error: string | undefined
 }
 
@@ -20,7 +20,7 @@ interface EntryQuery extends TimeRange {
 
 const everyMs = 30_000
 
-/** Lists profiles of stores. A store that does not answer is in the list with its error. */
+/** Lists the profiles of stores. An unreachable store is included with its error. */
 export function listProfiles(
   storeIds: readonly number[],
   { fromMs, toMs, kind, thread }: EntryQuery,
@@ -41,7 +41,7 @@ export function listProfiles(
   )
 }
 
-/** The profiles of main threads, which also tell how busy the stores were. Asked again and again. */
+/** Polls the index entries of main-thread CPU profiles, which include each store's utilization. */
 export function useBusyStores(storeIds: readonly number[], { fromMs, toMs }: TimeRange): readonly StoreEntries[] {
   const [stores, setStores] = useState<readonly StoreEntries[]>([])
   const ids = storeIds.join()
@@ -59,20 +59,20 @@ export function useBusyStores(storeIds: readonly number[], { fromMs, toMs }: Tim
   return stores
 }
 
-/** Data of profiles that belong together. */
+/** The profiles fetched for one selection. */
 export interface FoundProfiles {
   /** The files of each store that has any. */
   readonly stores: readonly (readonly Uint8Array[])[]
   /** Names of all threads that have profiles in this time. */
   readonly threads: readonly string[]
-  /** What is missing, in words. */
+  /** Messages about missing data. */
   readonly problems: readonly string[]
 }
 
-/** An hour's sum can begin so much before the time that is asked for. */
+/** An hourly aggregate can start this long before the requested time. */
 const hourMs = 3_600_000
 
-/** Reads the profiles that a choice names, those of a store with one request. @throws the reason of `signal` */
+/** Fetches the selected profiles, with one request per store for the files. @throws the abort reason of `signal` */
 export async function readProfiles(
   { fromMs, toMs }: ProfileChoice,
   { storeIds, kind, thread }: { readonly storeIds: readonly number[] } & Pick<EntryQuery, 'kind' | 'thread'>,
@@ -104,7 +104,7 @@ export async function readProfiles(
   }
 }
 
-/** What a store was busy with at the end of a time, as text. Empty when nothing was stored. @throws with the store's reason */
+/** Fetches a store's activity report at the end of a time range. Empty if there is none. @throws the store's error */
 export async function readActivity(storeId: number, { toMs }: ProfileChoice, signal: AbortSignal): Promise<string> {
   const query = { fromMs: Math.max(0, toMs - hourMs), toMs, kind: 'activity' } as const
   const [{ entries, error } = { entries: [], error: undefined }] = await listProfiles([storeId], query, signal)
@@ -116,13 +116,13 @@ export async function readActivity(storeId: number, { toMs }: ProfileChoice, sig
   return new TextDecoder().decode(await readBytes(`stores/${storeId}/profiles/data?${name}`, signal))
 }
 
-/** Takes files apart that came one after another, each behind its length in 4 bytes. */
+/** Splits concatenated files, each prefixed with a 4-byte length. */
 export function filesIn(bytes: Uint8Array): Uint8Array[] {
   const files: Uint8Array[] = []
   const view = new DataView(bytes.buffer, bytes.byteOffset)
   for (let at = 0; at < bytes.length; ) {
     const end = at + 4 + view.getUint32(at)
-    // A copy, because the worker takes over the memory of each file.
+    // Copy, because each file's buffer is transferred to the worker.
     files.push(bytes.slice(at + 4, end))
     at = end
   }
@@ -133,7 +133,7 @@ async function readBytes(path: string, signal: AbortSignal): Promise<Uint8Array>
   return new Uint8Array(await (await ask(path, signal)).arrayBuffer())
 }
 
-/** Runs `read` anew whenever `key` changes. The last value stays until the next one has come. */
+/** Runs `read` whenever `key` changes. The previous value is retained until the next one arrives. */
 export function useRead<T>(key: string, read: (signal: AbortSignal) => Promise<T>): Polled<T> & { isReading: boolean } {
   const [state, setState] = useState<Polled<T> & { isReading: boolean }>({
     value: undefined,

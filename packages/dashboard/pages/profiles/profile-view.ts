@@ -3,7 +3,7 @@ import type { ProfileKind } from './stored-profile.ts'
 const minuteMs = 60_000
 const hourMs = 60 * minuteMs
 
-/** How much time the chart of busy times shows. */
+/** The selectable time spans of the utilization chart. */
 export const spans = {
   '1h': { title: '1 hour', hours: 1 },
   '6h': { title: '6 hours', hours: 6 },
@@ -13,16 +13,16 @@ export const spans = {
 } as const
 
 export const kinds: Readonly<Record<ProfileKind, { readonly title: string }>> = {
-  cpu: { title: 'Processor time' },
-  heap: { title: 'Objects in memory' },
-  activity: { title: 'Activity, as text' },
+  cpu: { title: 'CPU' },
+  heap: { title: 'Heap' },
+  activity: { title: 'Activity' },
 }
 
-/** What a profile can be compared with, besides a single store and a profile that was kept. */
+/** Comparison targets, in addition to a single store and the saved baseline. */
 export const comparisons = {
   none: { title: 'nothing' },
   others: { title: 'the other stores' },
-  before: { title: 'the time before' },
+  before: { title: 'the preceding period' },
   hour: { title: 'an hour earlier' },
   day: { title: 'the same time yesterday' },
   week: { title: 'the same time a week ago' },
@@ -30,42 +30,42 @@ export const comparisons = {
 
 export type SpanName = keyof typeof spans
 
-/** A stretch of time in Unix milliseconds, without its end. */
+/** A time range in Unix milliseconds, end exclusive. */
 export interface TimeRange {
   readonly fromMs: number
   readonly toMs: number
 }
 
-/** Which profiles are added up. */
+/** Selects the profiles to aggregate. */
 export interface ProfileChoice extends TimeRange {
-  /** Absent: all stores. */
+  /** `undefined` selects all stores. */
   readonly storeId: number | undefined
 }
 
-/** What the page shows. All of it is in the address. */
+/** The state of the page, stored entirely in the URL. */
 export interface ProfileView {
-  /** Absent: a day, or less while the cluster is young. */
+  /** Default: one day, or less for a new cluster. */
   readonly span: SpanName | undefined
-  /** Absent: the newest profiles. */
+  /** Default: the latest profiles. */
   readonly time: TimeRange | undefined
   readonly storeId: number | undefined
   readonly kind: ProfileKind
-  /** Absent: all threads. */
+  /** Default: all threads. */
   readonly thread: string | undefined
-  /** A name of `comparisons`, `store-3`, or `kept`. */
+  /** A key of `comparisons`, a store such as `store-3`, or `baseline`. */
   readonly than: string
-  /** The profile that was kept for a comparison. */
+  /** The selection that was saved for comparison. */
   readonly kept: ProfileChoice | undefined
-  /** Functions whose name or file has this text are marked. */
+  /** Highlights functions whose name or file contains this string. */
   readonly search: string
-  /** The call that fills the flame graph, by its id in the layout. */
+  /** Layout ID of the box that the flame graph is zoomed to. */
   readonly zoom: string | undefined
 }
 
-/** Without a chosen time, this much of the past is shown. */
+/** The time span shown when none is selected. */
 const newestMs = 10 * minuteMs
 
-/** Reads the view from the values of the address. Values that make no sense count as absent. */
+/** Reads the view from the URL parameters, ignoring invalid values. */
 export function profileView(read: (name: string) => string | undefined): ProfileView {
   const named = <T extends string>(name: string, choices: Readonly<Record<T, unknown>>): T | undefined => {
     const value = read(name)
@@ -73,10 +73,10 @@ export function profileView(read: (name: string) => string | undefined): Profile
   }
   const whole = (text: string | undefined) => (/^\d{1,15}$/.test(text ?? '') ? Number(text) : undefined)
   const time = rangeOf(whole(read('from')), whole(read('to')))
-  const [keptFrom, keptTo, keptStore] = (read('kept') ?? '').split('-').map(whole)
+  const [keptFrom, keptTo, keptStore] = (read('baseline') ?? '').split('-').map(whole)
   const keptTime = rangeOf(keptFrom, keptTo)
-  const than = read('than') ?? 'none'
-  const isKnown = Object.hasOwn(comparisons, than) || /^store-\d{1,15}$/.test(than) || (than === 'kept' && keptTime)
+  const than = read('compareWith') ?? 'none'
+  const isKnown = Object.hasOwn(comparisons, than) || /^store-\d{1,15}$/.test(than) || (than === 'baseline' && keptTime)
   return {
     span: named('span', spans),
     time,
@@ -92,11 +92,11 @@ export function profileView(read: (name: string) => string | undefined): Profile
 
 function rangeOf(fromMs: number | undefined, toMs: number | undefined): TimeRange | undefined {
   if (fromMs === undefined || toMs === undefined) return undefined
-  // A link to a single moment means the profile that has it.
+  // A link to a single instant selects the profile that covers it.
   return fromMs <= toMs ? { fromMs, toMs: Math.max(toMs, fromMs + 1) } : undefined
 }
 
-/** The value of `kept` in the address, which {@link profileView} reads. */
+/** Encodes the `baseline` URL parameter, which {@link profileView} parses. */
 export function keptText({ fromMs, toMs, storeId }: ProfileChoice): string {
   return [fromMs, toMs, ...(storeId === undefined ? [] : [storeId])].join('-')
 }
@@ -107,7 +107,7 @@ export function chosenProfiles({ time, storeId }: ProfileView, nowMs: number): P
   return { ...(time ?? { fromMs: toMs - newestMs, toMs }), storeId }
 }
 
-/** Which profiles those of a view are compared with. `undefined`: with none. */
+/** Returns the profiles to compare with, or `undefined` for no comparison. */
 export function comparedProfiles(
   { than, kept }: ProfileView,
   chosen: ProfileChoice,
@@ -116,9 +116,9 @@ export function comparedProfiles(
   const earlier = (ms: number) => ({ fromMs: fromMs - ms, toMs: toMs - ms, storeId })
   const [, store] = /^store-(\d+)$/.exec(than) ?? []
   if (store !== undefined) return { ...chosen, storeId: Number(store) }
-  if (than === 'kept') return kept
+  if (than === 'baseline') return kept
   if (than === 'others') return { ...chosen, isWithout: true }
-  // Profiles last a minute. A shorter time is compared with the whole minute before it, which is in another profile.
+  // Profiles cover one minute. Shift a shorter range by a full minute, so that it falls in a different profile.
   if (than === 'before') return earlier(Math.max(minuteMs, toMs - fromMs))
   if (than === 'hour') return earlier(hourMs)
   if (than === 'day') return earlier(24 * hourMs)
@@ -127,8 +127,8 @@ export function comparedProfiles(
 }
 
 /**
- * The time that the chart of busy times shows. It has the chosen time, and moves only in large steps, so that the chart stands still while
- * somebody clicks on it.
+ * Returns the time range of the utilization chart. It contains the selection and moves only in large steps, so that the
+ * chart does not shift while the user clicks on it.
  */
 export function shownRange({ span, time }: Pick<ProfileView, 'span' | 'time'>, nowMs: number): TimeRange {
   const lengthMs = spans[span ?? '1d'].hours * hourMs
@@ -141,9 +141,10 @@ export function shownRange({ span, time }: Pick<ProfileView, 'span' | 'time'>, n
 }
 
 /**
- * The end of a range, when only that has data. So the first minutes of a cluster are not a thin line at the edge of a whole day.
+ * Crops a range to the part that has data, so that a new cluster's first minutes are not a sliver at the edge of a
+ * whole day.
  *
- * @param firstMs the earliest time that has to be seen
+ * @param firstMs the earliest time that must be visible
  */
 export function croppedRange({ fromMs, toMs }: TimeRange, firstMs: number): TimeRange {
   const hours = [1 / 6, 1, 6].find((each) => firstMs >= toMs - each * hourMs)

@@ -1,4 +1,4 @@
-// The worker of the page Profiles, built as profile-worker.js. It reads and adds up profiles, so that the page never stands still meanwhile.
+// The web worker of the Profiles page, built as profile-worker.js. It decodes and merges profiles off the UI thread.
 import {
   analyseProfiles,
   type FileForm,
@@ -7,7 +7,7 @@ import {
   profileFile,
 } from './profile-analysis.ts'
 
-/** What the page asks its worker. `save` means the profiles of the last question. */
+/** A request from the page. `save` exports the profiles of the last analysis. */
 export type WorkerTask =
   | { readonly id: number; readonly question: ProfileQuestion }
   | { readonly id: number; readonly save: FileForm }
@@ -19,13 +19,13 @@ export interface WorkerResult {
   readonly error?: string
 }
 
-/** The profiles of the last question. */
+/** The merged profile of the last analysis. */
 let last: { readonly kind: ProfileQuestion['kind']; readonly merged: Parameters<typeof profileFile>[0] } | undefined
 
 addEventListener('message', async ({ data: task }: MessageEvent<WorkerTask>) => {
   const { id } = task
   try {
-    if ('question' in task) {
+    if ('request' in task) {
       const { answer, merged } = await analyseProfiles(task.question)
       last = { kind: task.question.kind, merged }
       answerWith({ id, answer })

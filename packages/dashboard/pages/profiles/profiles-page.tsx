@@ -13,7 +13,7 @@ import { chosenProfiles, croppedRange, type ProfileChoice, profileView, shownRan
 
 export const profilesPage: Page = { name: 'profiles', title: 'Profiles', Content: Profiles }
 
-/** Part of PD's answer to `GET /pd/api/v1/stores`. */
+/** Part of PD's response to `GET /pd/api/v1/stores`. */
 interface StoreList {
   readonly stores: readonly { readonly store: { readonly id: number; readonly state_name: string } }[]
 }
@@ -37,7 +37,7 @@ function Profiles() {
   const list: Polled<typeof busy> = { ...stores, value: busy.length === 0 ? undefined : busy }
   return (
     <>
-      <Panel title="How busy the stores were" data={list}>
+      <Panel title="Store utilization" data={list}>
         {(value) => (
           <>
             <SpanChoice view={view} />
@@ -59,7 +59,7 @@ function titleOf({ storeId, fromMs, toMs }: ProfileChoice): string {
   return `${storeId === undefined ? 'All stores' : `Store ${storeId}`}, ${timeText(fromMs, toMs)}`
 }
 
-/** The present time. It moves once a minute, when there are new profiles. */
+/** Returns the current time, updated once per minute, when new profiles appear. */
 function useMinute(): number {
   const [nowMs, setNowMs] = useState(Date.now)
   useEffect(() => {

@@ -1,7 +1,7 @@
-/** What is recorded: where the processor's time went, which code made the objects in memory, or a text about what the process does. */
+/** What is recorded: CPU time, live heap allocations, or a text report of process activity. */
 export type ProfileKind = 'cpu' | 'heap' | 'activity'
 
-/** Part of an entry of `GET /profiles` on the status port of a store. ProfileEntry of `@stratakv/profiler` explains it. */
+/** The fields used from an entry of a store's `GET /profiles`. See ProfileEntry in `@stratakv/profiler`. */
 export interface StoredProfile {
   readonly kind: ProfileKind
   readonly thread: string

@@ -5,7 +5,10 @@ let worker: Worker | undefined
 let lastId = 0
 const waiting = new Map<number, (result: WorkerResult) => void>()
 
-/** Reads, adds up and compares profiles in the worker. The files are handed over to it. @throws with the worker's reason */
+/**
+ * Decodes, merges and compares profiles in the worker. The file buffers are transferred to it. @throws the worker's
+ * error
+ */
 export async function askWorker(question: ProfileQuestion): Promise<ProfileAnswer> {
   const files = [...question.stores, ...(question.before ?? [])].flat()
   const { answer } = await send(
@@ -15,7 +18,7 @@ export async function askWorker(question: ProfileQuestion): Promise<ProfileAnswe
   return answer!
 }
 
-/** The profiles of the last question as one file. @throws with the worker's reason */
+/** Exports the profiles of the last analysis as one file. @throws the worker's error */
 export async function fileFromWorker(form: FileForm): Promise<Uint8Array> {
   const { file } = await send({ save: form }, [])
   return file!
@@ -41,11 +44,11 @@ function start(): Worker {
     waiting.get(result.id)?.(result)
     waiting.delete(result.id)
   }
-  // Its file could not be loaded. The next question tries again.
+  // The worker script failed to load. The next request tries again.
   started.onerror = () => {
     worker = undefined
     for (const [id, resolve] of waiting)
-      resolve({ id, error: 'the browser cannot start the worker that reads profiles' })
+      resolve({ id, error: 'failed to start the profile worker' })
     waiting.clear()
   }
   return started

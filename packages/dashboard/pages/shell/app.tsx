@@ -3,21 +3,21 @@ import { shownPage } from './address.ts'
 import { Link } from './link.tsx'
 import { pages } from './pages.ts'
 
-/** The frame around all pages: the menu, and the heading of the shown page. */
+/** The application shell: the navigation menu and the heading of the current page. */
 export function App() {
   const page = pages.find(({ name }) => name === shownPage.value) ?? pages[0]!
   const heading = useRef<HTMLHeadingElement>(null)
   const before = useRef(page)
   useLayoutEffect(() => {
     document.title = `${page.title} · StrataKV`
-    // Tells people with a screen reader that another page is there. At the first one the browser does that.
+    // Moving the focus announces the new page to screen readers. The browser announces the first page itself.
     if (before.current !== page) heading.current?.focus()
     before.current = page
   }, [page])
   return (
     <>
       <a class="skip" href="#content">
-        Skip to the content
+        Skip to content
       </a>
       <header class="top">
         <strong class="brand">StrataKV</strong>

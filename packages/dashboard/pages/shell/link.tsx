@@ -2,13 +2,13 @@ import type { ComponentChildren } from 'preact'
 import { go } from './address.ts'
 
 interface LinkProps {
-  /** An address of the pages, such as `?page=stores`. */
+  /** A dashboard URL, such as `?page=stores`. */
   readonly to: string
   readonly isCurrent?: boolean
   readonly children: ComponentChildren
 }
 
-/** A link to another page or another view of this one. It opens without loading anything anew, but in a new tab if the user wants that. */
+/** A link within the dashboard. It navigates without a page load, unless the user opens it in a new tab. */
 export function Link({ to, isCurrent, children }: LinkProps) {
   const follow = (event: MouseEvent) => {
     if (event.button !== 0 || event.metaKey || event.ctrlKey || event.shiftKey || event.altKey) return

@@ -8,7 +8,7 @@ import { storesPage } from '../stores/stores-page.tsx'
 import { transactionsPage } from '../transactions/transactions-page.tsx'
 import type { Page } from './page.ts'
 
-/** All pages, in the order of the menu. The first one is shown when the address names none. */
+/** All pages in menu order. The first one is the default. */
 export const pages: readonly Page[] = [
   overviewPage,
   storesPage,

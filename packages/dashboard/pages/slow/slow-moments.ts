@@ -1,6 +1,6 @@
 import { durationText } from '../ui/time-words.ts'
 
-/** Where a write has waited, in milliseconds. */
+/** The time that a write spent in each stage, in milliseconds. */
 export interface Waits {
   readonly latches_ms: number
   readonly snapshot_ms: number
@@ -9,7 +9,7 @@ export interface Waits {
   readonly log_ms: number
 }
 
-/** The answer to `GET /slow`. */
+/** The response to `GET /slow`. */
 export interface Slow {
   readonly command_threshold_ms: number
   readonly stall_threshold_ms: number
@@ -23,20 +23,20 @@ export interface Slow {
   readonly stalls: readonly { readonly unix_ms: number; readonly duration_ms: number }[]
 }
 
-/** A slow command, or a time in which a store answered nobody. */
+/** A slow command or an event loop stall. */
 export interface SlowMoment {
   readonly kind: 'command' | 'stall'
-  /** When it began, Unix milliseconds. */
+  /** Start time in Unix milliseconds. */
   readonly unixMs: number
   readonly durationMs: number
   /** Such as `raw_put`. Empty for a stall. */
   readonly command: string
   readonly regionId: number | undefined
-  /** Where the time went, in words. */
+  /** A readable breakdown of the duration. */
   readonly reason: string
 }
 
-/** All slow moments of a store. */
+/** Returns all slow log entries of a store. */
 export function slowMoments({ commands, stalls }: Slow): readonly SlowMoment[] {
   return [
     ...commands.map(
@@ -56,33 +56,33 @@ export function slowMoments({ commands, stalls }: Slow): readonly SlowMoment[] {
         durationMs: duration_ms,
         command: '',
         regionId: undefined,
-        reason: 'one piece of code, or other programs, had the processor',
+        reason: 'blocking code, or other processes using the CPU',
       }),
     ),
   ]
 }
 
 const partNames: Readonly<Record<keyof Waits, string>> = {
-  latches_ms: 'other writes of the same keys',
-  snapshot_ms: 'a snapshot of the region',
-  read_ms: 'reading what was there',
+  latches_ms: 'latches',
+  snapshot_ms: 'the region snapshot',
+  read_ms: 'reads',
   flow_control_ms: 'flow control',
-  log_ms: 'the log and its replicas',
+  log_ms: 'Raft replication',
 }
 
-/** Less than this share of a duration explains nothing. */
+/** Stages below this fraction of the duration are omitted. */
 const minShare = 0.05
 
 /**
- * Names the parts of a duration, the longest first. What is left, the command spent waiting for the processor or using it. Only a command that
- * locks keys also waits for other transactions, which may take long and is no fault of the store.
+ * Breaks a duration down by stage, longest first. The remainder is time spent on the CPU or waiting for it, except for
+ * pessimistic lock requests, where it is time waiting for other transactions.
  */
 function reasonOf(command: string, durationMs: number, waits: Waits | null): string {
   const isLocking = command === 'kv_pessimistic_lock'
-  if (waits === null) return isLocking ? 'locks of other transactions' : 'reading, or waiting for the processor'
+  if (waits === null) return isLocking ? 'lock waits' : 'reads, or waiting for the CPU'
   const parts = Object.entries(partNames).map(([part, name]) => ({ name, ms: waits[part as keyof Waits] }))
   const waitedMs = parts.reduce((sum, { ms }) => sum + ms, 0)
-  return [...parts, { name: isLocking ? 'locks of other transactions' : 'the processor', ms: durationMs - waitedMs }]
+  return [...parts, { name: isLocking ? 'lock waits' : 'CPU', ms: durationMs - waitedMs }]
     .filter(({ ms }) => ms >= durationMs * minShare)
     .sort((one, other) => other.ms - one.ms)
     .map(({ name, ms }) => `${durationText(ms)} for ${name}`)

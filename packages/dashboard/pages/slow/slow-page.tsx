@@ -10,7 +10,7 @@ import { type Slow, slowMoments } from './slow-moments.ts'
 
 const maxShownCount = 200
 
-export const slowPage: Page = { name: 'slow', title: 'Slow moments', Content: SlowPage }
+export const slowPage: Page = { name: 'slow', title: 'Slow log', Content: SlowPage }
 
 function SlowPage() {
   const slow = useStoreAnswers<Slow>('slow')
@@ -31,37 +31,37 @@ function SlowPage() {
                 value={isLongestFirst ? 'longest' : 'newest'}
                 onChange={({ currentTarget }) => changeAddress({ order: currentTarget.value })}
               >
-                <option value="newest">The newest first</option>
-                <option value="longest">The longest first</option>
+                <option value="newest">Newest first</option>
+                <option value="longest">Longest first</option>
               </select>
             </label>
             <Table
-              caption="Commands that took long, and times in which a store answered nobody"
+              caption='Slow commands and event loop stalls'
               columns={[
                 { title: 'Time', cell: ({ unixMs }) => momentText(unixMs) },
                 { title: 'Store', cell: ({ storeId }) => storeId, isNumber: true },
                 {
-                  title: 'What',
-                  cell: ({ kind, command }) => (kind === 'stall' ? 'the whole store stood still' : command),
+                  title: 'Command',
+                  cell: ({ kind, command }) => (kind === 'stall' ? 'event loop stall' : command),
                 },
-                { title: 'Took', cell: ({ durationMs }) => durationText(durationMs), isNumber: true },
+                { title: 'Duration', cell: ({ durationMs }) => durationText(durationMs), isNumber: true },
                 {
-                  title: 'What ran then',
+                  title: 'Profile',
                   cell: ({ storeId, unixMs, durationMs }) => (
                     <ProfileLink storeId={storeId} from={unixMs} to={unixMs + durationMs} />
                   ),
                 },
-                { title: 'Where the time went', cell: ({ reason }) => reason },
+                { title: 'Breakdown', cell: ({ reason }) => reason },
                 { title: 'Region', cell: ({ regionId }) => regionId, isNumber: true },
               ]}
               rows={all.slice(0, maxShownCount).map((moment, index) => ({ ...moment, index }))}
               keyOf={({ storeId, unixMs, index }) => `${storeId} ${unixMs} ${index}`}
-              empty="Everything was fast since the stores were started."
+              empty='No slow commands or stalls since the stores started.'
             />
             {thresholds !== undefined && (
               <p class="quiet">
-                Commands are listed from {durationText(thresholds.command_threshold_ms)} on, and stalls from{' '}
-                {durationText(thresholds.stall_threshold_ms)} on. Each store remembers its last 500 of both.
+                Thresholds: {durationText(thresholds.command_threshold_ms)} for commands and{' '}
+                {durationText(thresholds.stall_threshold_ms)} for stalls. Each store keeps the last 500 of each.
               </p>
             )}
           </>

@@ -1,11 +1,11 @@
 /** A configuration key with its value. */
 export interface ConfigEntry {
-  /** With dots, such as `raftstore.raft-entry-max-size`. */
+  /** The dotted key, such as `raftstore.raft-entry-max-size`. */
   readonly key: string
   readonly value: string
 }
 
-/** The answer to `GET /config` as a list, only with keys and values that contain a text. */
+/** Flattens the response of `GET /config` into a list, keeping the entries whose key or value contains `search`. */
 export function configList(config: unknown, search: string, prefix = ''): ConfigEntry[] {
   return Object.entries(Object(config)).flatMap(([name, value]) => {
     const key = `${prefix}${name}`

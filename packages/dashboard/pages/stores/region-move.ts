@@ -1,22 +1,22 @@
-/** A change of a region that the placement driver has under way. */
+/** A PD operator that is in progress. */
 export interface RegionMove {
   readonly regionId: number
-  /** The scheduler or checker that wants it, such as `balance-leader`. */
+  /** The scheduler or checker that created it, such as `balance-leader`. */
   readonly reason: string
   /** What changes, such as `transfer leader: store 1 to 2`. */
   readonly change: string
 }
 
 /**
- * Reads an operator as PD writes it: `balance-leader {transfer leader: store 1 to 2} (kind:leader, region:4(1, 1), ...`. `undefined`: it has
- * another form.
+ * Parses PD's operator format: `balance-leader {transfer leader: store 1 to 2} (kind:leader, region:4(1, 1),
+ * ...`. Returns `undefined` for any other format.
  */
 export function regionMove(operator: string): RegionMove | undefined {
   const found = /^(\S+) \{([^}]*)\} \(kind:.*?\bregion:(\d+)\(/.exec(operator)
   return found === null ? undefined : { reason: found[1]!, change: found[2]!, regionId: Number(found[3]) }
 }
 
-/** A time for people: `40 s`, `12 min`, `3 h 5 min`. */
+/** Formats a remaining time: `40 s`, `12 min`, `3 h 5 min`. */
 export function leftText(seconds: number): string {
   if (seconds < 60) return `${seconds} s`
   const minutes = Math.round(seconds / 60)

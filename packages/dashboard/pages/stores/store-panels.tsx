@@ -13,7 +13,7 @@ import { Panel } from '../ui/panel.tsx'
 import { Table } from '../ui/table.tsx'
 import { configList } from './config-list.ts'
 
-/** Part of PD's answer to `GET /pd/api/v1/regions/store/{id}`. */
+/** Part of PD's response to `GET /pd/api/v1/regions/store/{id}`. */
 interface RegionList {
   readonly count: number
   readonly regions:
@@ -28,10 +28,10 @@ interface RegionList {
     | null
 }
 
-/** A browser takes long to show more rows, and nobody reads them. */
+/** More rows would be slow to render and too many to read. */
 const maxRegions = 200
 
-/** All that is known of one store. */
+/** The detail view of one store. */
 export function StorePanels({
   storeId,
   cluster,
@@ -46,13 +46,13 @@ export function StorePanels({
       <Panel title={`Store ${storeId}`} data={cluster}>
         {({ stores }) => {
           const store = stores.find(({ id }) => id === storeId)
-          if (store === undefined) return <p>There is no such store in the cluster.</p>
+          if (store === undefined) return <p>Store not found.</p>
           const version = histories.value?.[0]?.report?.version
           const facts = {
             Address: store.address,
             State: [store.state, ...store.notes].join(', '),
-            'Up for': store.uptime.replace(/\.\d+s$/, 's'),
-            Version: `${version === undefined ? '' : `StrataKV ${version}, `}speaks TiKV ${store.version}`,
+            Uptime: store.uptime.replace(/\.\d+s$/, 's'),
+            Version: `${version === undefined ? '' : `StrataKV ${version}, `}compatible with TiKV ${store.version}`,
             Leaders: store.leader_count,
             Regions: store.region_count,
             'Free space': `${store.available} of ${store.capacity}`,
@@ -73,7 +73,7 @@ export function StorePanels({
           )
         }}
       </Panel>
-      <Panel title="What it has been doing" data={histories}>
+      <Panel title="Metrics" data={histories}>
         {(known) => (
           <>
             <TimeChoice time={time} />
@@ -89,21 +89,21 @@ export function StorePanels({
 
 function Figures({ histories }: { readonly histories: readonly StoreHistory[] }) {
   const error = histories[0]?.error
-  if (error !== undefined) return <p class="failure">The store does not answer: {error}</p>
+  if (error !== undefined) return <p class="failure">The store is unreachable: {error}</p>
   const kinds = busiestKinds(histories)
   const explain = (figure: string) => (timeMs: number) => storeAt(histories, figure, timeMs)
-  const empty = 'No client has called in this time.'
+  const empty = 'No requests in this time range.'
   return (
     <div class="curve-charts">
       <CurveChart
-        title="Calls a second"
+        title="Requests per second"
         set={curvesByKind(histories, kinds, 'rate')}
         format={countText}
         storeAt={explain('rate:')}
         empty={empty}
       />
       <CurveChart
-        title="Latency: 99 of 100 calls are faster"
+        title="P99 latency"
         set={curvesByKind(histories, kinds, 'p99_ms')}
         format={msText}
         storeAt={explain('p99_ms:')}
@@ -124,17 +124,17 @@ function Regions({ storeId }: { readonly storeId: number }) {
             caption={`Regions with a replica on store ${storeId}`}
             columns={[
               { title: 'Region', cell: ({ id }) => id },
-              { title: 'From', cell: ({ start_key }) => borderText(start_key) },
-              { title: 'To', cell: ({ end_key }) => borderText(end_key, true) },
+              { title: 'Start key', cell: ({ start_key }) => borderText(start_key) },
+              { title: 'End key', cell: ({ end_key }) => borderText(end_key, true) },
               {
                 title: 'Leader',
-                cell: ({ leader }) => (leader?.store_id === storeId ? 'here' : (leader?.store_id ?? '–')),
+                cell: ({ leader }) => (leader?.store_id === storeId ? 'this store' : (leader?.store_id ?? '–')),
               },
               { title: 'Size', cell: ({ approximate_size }) => `${approximate_size ?? 0} MiB`, isNumber: true },
             ]}
             rows={(list ?? []).slice(0, maxRegions)}
             keyOf={({ id }) => id}
-            empty="It has none."
+            empty='No regions.'
           />
           {count > maxRegions && <p class="quiet">and {count - maxRegions} more</p>}
         </>
@@ -167,7 +167,7 @@ function Configuration({ storeId }: { readonly storeId: number }) {
               ]}
               rows={configList(values, search)}
               keyOf={({ key }) => key}
-              empty="No key and no value has this text."
+              empty='No matching keys or values.'
             />
           </div>
         </>

@@ -12,13 +12,13 @@ import { type Place, topologyOf } from './topology.ts'
 
 export const storesPage: Page = { name: 'stores', title: 'Stores', Content: Stores }
 
-/** Part of PD's answer to `GET /pd/api/v1/config/replicate`. */
+/** Part of PD's response to `GET /pd/api/v1/config/replicate`. */
 interface ReplicationConfig {
-  /** Divided by commas, the largest place first. */
+  /** Comma-separated, from the broadest level to the narrowest. */
   readonly 'location-labels'?: string
 }
 
-/** More moves than this say no more than their number. */
+/** Further operators are only counted. */
 const maxMoves = 50
 
 function Stores() {
@@ -46,9 +46,9 @@ function Stores() {
               { title: 'State', cell: (store) => <StoreState {...store} /> },
               { title: 'Leaders', cell: ({ leader_count }) => leader_count, isNumber: true },
               { title: 'Regions', cell: ({ region_count }) => region_count, isNumber: true },
-              { title: 'Free', cell: ({ available }) => available, isNumber: true },
+              { title: 'Available', cell: ({ available }) => available, isNumber: true },
               { title: 'Capacity', cell: ({ capacity }) => capacity, isNumber: true },
-              { title: 'Up for', cell: ({ uptime }) => uptime.replace(/\.\d+s$/, 's'), isNumber: true },
+              { title: 'Uptime', cell: ({ uptime }) => uptime.replace(/\.\d+s$/, 's'), isNumber: true },
             ]}
             rows={stores}
             keyOf={({ id }) => id}
@@ -58,7 +58,7 @@ function Stores() {
       </Panel>
       <Topology stores={cluster.value?.stores ?? []} />
       <Moves />
-      <Panel title="Who moves leaders and replicas" data={cluster}>
+      <Panel title="Schedulers" data={cluster}>
         {({ schedulers }) => <Schedulers schedulers={schedulers} />}
       </Panel>
     </>
@@ -72,15 +72,15 @@ export function StoreState({ state, notes }: Pick<StoreStatus, 'state' | 'notes'
 function Topology({ stores }: { readonly stores: readonly StoreStatus[] }) {
   const replication = usePolled<ReplicationConfig>('pd/config/replicate', 60_000)
   return (
-    <Panel title="Where the stores are" data={replication}>
+    <Panel title="Topology" data={replication}>
       {({ 'location-labels': text = '' }) => {
         const labels = text.split(',').filter(Boolean)
         if (labels.length > 0) return <PlaceList {...topologyOf(stores, labels)} />
         return (
           <p class="quiet">
-            The placement driver does not know. Name labels in <code>replication.location-labels</code>, such as zone
-            and host, and give each store its own in <code>server.labels</code>: replicas of a region are then kept in
-            different places.
+            No location labels are configured. List them in <code>replication.location-labels</code>, such as zone
+            and host, and set each store's values in <code>server.labels</code>. PD then spreads each region's replicas across
+            failure domains.
           </p>
         )
       }}
@@ -112,19 +112,19 @@ function PlaceList({ places, stores }: Place) {
 function Moves() {
   const operators = usePolled<readonly string[] | null>('pd/operators')
   return (
-    <Panel title="Moves under way" data={{ ...operators, value: operators.value === null ? [] : operators.value }}>
+    <Panel title="Running operators" data={{ ...operators, value: operators.value === null ? [] : operators.value }}>
       {(texts) => (
         <>
           <Table
-            caption="Regions that are being changed"
+            caption='Operators in progress'
             columns={[
               { title: 'Region', cell: ({ regionId }) => regionId },
               { title: 'Change', cell: ({ change }) => change },
-              { title: 'Asked for by', cell: ({ reason }) => reason },
+              { title: 'Created by', cell: ({ reason }) => reason },
             ]}
             rows={texts.slice(0, maxMoves).flatMap((text) => regionMove(text) ?? [])}
             keyOf={({ regionId }) => regionId}
-            empty="None: leaders and replicas are where they should be, or something holds the moves back. The next table says what."
+            empty='No running operators: the cluster is balanced, or scheduling is blocked. See the schedulers below.'
           />
           {texts.length > maxMoves && <p class="quiet">and {texts.length - maxMoves} more</p>}
         </>
@@ -136,21 +136,21 @@ function Moves() {
 function Schedulers({ schedulers }: Pick<ClusterStatus, 'schedulers'>) {
   return (
     <Table
-      caption="Schedulers of the placement driver"
+      caption='PD schedulers'
       columns={[
         { title: 'Scheduler', cell: ({ name }) => name.replace(/-scheduler$/, '') },
         { title: 'State', cell: ({ status }) => status ?? '–' },
-        { title: 'Moves left', cell: ({ waiting_moves }) => waiting_moves, isNumber: true },
+        { title: 'Pending operators', cell: ({ waiting_moves }) => waiting_moves, isNumber: true },
         {
           title: 'Ends in',
           cell: ({ seconds_left }) => (seconds_left === undefined ? '–' : leftText(seconds_left)),
           isNumber: true,
         },
-        { title: 'What it does, or what holds it back', cell: ({ summary }) => summary },
+        { title: 'Details', cell: ({ summary }) => summary },
       ]}
       rows={schedulers}
       keyOf={({ name }) => name}
-      empty="There are no schedulers: nothing is moved."
+      empty='No schedulers are enabled.'
     />
   )
 }

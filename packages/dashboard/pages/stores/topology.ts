@@ -1,15 +1,15 @@
 import type { StoreStatus } from '../../src/cluster-status.ts'
 
-/** Stores at the same place, such as a zone, and the places in it, such as its racks. */
+/** A failure domain, such as a zone, with its subdomains, such as racks. */
 export interface Place {
   /** The label and its value, such as `zone a`. Empty for the whole cluster. */
   readonly name: string
   readonly places: readonly Place[]
-  /** Stores that are in none of the places. */
+  /** Stores that belong to none of the children. */
   readonly stores: readonly StoreStatus[]
 }
 
-/** Puts stores into places by their location labels, the largest place first, such as `zone`, `rack`, `host`. */
+/** Groups stores into a tree by their location labels, broadest first, such as `zone`, `rack`, `host`. */
 export function topologyOf(stores: readonly StoreStatus[], labels: readonly string[], name = ''): Place {
   const [label, ...rest] = labels
   if (label === undefined) return { name, places: [], stores }

@@ -1,13 +1,13 @@
 import type { LockReport } from '../../src/locks-report.ts'
 
 const kindTexts = {
-  put: 'is writing the key',
-  delete: 'is deleting the key',
-  lock: 'keeps the key as it is until its commit',
-  pessimistic: 'has reserved the key',
+  put: 'put',
+  delete: 'delete',
+  lock: 'lock',
+  pessimistic: 'pessimistic',
 } as const
 
-/** What the transaction is doing with the key. */
+/** Formats the lock type. */
 export function kindText({ kind, place }: Pick<LockReport, 'kind' | 'place'>): string {
-  return place === 'memory' ? `${kindTexts[kind]}, in memory only` : kindTexts[kind]
+  return place === 'memory' ? `${kindTexts[kind]} (in memory)` : kindTexts[kind]
 }

@@ -1,16 +1,16 @@
 import type { RunningWaitReport } from '../../src/locks-report.ts'
 
-/** A transaction that others wait for, while it waits for nobody. When it ends, they go on. */
+/** A root blocker: a transaction that others wait for but that is not waiting itself. */
 export interface Blocker {
   readonly startTs: string
-  /** Transactions that wait for this one, or for one that does. */
+  /** Number of transactions that wait for this one, directly or transitively. */
   readonly behindCount: number
   readonly maxWaitedMs: number
-  /** The keys that others want to lock, each once. */
+  /** The distinct keys that others are waiting for. */
   readonly keys: readonly string[]
 }
 
-/** Finds out who holds up whom in the end. Those who hold up most come first. */
+/** Finds the root blockers, ordered by the number of transactions that they block. */
 export function blockersOf(waits: readonly RunningWaitReport[]): readonly Blocker[] {
   const waitsFor = new Map(waits.map((wait) => [wait.start_ts, wait.waits_for_ts]))
   const groups = new Map<string, RunningWaitReport[]>()
@@ -28,7 +28,10 @@ export function blockersOf(waits: readonly RunningWaitReport[]): readonly Blocke
     .sort((one, other) => other.behindCount - one.behindCount || other.maxWaitedMs - one.maxWaitedMs)
 }
 
-/** Follows the waits to the transaction that waits for nobody. In a circle, which lasts for a moment only, that is the oldest of it. */
+/**
+ * Follows the wait-for edges to a transaction that is not waiting. For a cycle, which is transient, returns its oldest
+ * transaction.
+ */
 function lastOf(start: string, waitsFor: ReadonlyMap<string, string>): string {
   const seen = new Set<string>()
   let at = start

@@ -1,9 +1,9 @@
 import { Link } from '../shell/link.tsx'
 
-/** Beginning of the keys of transactions in the keyspace DEFAULT of a cluster with API V2: `x` and three zeros. */
+/** The API V2 prefix of transactional keys in keyspace DEFAULT: `x` and three zero bytes. */
 const defaultKeyspace = 'x\\x00\\x00\\x00'
 
-/** A key as `GET /locks` shows it. It leads to the versions and the lock of the key. */
+/** A key from `GET /locks`, linked to its versions and lock on the Data page. */
 export function LockedKey({ text }: { readonly text: string }) {
   const key = text.startsWith(defaultKeyspace) ? text.slice(defaultKeyspace.length) : text
   return (

@@ -13,7 +13,7 @@ import { LockedKey } from './locked-key.tsx'
 
 type AllLocks = Polled<readonly StoreAnswer<LocksReport>[]>
 
-/** Nobody reads more lines, and drawing them would take long. */
+/** More rows would be slow to render and too many to read. */
 const maxShownCount = 200
 
 export const transactionsPage: Page = { name: 'transactions', title: 'Transactions', Content: Transactions }
@@ -32,7 +32,7 @@ function Transactions() {
 
 function Blockers({ locks }: { readonly locks: AllLocks }) {
   return (
-    <Panel title="Who holds others up" data={locks}>
+    <Panel title="Blocking transactions" data={locks}>
       {(answers) => (
         <>
           <SilentStores answers={answers} />
@@ -40,10 +40,10 @@ function Blockers({ locks }: { readonly locks: AllLocks }) {
             caption="Transactions that others wait for"
             columns={[
               { title: 'Transaction', cell: ({ startTs }) => <TransactionName startTs={startTs} /> },
-              { title: 'Transactions behind it', cell: ({ behindCount }) => behindCount, isNumber: true },
+              { title: 'Blocked transactions', cell: ({ behindCount }) => behindCount, isNumber: true },
               { title: 'Longest wait', cell: ({ maxWaitedMs }) => durationText(maxWaitedMs), isNumber: true },
               {
-                title: 'Keys that others want',
+                title: 'Contended keys',
                 cell: ({ keys }) => (
                   <>
                     {keys.slice(0, 3).map((key) => (
@@ -58,7 +58,7 @@ function Blockers({ locks }: { readonly locks: AllLocks }) {
             ]}
             rows={blockersOf(entriesOf(answers, ({ waits }) => waits)).slice(0, maxShownCount)}
             keyOf={({ startTs }) => startTs}
-            empty="Nobody waits for a lock."
+            empty='No lock waits.'
           />
         </>
       )}
@@ -68,22 +68,22 @@ function Blockers({ locks }: { readonly locks: AllLocks }) {
 
 function Waits({ locks }: { readonly locks: AllLocks }) {
   return (
-    <Panel title="Who waits for whom" data={locks}>
+    <Panel title="Lock waits" data={locks}>
       {(answers) => (
         <Table
-          caption="Transactions that wait for a lock, the longest wait first"
+          caption='Transactions waiting for a lock, longest wait first'
           columns={[
             { title: 'Transaction', cell: ({ start_ts }) => <TransactionName startTs={start_ts} /> },
             { title: 'Waits for', cell: ({ waits_for_ts }) => <TransactionName startTs={waits_for_ts} /> },
             { title: 'Key', cell: ({ key }) => <LockedKey text={key} /> },
-            { title: 'Has waited', cell: ({ waited_ms }) => durationText(waited_ms), isNumber: true },
+            { title: 'Wait time', cell: ({ waited_ms }) => durationText(waited_ms), isNumber: true },
             { title: 'Store', cell: ({ storeId }) => storeId, isNumber: true },
           ]}
           rows={entriesOf(answers, ({ waits }) => waits)
             .sort((one, other) => other.waited_ms - one.waited_ms)
             .slice(0, maxShownCount)}
           keyOf={({ storeId, start_ts, key }) => `${storeId} ${start_ts} ${key}`}
-          empty="Nobody waits for a lock."
+          empty='No lock waits.'
         />
       )}
     </Panel>
@@ -99,11 +99,11 @@ function HeldLocks({ locks }: { readonly locks: AllLocks }) {
         return (
           <>
             <p class="quiet">
-              {countText(answers.flatMap(({ value }) => value ?? []))} A lock has expired when the client of its
-              transaction has not been heard of for too long. The next transaction that needs the key removes the lock.
+              {countText(answers.flatMap(({ value }) => value ?? []))} A lock expires when its transaction has sent no
+              heartbeat within the lock's TTL. The next transaction that needs the key then resolves the lock.
             </p>
             <Table
-              caption="Locked keys, the oldest transaction first"
+              caption="Locked keys, oldest transaction first"
               columns={[
                 { title: 'Key', cell: ({ key }) => <LockedKey text={key} /> },
                 { title: 'Transaction', cell: ({ start_ts }) => <TransactionName startTs={start_ts} /> },
@@ -117,14 +117,14 @@ function HeldLocks({ locks }: { readonly locks: AllLocks }) {
                   ),
                   isNumber: true,
                 },
-                { title: 'Kind', cell: kindText },
-                { title: 'Its first key', cell: ({ primary }) => <LockedKey text={primary} /> },
+                { title: 'Type', cell: kindText },
+                { title: 'Primary key', cell: ({ primary }) => <LockedKey text={primary} /> },
                 { title: 'Region', cell: ({ region_id }) => region_id, isNumber: true },
                 { title: 'Store', cell: ({ storeId }) => storeId, isNumber: true },
               ]}
               rows={all.slice(0, maxShownCount)}
               keyOf={({ storeId, place, key }) => `${storeId} ${place} ${key}`}
-              empty="No key is locked."
+              empty='No locks.'
             />
           </>
         )
@@ -133,12 +133,12 @@ function HeldLocks({ locks }: { readonly locks: AllLocks }) {
   )
 }
 
-/** How many locks there are, when the table cannot show them all. */
+/** Returns a note with the total number of locks if the table cannot show them all. */
 function countText(stores: readonly LocksReport[]): string {
   const count = stores.reduce((sum, { lock_count }) => sum + lock_count, 0)
   if (count <= maxShownCount) return ''
   const more = stores.every(({ is_whole }) => is_whole) ? '' : 'more than '
-  return `The oldest ${maxShownCount} of ${more}${count} locks.`
+  return `Showing the oldest ${maxShownCount} of ${more}${count} locks.`
 }
 
 function Deadlocks({ locks }: { readonly locks: AllLocks }) {
@@ -146,11 +146,11 @@ function Deadlocks({ locks }: { readonly locks: AllLocks }) {
     <Panel title="Deadlocks" data={locks}>
       {(answers) => (
         <Table
-          caption="The last deadlocks, the newest first"
+          caption='Recent deadlocks, newest first'
           columns={[
             { title: 'Time', cell: ({ time }) => momentText(Date.parse(time)) },
             {
-              title: 'Who waited for whom',
+              title: 'Wait chain',
               cell: ({ chain }) => (
                 <ol class="circle">
                   {chain.map(({ start_ts, waits_for_ts, key }) => (
@@ -164,7 +164,7 @@ function Deadlocks({ locks }: { readonly locks: AllLocks }) {
             },
             { title: 'Store', cell: ({ storeId }) => storeId, isNumber: true },
             {
-              title: 'What ran then',
+              title: 'Profile',
               cell: ({ storeId, time }) => (
                 <ProfileLink storeId={storeId} from={Date.parse(time)} to={Date.parse(time) + 1} />
               ),
@@ -174,14 +174,14 @@ function Deadlocks({ locks }: { readonly locks: AllLocks }) {
             .sort((one, other) => Date.parse(other.time) - Date.parse(one.time))
             .slice(0, maxShownCount)}
           keyOf={({ storeId, time, chain }) => `${storeId} ${time} ${chain[0]?.start_ts}`}
-          empty="There was no deadlock since the stores were started."
+          empty='No deadlocks since the stores started.'
         />
       )}
     </Panel>
   )
 }
 
-/** A transaction is known by its start timestamp. People want to know when that was. */
+/** Shows a transaction's start timestamp with the corresponding wall-clock time. */
 function TransactionName({ startTs }: { readonly startTs: string }) {
   return (
     <>

@@ -1,23 +1,23 @@
 const binaryUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']
 const decimalUnits = ['', 'k', 'M', 'G', 'T', 'P']
 
-/** A number of bytes for people: `3.4 MiB`. */
+/** Formats a byte count: `3.4 MiB`. */
 export function bytesText(bytes: number): string {
   return scaled(bytes, 1024, binaryUnits)
 }
 
-/** A large number for people: `3.4 M`. */
+/** Formats a large number: `3.4 M`. */
 export function countText(count: number): string {
   return scaled(count, 1000, decimalUnits)
 }
 
-/** A number of milliseconds for people: `3.4 ms`, `1.2 s`. */
+/** Formats milliseconds: `3.4 ms`, `1.2 s`. */
 export function msText(ms: number): string {
   if (ms >= 1000) return `${(ms / 1000).toFixed(1)} s`
   return `${ms >= 10 || Number.isInteger(ms) ? Math.round(ms) : ms.toFixed(1)} ms`
 }
 
-/** Three digits are enough to compare numbers. */
+/** Scales to the largest fitting unit, with three significant digits. */
 function scaled(amount: number, base: number, units: readonly string[]): string {
   let value = amount
   let unit = 0

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { type AddressChange, changeAddress } from '../shell/address.ts'
 
-/** A control with its name above it. */
+/** A form control with a label above it. */
 export function Field({ label, children }: { readonly label: string; readonly children: ComponentChildren }) {
   return (
     // biome-ignore lint/a11y/noLabelWithoutControl: the control is the child
@@ -16,11 +16,11 @@ interface ChoiceProps {
   readonly label: string
   readonly value: string
   readonly options: readonly (readonly [value: string, title: string])[]
-  /** What a choice changes in the address. */
+  /** Maps the selected value to URL changes. */
   readonly change: (value: string) => AddressChange
 }
 
-/** A list from which one value is chosen for the address. */
+/** A dropdown whose value is stored in the URL. */
 export function Choice({ label, value, options, change }: ChoiceProps) {
   return (
     <Field label={label}>
@@ -35,7 +35,7 @@ export function Choice({ label, value, options, change }: ChoiceProps) {
   )
 }
 
-/** The options of a {@link Choice} among named things that have a title. */
+/** Converts a record of titled items to the options of a {@link UrlSelect}. */
 export function titlesOf(
   things: Readonly<Record<string, { readonly title: string }>>,
 ): [value: string, title: string][] {

@@ -4,11 +4,14 @@ import type { Polled } from '../data/polled.ts'
 interface PanelProps<T> {
   readonly title: string
   readonly data: Polled<T>
-  /** Draws the newest data. */
+  /** Renders the latest data. */
   readonly children: (value: T) => ComponentChildren
 }
 
-/** A part of a page with data of its own. When that fails, the panel says so and goes on showing what it had, and the others are not touched. */
+/**
+ * A page section with its own data. If a request fails, the panel shows the error and keeps its last data; other panels
+ * are unaffected.
+ */
 export function Panel<T>({ title, data: { value, at, error }, children }: PanelProps<T>) {
   return (
     <section class="panel" aria-label={title}>

@@ -7,7 +7,7 @@ interface ProfileLinkProps {
   readonly to: number
 }
 
-/** Leads to the profile of a store at the time when something happened. */
+/** Links to a store's profile for a time range. */
 export function ProfileLink({ storeId, from, to }: ProfileLinkProps) {
   return <Link to={`?page=profiles&node=${storeId}&from=${Math.floor(from)}&to=${Math.ceil(to)}`}>Profile</Link>
 }

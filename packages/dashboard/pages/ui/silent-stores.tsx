@@ -1,6 +1,6 @@
 import type { StoreAnswer } from '../data/store-answers.ts'
 
-/** Names the stores that have not answered, because what a page shows is not everything then. */
+/** Lists the stores that did not respond, because the page is then incomplete. */
 export function SilentStores({ answers }: { readonly answers: readonly StoreAnswer<unknown>[] }) {
   const silent = answers.filter(({ error }) => error !== undefined)
   if (silent.length === 0) return null
@@ -8,7 +8,7 @@ export function SilentStores({ answers }: { readonly answers: readonly StoreAnsw
     <ul class="failure silent-stores">
       {silent.map(({ storeId, error }) => (
         <li key={storeId}>
-          Store {storeId} is missing here: {error}
+          No data from store {storeId}: {error}
         </li>
       ))}
     </ul>

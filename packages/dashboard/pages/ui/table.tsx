@@ -3,12 +3,12 @@ import type { ComponentChildren } from 'preact'
 export interface Column<Row> {
   readonly title: string
   readonly cell: (row: Row) => ComponentChildren
-  /** Numbers stand at the right, so that their digits are below each other. */
+  /** Right-aligns the column, so that digits line up. */
   readonly isNumber?: boolean
 }
 
 interface TableProps<Row> {
-  /** What the table shows, for people who do not see it. */
+  /** Accessible description for screen readers. */
   readonly caption: string
   readonly columns: readonly Column<Row>[]
   readonly rows: readonly Row[]
@@ -17,11 +17,11 @@ interface TableProps<Row> {
   readonly empty: string
 }
 
-/** A table. The first column names the row. On a narrow screen the table scrolls, and the page does not. */
+/** A table whose first column is the row header. On a narrow screen the table scrolls instead of the page. */
 export function Table<Row>({ caption, columns, rows, keyOf, empty }: TableProps<Row>) {
   if (rows.length === 0) return <p class="quiet">{empty}</p>
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: whoever uses the keyboard has to be able to scroll it
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: keyboard users must be able to scroll it
     <section class="scroll" aria-label={caption} tabIndex={0}>
       <table>
         <caption class="unseen">{caption}</caption>

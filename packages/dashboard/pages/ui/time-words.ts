@@ -1,4 +1,4 @@
-/** A duration for people: `85 ms`, `3.2 s`, `4 min`. */
+/** Formats a duration: `85 ms`, `3.2 s`, `4 min`. */
 export function durationText(ms: number): string {
   if (ms < 999.5) return `${ms < 10 ? Math.round(ms * 10) / 10 : Math.round(ms)} ms`
   const seconds = ms / 1000
@@ -7,7 +7,7 @@ export function durationText(ms: number): string {
   return minutes < 99.5 ? `${Math.round(minutes)} min` : `${Math.round(minutes / 60)} h`
 }
 
-/** A moment in the time zone of the browser: `14:03:09`, with the day when it is not today. */
+/** Formats a time in the browser's time zone: `14:03:09`, with the date if it is not today. */
 export function momentText(unixMs: number, now = Date.now()): string {
   const moment = new Date(unixMs)
   const time = moment.toLocaleTimeString(undefined, { hour: '2-digit', minute: '2-digit', second: '2-digit' })
@@ -15,7 +15,7 @@ export function momentText(unixMs: number, now = Date.now()): string {
   return isToday ? time : `${moment.toLocaleDateString(undefined, { day: 'numeric', month: 'short' })}, ${time}`
 }
 
-/** When a timestamp of the placement driver was given out, Unix milliseconds. Its lowest 18 bits count within a millisecond. */
+/** Returns the physical part of a TSO timestamp in Unix milliseconds. The lowest 18 bits are the logical counter. */
 export function timestampMs(timestamp: string): number {
   return Number(BigInt(timestamp) >> 18n)
 }

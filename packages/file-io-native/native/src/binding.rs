@@ -1,7 +1,7 @@
 //! The class that Node sees. Everything here runs on the JavaScript thread, except the call that wakes the event loop.
 //!
-//! JavaScript keeps a table of promises. A call gets the index of its promise, its slot, and returns at once. When
-//! calls have ended, the event loop is woken once for all of them, and JavaScript reads the outcomes with
+//! JavaScript keeps a table of promises. A call receives the index of its promise (its slot) and returns immediately.
+//! When calls complete, the event loop is woken once for all of them, and JavaScript reads the outcomes with
 //! [`NativeDisk::drain`].
 
 use std::cell::{Cell, RefCell};
@@ -27,14 +27,14 @@ use crate::uring::{Request, Ring};
 #[napi]
 pub const INTERFACE_VERSION: u32 = 1;
 
-/// Most calls that may run at once. JavaScript refuses further ones, so this also limits all queues of this library.
+/// Maximum number of calls in flight. JavaScript rejects further ones, so this also bounds all queues of this library.
 const PENDING_COUNT_MAX: u32 = 16_384;
 
-/// Writes of up to this many bytes are copied when they are called, which costs no more than to keep their buffers in
-/// place. Longer writes use the buffers of JavaScript.
+/// Writes up to this size are copied on submission, which costs no more than pinning their buffers. Larger writes use
+/// JavaScript's buffers directly.
 const COPIED_BYTES_MAX: usize = 16 * 1024;
 
-/// Numbers for each outcome in the array that `drain` fills: the slot, 1 for a failure or else 0, and the answer.
+/// Array elements per outcome in `drain`: the slot, a failure flag (0 or 1), and the result.
 const OUTCOME_NUMBERS: usize = 3;
 
 #[napi(object)]
@@ -49,13 +49,14 @@ pub struct FailureReport {
 #[napi(object)]
 pub struct NativeDiskOptions {
     pub thread_count: u32,
-    /// Asks for io_uring with a queue of this many entries. If the kernel refuses, `ringRefusal` says why.
+    /// Requests io_uring with a queue of this many entries. If setup fails, `ringRefusal` has the reason.
     pub ring_entry_count: Option<u32>,
     /// Bypass the page cache for files that allow it.
     pub direct: bool,
 }
 
-/// The threads, io_uring if it is in use, and the open files. Ends with `stop`, or together with its Node environment.
+/// The thread pool, the io_uring instance if any, and the open files. Shut down by `stop`, or with its Node
+/// environment.
 #[napi]
 pub struct NativeDisk {
     engine: Arc<Engine>,
@@ -63,10 +64,10 @@ pub struct NativeDisk {
     ring_refusal: Option<String>,
     files: RefCell<HashMap<u32, Arc<OpenFile>>>,
     next_file: Cell<u32>,
-    /// References that keep the buffers of running calls alive and in place, by slot.
+    /// References that pin the buffers of in-flight calls, by slot.
     pinned: RefCell<HashMap<u32, sys::napi_ref>>,
     failures: RefCell<HashMap<u32, Failure>>,
-    /// Outcomes for which the array of the last `drain` had no room.
+    /// Outcomes that did not fit in the array of the last `drain`.
     undelivered: RefCell<VecDeque<Completion>>,
     wake: Wake,
     stopped: Cell<bool>,
@@ -82,7 +83,8 @@ struct Engine {
 }
 
 impl Engine {
-    /// Waits for running calls. Afterwards all threads have ended, and the kernel no longer uses JavaScript's memory.
+    /// Waits for in-flight calls. Afterwards all threads have exited, and the kernel no longer uses JavaScript's
+    /// memory.
     fn stop(&self) {
         self.pool.stop();
         #[cfg(target_os = "linux")]
@@ -96,7 +98,7 @@ impl Engine {
 #[derive(Clone, Copy)]
 struct Wake(sys::napi_threadsafe_function);
 
-// Safe, because Node made the function to be called from any thread.
+// SAFETY: a thread-safe function may be called from any thread.
 unsafe impl Send for Wake {}
 unsafe impl Sync for Wake {}
 
@@ -129,15 +131,15 @@ impl NativeDisk {
             },
         };
         #[cfg(not(target_os = "linux"))]
-        let ring_refusal = options.ring_entry_count.map(|_| "io_uring is Linux's alone".to_owned());
+        let ring_refusal = options.ring_entry_count.map(|_| "io_uring is available only on Linux".to_owned());
         let engine = Arc::new(Engine {
             pool,
             #[cfg(target_os = "linux")]
             ring,
             completions,
         });
-        // Hooks run in reverse order. This one is added after that of the wake-up function, which was made above. So
-        // the threads have ended before the function that they call is freed.
+        // Hooks run in reverse order. This one is added after that of the wake function created above, so the threads
+        // exit before the function that they call is freed.
         let hook = Arc::into_raw(engine.clone()).cast_mut().cast::<c_void>();
         check_status!(unsafe { sys::napi_add_env_cleanup_hook(env.raw(), Some(end_with_environment), hook) })?;
         Ok(NativeDisk {
@@ -163,7 +165,7 @@ impl NativeDisk {
         return false;
     }
 
-    /// Why io_uring is not in use although it was asked for.
+    /// Why io_uring is not in use although it was requested.
     #[napi(getter)]
     pub fn ring_refusal(&self) -> Option<String> {
         self.ring_refusal.clone()
@@ -191,7 +193,7 @@ impl NativeDisk {
         })
     }
 
-    /// Answers with the number of the open file. `mode` is 0 for read, 1 for write, 2 for create, 3 for create-new.
+    /// Resolves to the id of the open file. `mode` is 0 for read, 1 for write, 2 for create, 3 for create-new.
     #[napi(catch_unwind)]
     pub fn open(&self, slot: u32, path: String, mode: u32) -> Result<()> {
         let mode = match mode {
@@ -199,7 +201,7 @@ impl NativeDisk {
             1 => Mode::Write,
             2 => Mode::Create,
             3 => Mode::CreateNew,
-            _ => return Err(invalid("no such mode")),
+            _ => return Err(invalid("unknown open mode")),
         };
         let direct = self.direct;
         self.engine.pool.submit(
@@ -223,7 +225,7 @@ impl NativeDisk {
         Ok(())
     }
 
-    /// Answers with the number of bytes that were read into `target`, a Uint8Array.
+    /// Resolves to the number of bytes that were read into `target`, a Uint8Array.
     #[napi(catch_unwind)]
     pub fn read(&self, env: Env, slot: u32, file: u32, target: Unknown<'_>, offset: i64) -> Result<()> {
         let file = self.file(file)?;
@@ -254,8 +256,8 @@ impl NativeDisk {
         #[cfg(target_os = "linux")]
         if let Some(ring) = &self.engine.ring
             && (cursor.remaining() > 0 || sync.is_some())
-            // If another call has the file alone, a thread of the pool must wait for it. The JavaScript thread must
-            // not.
+            // If another call holds the file's lock exclusively, a pool thread must wait for it. The JavaScript thread
+            // must not block.
             && file.gate.try_enter_together()
         {
             ring.submit(slot, file, offset, Request::Write(cursor, sync), held);
@@ -270,7 +272,7 @@ impl NativeDisk {
         Ok(())
     }
 
-    /// Answers with the offset of the first byte that was written.
+    /// Resolves to the offset of the first byte that was written.
     #[napi(catch_unwind)]
     pub fn append(&self, env: Env, slot: u32, file: u32, chunks: Unknown<'_>) -> Result<()> {
         let file = self.file(file)?;
@@ -317,7 +319,7 @@ impl NativeDisk {
         Ok(())
     }
 
-    /// Makes the names in a folder durable.
+    /// Fsyncs a directory.
     #[napi(catch_unwind)]
     pub fn sync_directory(&self, slot: u32, path: String) -> Result<()> {
         let work = move || Ok(Answer::Number(sync_directory(&path)?));
@@ -325,19 +327,19 @@ impl NativeDisk {
         Ok(())
     }
 
-    /// Closes a file. No call may run on it, and its number is no longer valid.
+    /// Closes a file, which must have no calls in flight. Its id becomes invalid.
     #[napi(catch_unwind)]
     pub fn close(&self, slot: u32, file: u32) -> Result<()> {
         let file = self.files.borrow_mut().remove(&file).ok_or_else(|| invalid("no such file"))?;
         let work = move || {
-            let file = Arc::into_inner(file).expect("a file is closed when its calls are over");
+            let file = Arc::into_inner(file).expect("a file must have no calls in flight when it is closed");
             Ok(Answer::Number(file.close()?))
         };
         self.engine.pool.submit(slot, Step::Close, Box::new(work));
         Ok(())
     }
 
-    /// Fills `outcomes`, a Float64Array, with the outcomes of calls that have ended: slot, failed (0 or 1) and answer.
+    /// Fills `outcomes`, a Float64Array, with the outcomes of completed calls: slot, failed (0 or 1) and result.
     /// Returns the number of outcomes. If the array is full, there may be more.
     #[napi(catch_unwind)]
     pub fn drain(&self, env: Env, outcomes: Unknown<'_>) -> Result<u32> {
@@ -378,7 +380,7 @@ impl NativeDisk {
         })
     }
 
-    /// Ends the threads and io_uring, and closes open files. No call may run. Stopping again does nothing.
+    /// Stops the threads and io_uring, and closes open files. No call may be in flight. Idempotent.
     #[napi(catch_unwind)]
     pub fn stop(&self, env: Env) -> Result<()> {
         if self.stopped.replace(true) {
@@ -425,7 +427,7 @@ impl NativeDisk {
     }
 
     /// Prepares the chunks of a write. Short ones are copied into one buffer, which is returned too. Otherwise the
-    /// chunks stay where they are, and are kept until the call is over.
+    /// chunks are pinned until the call completes.
     fn take_chunks(&self, env: Env, slot: u32, chunks: sys::napi_value) -> Result<(SpanCursor, Option<Vec<u8>>)> {
         let spans = spans_of(env.raw(), chunks)?;
         let length: usize = spans.iter().map(|span| span.length).sum();
@@ -443,8 +445,8 @@ impl NativeDisk {
         Ok((SpanCursor::new([span]), Some(copy)))
     }
 
-    /// Keeps the bytes of a view, or of an array of views, in place until the call is over. A reference to the value
-    /// does that, because it keeps the ArrayBuffers alive.
+    /// Pins the bytes of a view, or of an array of views, until the call completes. A reference to the value is enough,
+    /// because it keeps the ArrayBuffers alive.
     fn pin(&self, env: Env, slot: u32, value: sys::napi_value) -> Result<()> {
         let mut reference = ptr::null_mut();
         check_status!(unsafe { sys::napi_create_reference(env.raw(), value, 1, &mut reference) })?;
@@ -519,14 +521,14 @@ fn invalid(what: &str) -> Error {
 }
 
 fn unsigned(number: i64) -> Result<u64> {
-    u64::try_from(number).map_err(|_| invalid("an offset or size is not negative"))
+    u64::try_from(number).map_err(|_| invalid("offset or size must not be negative"))
 }
 
 fn sync_kind(kind: u32) -> Result<SyncKind> {
     match kind {
         1 => Ok(SyncKind::Data),
         2 => Ok(SyncKind::All),
-        _ => Err(invalid("no such sync")),
+        _ => Err(invalid("unknown sync kind")),
     }
 }
 
@@ -545,7 +547,7 @@ fn spans_of(env: sys::napi_env, chunks: sys::napi_value) -> Result<Vec<Span>> {
 fn span_of(env: sys::napi_env, value: sys::napi_value) -> Result<Span> {
     let (kind, length, data) = typed_array(env, value)?;
     if kind != sys::TypedarrayType::uint8_array && kind != sys::TypedarrayType::uint8_clamped_array {
-        return Err(invalid("bytes are a Uint8Array"));
+        return Err(invalid("bytes must be a Uint8Array"));
     }
     Ok(Span { start: data.cast(), length })
 }
@@ -553,7 +555,7 @@ fn span_of(env: sys::napi_env, value: sys::napi_value) -> Result<Span> {
 fn numbers_of(env: sys::napi_env, value: sys::napi_value) -> Result<(*mut f64, usize)> {
     let (kind, length, data) = typed_array(env, value)?;
     if kind != sys::TypedarrayType::float64_array {
-        return Err(invalid("outcomes are a Float64Array"));
+        return Err(invalid("outcomes must be a Float64Array"));
     }
     Ok((data.cast(), length))
 }

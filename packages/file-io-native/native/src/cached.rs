@@ -6,13 +6,13 @@ use std::io;
 use crate::failure::uninterrupted;
 use crate::spans::{Span, SpanCursor, TRANSFER_BYTES_MAX};
 
-/// Returns the number of bytes read, which is less than asked for only at the end of the file.
+/// Returns the number of bytes read, which is less than requested only at the end of the file.
 pub fn read_cached(file: &File, target: Span, offset: u64) -> io::Result<u64> {
     let mut filled = 0;
     // A read may also end early for other reasons. Only 0 bytes mean the end of the file.
     while filled < target.length {
         let length = (target.length - filled).min(TRANSFER_BYTES_MAX);
-        // Safe, see Span: no other code uses these bytes until this call is over.
+        // Safe, see Span: no other code uses these bytes until this call completes.
         let rest = unsafe { std::slice::from_raw_parts_mut(target.start.add(filled), length) };
         let count = uninterrupted(|| read_once(file, rest, offset + filled as u64))?;
         if count == 0 {
@@ -28,7 +28,7 @@ pub fn write_cached(file: &File, cursor: &mut SpanCursor, offset: u64, length: u
     let mut written = 0;
     while written < length {
         let count = uninterrupted(|| write_once(file, cursor, offset + written as u64, length - written))?;
-        // The system wrote nothing and reported no error. Trying again might never end.
+        // The system wrote nothing and reported no error. Retrying could loop forever.
         if count == 0 {
             return Err(io::ErrorKind::WriteZero.into());
         }
@@ -53,7 +53,7 @@ fn write_once(file: &File, cursor: &SpanCursor, offset: u64, bytes_max: usize) -
     use std::os::windows::fs::FileExt;
     let Some(span) = cursor.first() else { return Ok(0) };
     let length = span.length.min(bytes_max).min(TRANSFER_BYTES_MAX);
-    // Safe, see Span: the bytes stay where they are until this call is over.
+    // Safe, see Span: the bytes stay where they are until this call completes.
     file.seek_write(unsafe { std::slice::from_raw_parts(span.start, length) }, offset)
 }
 

@@ -3,9 +3,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 use crate::failure::Failure;
 use crate::open_file::OpenFile;
 
-/// The answer of a call that succeeded.
+/// The result of a successful call.
 pub enum Answer {
-    /// A number of bytes, an offset, a size, or 0 if the call has no answer.
+    /// A number of bytes, an offset, a size, or 0 if the call has no result.
     Number(u64),
     Opened(Arc<OpenFile>),
 }
@@ -16,8 +16,8 @@ pub struct Completion {
     pub outcome: Result<Answer, Failure>,
 }
 
-/// Outcomes of calls that JavaScript has not read yet. Only an outcome that comes into the empty list wakes the event
-/// loop, which then reads all of them. The list is limited by the number of calls that may run at once.
+/// Outcomes that JavaScript has not read yet. Only a push to the empty list wakes the event loop, which then reads all
+/// of them. Bounded by the maximum number of calls in flight.
 pub struct Completions {
     list: Mutex<Vec<Completion>>,
     wake: Box<dyn Fn() + Send + Sync>,

@@ -1,11 +1,11 @@
 //! Reads and writes that bypass the page cache (O_DIRECT).
 //!
-//! The kernel accepts only whole blocks, and only from aligned memory. Other data goes through an aligned buffer. If a
-//! write covers only a part of a block, the block is read, changed and written back.
+//! The kernel accepts only whole blocks, and only from aligned memory. Other data goes through an aligned bounce
+//! buffer. A partial block needs a read-modify-write.
 //!
-//! **The block with the end of the file goes through the page cache**, because a direct write cannot give the file a
-//! size that is not a whole number of blocks. The block could be padded, and the padding cut off again. But then other
-//! handles, or a reader after a power cut, could see the padded size.
+//! **The last partial block of a file goes through the page cache**, because a direct write cannot give the file an
+//! unaligned size. The block could be padded and then truncated, but other handles, or a reader after a power failure,
+//! could see the padded size.
 //!
 //! Linux keeps the page cache and direct access consistent: it writes changed pages to the disk before a direct read,
 //! and drops cached pages after a direct write to them.
@@ -25,7 +25,7 @@ use crate::spans::{Span, SpanCursor};
 /// Smallest block size, also for devices that accept 512 bytes. So no page has both bytes that were written directly
 /// and bytes that went through the page cache. And a drive with sectors of 4 KiB never gets a part of a sector.
 const BLOCK_BYTES_MIN: usize = 4096;
-/// Alignment of the memory if the kernel does not tell it.
+/// Alignment of the memory if the kernel does not report it.
 const MEMORY_ALIGNMENT: usize = 4096;
 /// Size of each thread's aligned buffer. With this size, the cost of each system call hardly matters.
 const BOUNCE_BYTES: usize = 1 << 20;
@@ -51,7 +51,7 @@ impl Direct {
     pub fn read_at(&self, target: Span, offset: u64) -> io::Result<u64> {
         let block = self.block_bytes as u64;
         if self.takes(target.start as usize, target.length) && offset.is_multiple_of(block) {
-            // Safe, see Span: no other code uses these bytes until this call is over.
+            // Safe, see Span: no other code uses these bytes until this call completes.
             return self.read_blocks(unsafe { std::slice::from_raw_parts_mut(target.start, target.length) }, offset);
         }
         with_bounce(|bounce| {
@@ -81,14 +81,14 @@ impl Direct {
         })
     }
 
-    /// Reads from an aligned offset into aligned memory. Returns fewer bytes than asked for only at the end of the
+    /// Reads from an aligned offset into aligned memory. Returns fewer bytes than requested only at the end of the
     /// file.
     fn read_blocks(&self, target: &mut [u8], offset: u64) -> io::Result<u64> {
         let mut filled = 0;
         while filled < target.len() {
             let count = uninterrupted(|| self.file.read_at(&mut target[filled..], offset + filled as u64))?;
             filled += count;
-            // A read that is not a whole number of blocks has reached the end of the file.
+            // A read that ends inside a block has reached the end of the file.
             if count == 0 || count % self.block_bytes != 0 {
                 break;
             }
@@ -105,7 +105,7 @@ impl Direct {
         let block = self.block_bytes as u64;
         let end = offset + length;
         if offset.is_multiple_of(block) && end.is_multiple_of(block) {
-            // Whole blocks can be written at the same time as others, because no block has to be read and written back.
+            // Whole blocks can be written concurrently, because they need no read-modify-write.
             let _together = gate.together();
             return self.write_blocks(cached, &mut cursor, offset, end, (offset, end));
         }
@@ -114,7 +114,7 @@ impl Direct {
         let first = offset - offset % block;
         let last = end - end % block;
         // The range to write directly. It includes the first and the last block, which may be written in part, if they
-        // lie completely inside the file.
+        // are completely inside the file.
         let start = if offset.is_multiple_of(block) || first + block <= size { first } else { first + block };
         let stop = if end.is_multiple_of(block) {
             end
@@ -152,7 +152,7 @@ impl Direct {
             && cursor.is_last()
             && self.takes(span.start as usize, span.length)
         {
-            // Safe, see Span: the bytes stay where they are until this call is over.
+            // Safe, see Span: the bytes stay where they are until this call completes.
             let bytes = unsafe { std::slice::from_raw_parts(span.start, span.length) };
             self.write_aligned(cached, bytes, start)?;
             cursor.advance(span.length);
@@ -179,8 +179,7 @@ impl Direct {
         })
     }
 
-    /// Reads a block inside the file. If another process has made the file shorter meanwhile, the missing bytes are
-    /// zeros.
+    /// Reads a block inside the file. If another process has truncated the file meanwhile, the missing bytes are zeros.
     fn read_whole_block(&self, target: &mut [u8], offset: u64) -> io::Result<()> {
         let count = self.read_blocks(target, offset)? as usize;
         target[count..].fill(0);
@@ -200,7 +199,7 @@ impl Direct {
             };
             let whole = count - count % self.block_bytes;
             if whole == 0 {
-                // Less than a block was written. If the disk is full, writing the rest fails and says so.
+                // Less than a block was written. If the disk is full, writing the rest fails with that error.
                 return cached.write_all_at(&bytes[written..], offset + written as u64);
             }
             written += whole;
@@ -213,8 +212,8 @@ impl Direct {
     }
 }
 
-/// Block size and memory alignment for O_DIRECT. statx tells them since Linux 6.1, if the file system knows them. None
-/// if O_DIRECT cannot be used.
+/// Block size and memory alignment for O_DIRECT. statx reports them since Linux 6.1, if the file system knows them.
+/// None if O_DIRECT cannot be used.
 fn alignment_of(file: &File) -> Option<(usize, usize)> {
     let mut about: libc::statx = unsafe { std::mem::zeroed() };
     let failed =
@@ -237,7 +236,7 @@ struct Bounce {
 impl Bounce {
     const LAYOUT: Layout = match Layout::from_size_align(BOUNCE_BYTES, MEMORY_ALIGNMENT) {
         Ok(layout) => layout,
-        Err(_) => panic!("a power of two"),
+        Err(_) => panic!("alignment must be a power of two"),
     };
 
     fn new() -> Bounce {
@@ -257,8 +256,7 @@ impl Drop for Bounce {
     }
 }
 
-/// Runs `body` with this thread's aligned buffer, which is made when it is first needed. `body` must not call this
-/// again.
+/// Runs `body` with this thread's aligned buffer, which is allocated on first use. `body` must not call this again.
 fn with_bounce<T>(body: impl FnOnce(&mut [u8]) -> T) -> T {
     thread_local! {
         static BOUNCE: RefCell<Option<Bounce>> = const { RefCell::new(None) };

@@ -93,7 +93,7 @@ fn panic_text(payload: &(dyn Any + Send)) -> String {
     } else if let Some(text) = payload.downcast_ref::<String>() {
         text.clone()
     } else {
-        "a panic without words".to_owned()
+        "panic without a message".to_owned()
     }
 }
 

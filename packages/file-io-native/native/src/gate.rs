@@ -1,8 +1,8 @@
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 
-/// A lock for one file within this process. Many calls may hold it together, or one call alone. A call that reads a
-/// block, changes it and writes it back must be alone, because it would undo another write to the same block. A change
-/// of the file's size must be alone too. While a call waits to be alone, no other call gets the lock.
+/// A readers-writer lock for one file within this process. A read-modify-write of a block needs it exclusively, because
+/// it would undo a concurrent write to the same block. So does a resize. While an exclusive request waits, no other
+/// call acquires the lock.
 #[derive(Default)]
 pub struct Gate {
     state: Mutex<State>,
@@ -17,7 +17,7 @@ struct State {
 }
 
 impl Gate {
-    /// Waits until it can share the lock. Must not be called on the JavaScript thread.
+    /// Blocks until it holds the lock shared. Must not be called on the JavaScript thread.
     pub fn together(&self) -> Together<'_> {
         let mut state = self.lock();
         while state.alone || state.waiting_alone_count > 0 {
@@ -27,7 +27,7 @@ impl Gate {
         Together(self)
     }
 
-    /// Waits until it has the lock alone. Must not be called on the JavaScript thread.
+    /// Blocks until it holds the lock exclusively. Must not be called on the JavaScript thread.
     pub fn alone(&self) -> Alone<'_> {
         let mut state = self.lock();
         state.waiting_alone_count += 1;
@@ -39,8 +39,8 @@ impl Gate {
         Alone(self)
     }
 
-    /// Shares the lock if that is possible without waiting. If this returns true, [`Gate::leave_together`] must be
-    /// called when the call is over, which may happen on another thread.
+    /// Tries to acquire the lock shared without blocking. If this returns true, [`Gate::leave_together`] must be called
+    /// when the call completes, possibly on another thread.
     #[cfg(target_os = "linux")]
     pub fn try_enter_together(&self) -> bool {
         let mut state = self.lock();
@@ -56,7 +56,7 @@ impl Gate {
         self.changed.notify_all();
     }
 
-    /// Ignores that another thread may have panicked, because each change of the state is a single step.
+    /// Ignores mutex poisoning, because each state change is a single step.
     fn lock(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }

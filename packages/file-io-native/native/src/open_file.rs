@@ -31,13 +31,13 @@ pub enum Mode {
 pub struct OpenFile {
     /// The descriptor that uses the page cache.
     pub file: File,
-    /// Keeps apart calls that must not overlap. All handles of the same file in this process share it.
+    /// Serializes calls that must not overlap. Shared by all handles of the same file in this process.
     pub gate: Arc<Gate>,
     #[cfg(target_os = "linux")]
     direct: Option<Direct>,
 }
 
-/// The gates of all open files. There is one map for the process, because two file systems may have the same file open.
+/// The locks of all open files. There is one map for the process, because two file systems may have the same file open.
 /// Entries of closed files are dropped when the map is about to grow.
 static GATES: LazyLock<Mutex<HashMap<Identity, Weak<Gate>>>> = LazyLock::new(Mutex::default);
 
@@ -73,7 +73,7 @@ impl OpenFile {
         }
         let file = uninterrupted(|| options.open(path)).map_err(failed)?;
         let about = file.metadata().map_err(failed)?;
-        // Linux can open a folder for reading; only a read would fail.
+        // Linux can open a directory for reading; only a read would fail.
         if about.is_dir() {
             return Err(failed(is_a_directory()));
         }
@@ -83,7 +83,7 @@ impl OpenFile {
             (about.dev(), about.ino())
         };
         // Rust's standard library has no stable call for this on Windows. So each handle gets its own gate there, and
-        // calls on different handles of the same file are not kept apart.
+        // calls on different handles of the same file are not serialized.
         #[cfg(not(unix))]
         let identity = {
             static NEXT: std::sync::atomic::AtomicU64 = std::sync::atomic::AtomicU64::new(0);
@@ -111,7 +111,7 @@ impl OpenFile {
         Ok(self.file.metadata().map_err(|error| Failure::system(step, error))?.len())
     }
 
-    /// Returns the number of bytes read, which is less than asked for only at the end of the file.
+    /// Returns the number of bytes read, which is less than requested only at the end of the file.
     pub fn read_at(&self, target: Span, offset: u64) -> Result<u64, Failure> {
         #[cfg(target_os = "linux")]
         if let Some(direct) = &self.direct {
@@ -150,8 +150,8 @@ impl OpenFile {
         if length > 0 {
             self.reserve(offset, length).map_err(|error| Failure::system(Step::Allocate, error))?;
         }
-        // fallocate has already made the file long enough. Without fallocate, the size is read and then set. That must
-        // happen alone, because a write beyond the new end between the two steps would be cut off.
+        // fallocate has already extended the file. Without fallocate, the size is read and then set, which needs the
+        // exclusive lock: a write past the new end between the two steps would be truncated.
         let end = offset + length;
         if self.size(Step::Allocate)? >= end {
             return Ok(0);
@@ -195,7 +195,7 @@ impl OpenFile {
         Ok(0)
     }
 
-    /// The standard library tries again after a signal. On macOS it uses F_FULLFSYNC, because fsync does not empty the
+    /// The standard library retries after a signal. On macOS it uses F_FULLFSYNC, because fsync does not flush the
     /// drive's cache there.
     pub fn sync(&self, kind: SyncKind) -> Result<u64, Failure> {
         match kind {
@@ -212,7 +212,7 @@ impl OpenFile {
         {
             use std::os::fd::IntoRawFd;
             let descriptor = self.file.into_raw_fd();
-            // Not tried again after EINTR: Linux has closed the descriptor, and its number may belong to another file.
+            // Not retried after EINTR: Linux has closed the descriptor, and its number may belong to another file.
             if unsafe { libc::close(descriptor) } != 0 {
                 let error = io::Error::last_os_error();
                 if error.kind() != io::ErrorKind::Interrupted {
@@ -234,7 +234,7 @@ pub fn sync_directory(path: &str) -> Result<u64, Failure> {
     Ok(0)
 }
 
-/// Windows has no such call. NTFS stores changes of names in its own journal.
+/// Windows has no such call. NTFS journals directory changes.
 #[cfg(windows)]
 pub fn sync_directory(_path: &str) -> Result<u64, Failure> {
     Ok(0)

@@ -15,8 +15,8 @@ struct Job {
     work: Work,
 }
 
-/// Threads that start when they are first needed. Jobs run in the order in which they came. The queue needs no limit of
-/// its own, because the number of running calls is limited (see `binding`).
+/// A pool of lazily started threads that runs jobs in FIFO order. The queue needs no bound of its own, because the
+/// number of calls in flight is limited (see `binding`).
 pub struct Pool {
     shared: Arc<Shared>,
     thread_count_max: usize,
@@ -64,7 +64,7 @@ impl Pool {
         }
     }
 
-    /// Waits for running jobs and drops those that have not begun. All threads have ended when this returns.
+    /// Waits for running jobs and drops those that have not started. All threads have exited when this returns.
     pub fn stop(&self) {
         let threads = {
             let mut state = self.shared.lock();
@@ -105,7 +105,7 @@ impl Shared {
         }
     }
 
-    /// Ignores that another thread may have panicked: no job runs under this lock, so the state is always complete.
+    /// Ignores mutex poisoning: no job runs under this lock, so the state is always consistent.
     fn lock(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }

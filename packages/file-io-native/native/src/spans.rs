@@ -11,11 +11,11 @@ pub struct Span {
 unsafe impl Send for Span {}
 unsafe impl Sync for Span {}
 
-/// Most buffers in one vectored call: IOV_MAX of Linux and macOS.
+/// Maximum buffers in one vectored call: IOV_MAX of Linux and macOS.
 #[cfg(unix)]
 pub const VECTOR_COUNT_MAX: usize = 1024;
 
-/// Most bytes in one call. Linux transfers at most 2^31 - 4096, and Windows accepts a 32-bit length.
+/// Maximum bytes in one call. Linux transfers at most 2^31 - 4096, and Windows accepts a 32-bit length.
 pub const TRANSFER_BYTES_MAX: usize = 1 << 30;
 
 /// A position in a list of spans, which are read one after another.
@@ -49,13 +49,13 @@ impl SpanCursor {
     }
 
     pub fn advance(&mut self, length: usize) {
-        assert!(length <= self.remaining, "no more is done than was asked for");
+        assert!(length <= self.remaining, "cannot advance past the end");
         self.remaining -= length;
         let mut left = length;
         while left > 0 {
             let span = &mut self.spans[self.index];
             let taken = left.min(span.length);
-            // Safe, because the result lies within the span or directly after its end.
+            // Safe, because the result is within the span or directly after its end.
             span.start = unsafe { span.start.add(taken) };
             span.length -= taken;
             left -= taken;

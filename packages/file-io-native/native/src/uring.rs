@@ -14,10 +14,10 @@ use crate::failure::{Failure, Step};
 use crate::open_file::{OpenFile, SyncKind};
 use crate::spans::{Span, SpanCursor, TRANSFER_BYTES_MAX};
 
-/// Mark of the entry that makes the reaper, the thread that waits for completions, end. The mark of every other entry
-/// is twice the index of its call, plus one for the sync that follows a write.
+/// `user_data` of the entry that stops the reaper, the thread that waits for completions. For every other entry it is
+/// twice the index of its call, plus one for the sync that follows a write.
 const STOP: u64 = u64::MAX;
-/// Longest time that the reaper waits. Then it submits entries again that the kernel has refused for lack of memory.
+/// Maximum time that the reaper waits before it resubmits entries that the kernel rejected for lack of memory.
 const PATIENCE_SECONDS: u64 = 1;
 
 pub struct Ring {
@@ -29,13 +29,13 @@ pub struct Ring {
 
 #[derive(Default)]
 struct Ledger {
-    /// Running calls. The index of a call is its place.
+    /// In-flight calls, by index.
     calls: Vec<Option<Call>>,
-    /// Places without a call.
+    /// Unused indexes.
     free: Vec<u32>,
-    /// Places of calls that wait because the queues were full. Limited by the number of calls that may run at once.
+    /// Indexes of calls that wait because the queues were full. Bounded by the maximum number of calls in flight.
     backlog: VecDeque<u32>,
-    /// Entries that are not complete yet. There are at most as many as the completion queue has room for.
+    /// Entries in flight. Never more than the capacity of the completion queue.
     in_flight: usize,
     stopping: bool,
 }
@@ -51,7 +51,7 @@ struct Call {
     file: Arc<OpenFile>,
     offset: u64,
     request: Request,
-    /// The copy of a short write. It is kept here until the call is over, because the spans point to it.
+    /// The copy of a short write. It is kept here until the call completes, because the spans point to it.
     _held: Option<Vec<u8>>,
     /// The buffers of the current entry. The kernel may read this list until the entry is complete.
     vectors: Vec<libc::iovec>,
@@ -67,7 +67,7 @@ struct Call {
 // Safe, see Span: the vectors point to the same bytes as the spans, and only the kernel uses them.
 unsafe impl Send for Call {}
 
-/// How a call goes on after a step: with another step, or not at all.
+/// What follows a step of a call: another step, or completion.
 enum Next {
     Step,
     Done(Result<Answer, Failure>),
@@ -91,8 +91,8 @@ impl Ring {
         Ok(ring)
     }
 
-    /// Starts a call. For a write, the caller must have entered the file's gate. The gate is left when the write is
-    /// over.
+    /// Starts a call. For a write, the caller must hold the file's lock shared; it is released when the write
+    /// completes.
     pub fn submit(&self, slot: u32, file: Arc<OpenFile>, offset: u64, request: Request, held: Option<Vec<u8>>) {
         let call = Call {
             slot,
@@ -117,7 +117,7 @@ impl Ring {
         {
             let mut ledger = self.lock();
             ledger.stopping = true;
-            // These calls have not begun, and the kernel does not use their buffers.
+            // These calls have not started, and the kernel does not use their buffers.
             ledger.backlog.clear();
             let nop = opcode::Nop::new().build().user_data(STOP);
             while !self.push(std::slice::from_ref(&nop)) {
@@ -151,8 +151,8 @@ impl Ring {
         unsafe { self.ring.submission_shared().push_multiple(entries) }.is_ok()
     }
 
-    /// Submits the queued entries. Returns false if the kernel refuses. The entries stay in the queue, and the reaper
-    /// tries again.
+    /// Submits the queued entries. Returns false if the kernel rejects them; they then stay queued, and the reaper
+    /// retries.
     fn flush(&self) -> bool {
         loop {
             match self.ring.submit() {
@@ -168,8 +168,7 @@ impl Ring {
         let arguments = types::SubmitArgs::new().timespec(&patience);
         let mut stop_seen = false;
         loop {
-            // An error means a signal, the end of the waiting time, or too little memory. The loop goes on in each
-            // case.
+            // An error means a signal, a timeout, or lack of memory. The loop continues in each case.
             let _ = self.ring.submitter().submit_with_args(1, &arguments);
             let mut ledger = self.lock();
             // Safe, because only the reaper reads completions.
@@ -184,7 +183,7 @@ impl Ring {
             }
             if !ledger.stopping {
                 for _ in 0..ledger.backlog.len() {
-                    let place = ledger.backlog.pop_front().expect("counted just now");
+                    let place = ledger.backlog.pop_front().expect("backlog length was just checked");
                     self.begin(&mut ledger, place);
                 }
                 self.flush();
@@ -215,7 +214,7 @@ impl Ring {
             Next::Step if !ledger.stopping => self.begin(ledger, place),
             Next::Step => {}
             Next::Done(outcome) => {
-                let call = ledger.calls[place as usize].take().expect("it was there just now");
+                let call = ledger.calls[place as usize].take().expect("call was just accessed");
                 ledger.free.push(place);
                 if matches!(call.request, Request::Write(..)) {
                     call.file.gate.leave_together();
@@ -263,7 +262,7 @@ impl Call {
         match &self.request {
             Request::Read(target) => {
                 let length = (target.length - self.read_count).min(TRANSFER_BYTES_MAX);
-                // Safe, see Span: the result lies within the target.
+                // Safe, see Span: the result is within the target.
                 let start = unsafe { target.start.add(self.read_count) };
                 self.vectors = vec![libc::iovec { iov_base: start.cast(), iov_len: length }];
                 let entry = opcode::Readv::new(descriptor, self.vectors.as_ptr(), 1);
@@ -286,14 +285,14 @@ impl Call {
                 }
             }
             Request::Write(_, sync) => {
-                let kind = sync.expect("without a sync it would be over");
+                let kind = sync.expect("a call without a sync would already be complete");
                 vec![sync_entry(descriptor, kind).user_data(mark | 1)]
             }
             Request::Sync(kind) => vec![sync_entry(descriptor, *kind).user_data(mark)],
         }
     }
 
-    /// Decides how the call goes on, from the results of the step that has ended.
+    /// Decides the next step of the call from the results of the completed one.
     fn next(&mut self) -> Next {
         let result = self.main;
         let again = |code: i32| code == -libc::EINTR || code == -libc::EAGAIN;
@@ -317,7 +316,7 @@ impl Call {
                     if again(result) {
                         return Next::Step;
                     }
-                    // The system wrote nothing and reported no error. Trying again might never end.
+                    // The system wrote nothing and reported no error. Retrying could loop forever.
                     let code = if result == 0 { libc::EIO } else { -result };
                     if result <= 0 {
                         return Next::Done(Err(Failure::code(Step::Write, code)));

@@ -6,7 +6,7 @@ import { type NativeBackend, openNativeFileSystem } from '@stratakv/file-io-nati
 const loaderUrl = new URL('../../../../test/run-typescript.mjs', import.meta.url).href
 
 async function write(backend: string, path: string): Promise<void> {
-  // There is no room for all of them in the ring, so some have not begun when the worker or the process ends.
+  // They do not all fit in the ring, so some have not started when the worker or the process exits.
   const fs = openNativeFileSystem({ backend: backend as NativeBackend, threadCount: 2, ringEntryCount: 8 })
   const file = await fs.open(path, 'create')
   for (let index = 0; index < 60; index++) {

@@ -10,9 +10,9 @@ import { ClientDemand } from './client-demand.ts'
 import { TreeLoad } from './tree-load.ts'
 
 export interface AdaptiveThresholds {
-  /** Clients are slowed down from this debt on. It is counted in files at level 0, and the work at deeper levels counts too. */
+  /** Throttling starts at this compaction backlog, measured in L0 files. Pending work at deeper levels is included. */
   readonly beginsAtFiles: number
-  /** The policy lets level 0 grow to this number of files, and not much further. Below the number at which the engine stops its writers. */
+  /** The policy lets L0 grow to about this many files. Must be below the engine's write-stop trigger. */
   readonly maxLevel0Files: number
 }
 
@@ -20,16 +20,16 @@ const unlimited = Number.POSITIVE_INFINITY
 /** Lowest limit, as in TiKV. */
 const minBytesPerSecond = 16 * 1024
 /**
- * From half a file below the most that there should be at level 0, the limit falls. After this many more files it is at its lowest share. The
- * engine is about to stop its writers then.
+ * The limit starts to drop half a file below `maxLevel0Files` and reaches its minimum ratio this many files later, just
+ * before the engine would stop writes.
  */
 const brakeFiles = 2
 const minBrakeShare = 0.08
-/** The debt counts as small when it is this much smaller than where clients are slowed down. */
+/** The backlog is small when it is below this fraction of the throttling threshold. */
 const smallDebtShare = 0.75
-/** While the debt stays small, compaction can do more than it was seen to do. So the limit grows by this share in a second. */
+/** While the backlog stays small, compaction has spare capacity, so the limit grows by this fraction per second. */
 const growthPerSecond = 0.03
-/** A change of the limit by this factor is a step that operators are told of. */
+/** A change of the limit by this factor is reported as a step. */
 const notableChange = 1.25
 
 interface Tree {
@@ -43,10 +43,11 @@ const adaptiveThresholdsCheck = is.object<AdaptiveThresholds>({
 })
 
 /**
- * Lets clients write as fast as compaction gets its work done, and a little faster or slower, so that level 0 is as full as it may be when
- * compaction turns to it. The policy measures both, so it needs to know neither the disk nor the shape of the tree.
+ * Limits client writes to the measured compaction throughput, adjusted so that L0 is just at its target size when
+ * compaction reaches it. Both are measured, so the policy needs no knowledge of the disk or the shape of the tree.
  *
- * Level 0 may get rather full, because LevelDB and RocksDB compact many files there with less work for each than few.
+ * L0 is allowed to get fairly full, because LevelDB and RocksDB do less work per file when they compact many L0 files
+ * together.
  */
 export class AdaptivePolicy implements FlowPolicy {
   readonly name = 'adaptive'
@@ -56,9 +57,9 @@ export class AdaptivePolicy implements FlowPolicy {
   readonly #trees: Tree[] = []
   #limit = unlimited
   #at: Instant = 0
-  /** What clients wrote when they were last free. */
+  /** The client write rate just before throttling began. */
   #freeBytesPerSecond = 0
-  /** Factor for the limit, above 1 when the debt has been small for some time. */
+  /** Multiplier for the limit; above 1 when the backlog has been small for some time. */
   #growth = 1
   #reportedLimit = unlimited
 
@@ -109,7 +110,8 @@ export class AdaptivePolicy implements FlowPolicy {
     const { beginsAtFiles, maxLevel0Files } = this.thresholds
     const { drainedBytesPerSecond, filledFiles, lastPeakFiles } = load
     if (drainedBytesPerSecond === undefined) {
-      // Until the tree is measured, clients may use what room there is at level 0, and get slower as it fills.
+      // Until compaction throughput is measured, clients may use the remaining L0 headroom, and are slowed as it
+      // shrinks.
       const room = (maxLevel0Files + 1 - filledFiles) / (maxLevel0Files + 1 - beginsAtFiles)
       return Math.max(minBytesPerSecond, this.#freeBytesPerSecond * Math.min(1, Math.max(minBrakeShare, room)))
     }
@@ -125,9 +127,9 @@ export class AdaptivePolicy implements FlowPolicy {
     const { cf, load } = this.#trees.reduce((worst, tree) =>
       tree.load.debtFiles > worst.load.debtFiles ? tree : worst,
     )
-    const debt = `${load.level0Files} files at level 0, and compaction is behind by the work of ${Math.round(load.debtFiles)} files`
+    const debt = `${load.level0Files} files at level 0, compaction backlog equivalent to ${Math.round(load.debtFiles)} files`
     if (before === unlimited) return [{ action: 'begin', cause: debt, cf }]
     if (this.#limit < unlimited) return [{ action: change > 1 ? 'faster' : 'slower', cause: debt, cf }]
-    return [{ action: 'end', cause: `clients do not want to write more than compaction can do: ${debt}`, cf }]
+    return [{ action: 'end', cause: `write demand is within compaction throughput: ${debt}`, cf }]
   }
 }

@@ -1,13 +1,13 @@
 import { checkArgument, type EngineBrakes, engineBrakesCheck, is } from '@stratakv/core'
 import type { AdaptiveThresholds } from './adaptive-policy.ts'
 
-/** Where clients are first slowed down, as a share of the most files. There is time then to find the right speed. */
+/** Throttling starts at this fraction of the maximum L0 file count, which leaves time to find the right rate. */
 const beginsAtShare = 0.6
 
 /**
- * Thresholds for an engine: at most `maxLevel0Files` files at level 0, and two fewer than where the engine stops its writers. Every file counts:
- * the more files LevelDB has at level 0 when it compacts them, the less work it has with each. The line where LevelDB slows its writers down is
- * lower, but that costs each batch of writes only a millisecond.
+ * Thresholds for an engine: at most `maxLevel0Files` L0 files, and two fewer than the engine's write-stop trigger.
+ * Every file matters, because LevelDB does less work per file the more L0 files it compacts together. LevelDB's
+ * slowdown trigger is lower, but costs only a millisecond per write batch.
  */
 export function adaptiveThresholds(maxLevel0Files: number, brakes: EngineBrakes): AdaptiveThresholds {
   checkArgument('maxLevel0Files', maxLevel0Files, is.anyNumber)

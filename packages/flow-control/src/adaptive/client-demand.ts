@@ -1,13 +1,13 @@
 import type { Instant } from '@stratakv/core'
 import type { FlowObservation } from '../flow-policy.ts'
 
-/** The average covers about this time. Older writes count less and less. */
+/** Approximate window of the exponential moving average. */
 const windowMs = 10_000
 const quietMs = 10_000
 
-/** What clients write, and whether they want to write more. */
+/** Tracks the client write rate and whether demand exceeds the limit. */
 export class ClientDemand {
-  /** What clients have written lately. */
+  /** Moving average of the client write rate. */
   bytesPerSecond = 0
   #at: Instant | undefined
   #writtenAt: Instant = Number.NEGATIVE_INFINITY
@@ -21,7 +21,7 @@ export class ClientDemand {
     if (ms > 0) this.bytesPerSecond += ((chargedBytes * 1000) / ms - this.bytesPerSecond) * Math.min(1, ms / windowMs)
   }
 
-  /** True when no client has written for some time: the store only follows other leaders, or nobody uses it. */
+  /** True if no client has written for some time: the store has only followers, or is unused. */
   get isNone(): boolean {
     return this.#at !== undefined && this.#at - this.#writtenAt > quietMs
   }

@@ -1,43 +1,43 @@
 import type { Instant, TreeDebt } from '@stratakv/core'
 import type { FlowObservation } from '../flow-policy.ts'
 
-/** What was done up to the moment at which compaction took files away from level 0. */
+/** Cumulative counters at the time an L0 compaction finished. */
 interface Mark {
   readonly busyMs: number
   readonly chargedBytes: number
   readonly drainedBytes: number
 }
 
-/** Estimates cover whole compactions of level 0, at least these two and for this time. */
+/** An estimate covers whole L0 compactions: at least two, and at least `minWindowMs`. */
 const minMarkCount = 3
 const minWindowMs = 30_000
 const maxWindowMs = 300_000
-/** A shorter time says nothing. */
+/** A shorter measurement is not meaningful. */
 const minBusyMs = 5_000
-/** What compaction gets done is taken to be at least this share of what clients wrote. */
+/** Compaction throughput is assumed to be at least this fraction of the client write rate. */
 const minTakenShare = 0.7
-/** A compaction counts as late when the speed until now is this much lower than before. */
+/** A compaction is overdue if the throughput up to now is lower than before by this factor. */
 const overdueFactor = 2
 
 /**
- * Measures what one LSM tree can take. Its unit of debt is a file at level 0: the work that is left at all levels counts as if it were files
- * there. So the debt grows evenly while clients write, and falls while compaction works, although the number of files itself goes up and down
- * in large steps.
+ * Measures the write throughput that one LSM tree can sustain. The backlog is measured in L0 files: pending work at all
+ * levels is converted to that unit. So it grows smoothly while clients write and shrinks while compaction runs,
+ * although the file count itself changes in large steps.
  */
 export class TreeLoad {
   /** Files at level 0. */
   level0Files = 0
-  /** The work that is left, in files at level 0. */
+  /** The compaction backlog, in L0 files. */
   debtFiles = 0
-  /** Most files that there were at level 0 before compaction last took some away. */
+  /** Peak L0 file count before the last L0 compaction. */
   lastPeakFiles = 0
   readonly #busyFromFiles: number
-  /** Most files at level 0 since compaction last took some away. */
+  /** Peak L0 file count since the last L0 compaction. */
   #peakFiles = 0
-  /** Bytes that clients write until there is one more file at level 0. 0 until that is known. */
+  /** Client bytes per new L0 file; 0 until measured. */
   #bytesPerFile = 0
   #bytesSinceFile = 0
-  /** False until the first file has arrived. Nobody knows how much of that one was written earlier. */
+  /** False until the first file arrives. It is unknown how much of that file was written earlier. */
   #hasSeenFile = false
   /** Bytes that compaction has to write for each file that arrives at level 0. 0 until that is known. */
   #workPerFile = 0
@@ -47,16 +47,18 @@ export class TreeLoad {
   #allPendingBytes = 0
   #forgivenBytes = 0
   #at: Instant | undefined
-  /** Time in which compaction had enough to do. */
+  /** Time during which compaction was saturated. */
   #busyMs = 0
-  /** What clients wrote in that time. */
+  /** Client bytes written during that time. */
   #chargedBytes = 0
-  /** What compaction got done in that time, in bytes that clients have written. */
+  /** Compaction progress during that time, in client bytes. */
   #drainedBytes = 0
   /** Oldest first. */
   readonly #marks: Mark[] = [{ busyMs: 0, chargedBytes: 0, drainedBytes: 0 }]
 
-  /** With less debt than `busyFromFiles`, compaction may be idle, so what it does then says nothing about what it can do. */
+  /**
+   * With a backlog below `busyFromFiles`, compaction may be idle, so its throughput then does not show its capacity.
+   */
   constructor(busyFromFiles: number) {
     this.#busyFromFiles = busyFromFiles
   }
@@ -66,7 +68,7 @@ export class TreeLoad {
     return this.level0Files + (this.#bytesPerFile === 0 ? 0 : Math.min(1, this.#bytesSinceFile / this.#bytesPerFile))
   }
 
-  /** `isLimited`: clients want to write more than they may, so every pause of compaction counts. */
+  /** `isLimited`: clients are being throttled, so any idle time of compaction counts too. */
   observe(
     { now, chargedBytes, isDeletingRange }: Pick<FlowObservation, 'now' | 'chargedBytes' | 'isDeletingRange'>,
     { level0Files, pendingCompactionBytes }: TreeDebt,
@@ -99,10 +101,10 @@ export class TreeLoad {
   }
 
   /**
-   * What compaction gets done in a second, in bytes that clients have written. `undefined` until that is known.
+   * Compaction throughput in client bytes per second; `undefined` until measured.
    *
-   * A long compaction shows its result only when it ends. So this is measured from one end to another. If the present one takes longer than
-   * those before, that lowers the estimate.
+   * A long compaction shows its result only when it finishes, so this is measured between the ends of compactions. If
+   * the current one takes longer than earlier ones, the estimate is lowered.
    */
   get drainedBytesPerSecond(): number | undefined {
     const [first, last] = [this.#marks[0]!, this.#marks.at(-1)!]
@@ -111,8 +113,8 @@ export class TreeLoad {
   }
 
   /**
-   * Pending bytes, less what the removal of a range has added: that is no reason to slow clients down. TiKV forgives it too, see
-   * `src/storage/txn/flow_controller.rs`.
+   * Pending compaction bytes, excluding those added by range deletions, which should not throttle clients. TiKV ignores
+   * them too: see `src/storage/txn/flow_controller.rs`.
    */
   #withoutDeletedRanges(pendingBytes: number, isDeletingRange: boolean): number {
     if (isDeletingRange) this.#forgivenBytes += Math.max(0, pendingBytes - this.#allPendingBytes)
@@ -154,11 +156,12 @@ export class TreeLoad {
 function speedBetween(from: Mark, to: Mark): number {
   const chargedBytes = to.chargedBytes - from.chargedBytes
   const drainedBytes = to.drainedBytes - from.drainedBytes
-  // The engine has taken all that was charged. If the debt has grown by as much, most of that is work that deeper levels can put off.
+  // The engine accepted all charged bytes. If the backlog grew by as much, most of it is work that deeper levels can
+  // defer.
   return (Math.max(chargedBytes * minTakenShare, drainedBytes) / (to.busyMs - from.busyMs)) * 1000
 }
 
-/** Moves a known value towards a new one. */
+/** Exponential moving average; the first sample is used as is. */
 function blend(known: number, found: number): number {
   return known === 0 ? found : known * 0.7 + found * 0.3
 }

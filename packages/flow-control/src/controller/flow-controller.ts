@@ -27,7 +27,7 @@ import {
 import { flowMetrics } from './flow-metrics.ts'
 import { refusalFor, WriteGate } from './write-gate.ts'
 
-/** A step of the policy, with what it led to. */
+/** A policy step, with the resulting limits. */
 export interface RecordedFlowStep extends FlowStep {
   /** Wall clock, milliseconds since the Unix epoch. */
   readonly unixMs: number
@@ -41,13 +41,16 @@ export interface FlowControllerDeps {
   readonly random: Random
   /** Default: none. */
   readonly telemetry?: Telemetry
-  /** Told of each step. Must not throw. */
+  /** Called for each step. Must not throw. */
   readonly onStep?: (step: RecordedFlowStep) => void
 }
 
-/** A write that waits longer than this gives up, so that its latches are free for others. */
+/** A write that waits longer than this is rejected, which releases its latches. */
 const maxWaitMs = 1_000
-/** While writes have had to wait for {@link standingAfterMs}, commands are refused from this wait on. */
+/**
+ * Once writes have been queuing for {@link standingAfterMs} (a standing queue), commands are rejected if the wait
+ * exceeds this.
+ */
 const standingWaitMs = 100
 const standingAfterMs = 1_000
 const maxRecordedSteps = 1_000
@@ -62,11 +65,10 @@ const flowControllerDepsCheck = is.having<FlowControllerDeps>({
 })
 
 /**
- * Watches the engine's debt and slows clients down as a {@link FlowPolicy} says.
+ * Monitors the engine's compaction backlog and throttles clients according to a {@link FlowPolicy}.
  *
- * A short burst may wait for up to a second. When clients want to write more than the engine can take for a longer time, a queue does not
- * help: everybody would wait, and no more would get done. Then commands are refused early, before they take latches, and those that are
- * admitted wait for 0.1 s at most.
+ * A short burst may wait for up to a second. Under sustained overload, queuing only adds latency without adding
+ * throughput, so commands are rejected early, before they acquire latches, and admitted ones wait for at most 0.1 s.
  */
 export class FlowController implements WriteAdmission {
   readonly #deps: FlowControllerDeps
@@ -109,7 +111,7 @@ export class FlowController implements WriteAdmission {
     this.#apply(noLimits)
     if (!wasLimited) return
     const { clock } = this.#deps
-    const cause = policy === undefined ? 'flow control was switched off' : `the policy is now ${policy.name}`
+    const cause = policy === undefined ? 'flow control was disabled' : `the policy is now ${policy.name}`
     this.#record({ action: 'end', cause, cf: 'default', unixMs: clock.unixMs(), limits: noLimits, debts: this.debts })
   }
 
@@ -122,7 +124,7 @@ export class FlowController implements WriteAdmission {
     return this.#writtenBytes + this.#chargedBytes
   }
 
-  /** What the engine owes now. */
+  /** The engine's current compaction backlog. */
   get debts(): readonly TreeDebt[] {
     return this.#deps.signals.debts()
   }
@@ -172,7 +174,7 @@ export class FlowController implements WriteAdmission {
     this.#chargedBytes -= writeBytes
   }
 
-  /** Lets everybody through who waits, and stops watching the engine. Idempotent. */
+  /** Releases all waiting writes and stops monitoring the engine. Idempotent. */
   close(): void {
     this.policy = undefined
     this.#timer?.cancel()

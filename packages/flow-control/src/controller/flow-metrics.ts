@@ -14,15 +14,15 @@ export interface FlowMetrics {
 export function flowMetrics(telemetry: Telemetry): FlowMetrics {
   const throttleFlow = telemetry.gauge({
     name: 'tikv_scheduler_throttle_flow',
-    help: 'Bytes a second that clients may write, 0 without a limit',
+    help: 'Write rate limit in bytes per second; 0 if unlimited',
   })
   const writeFlow = telemetry.gauge({
     name: 'tikv_scheduler_write_flow',
-    help: 'Bytes a second that clients write',
+    help: 'Client write rate in bytes per second',
   })
   const discardRatio = telemetry.gauge({
     name: 'tikv_scheduler_discard_ratio',
-    help: 'Share of commands that are refused at random, times 10^7',
+    help: 'Fraction of commands rejected at random, times 10^7',
   })
   const level0Files = telemetry.gauge({ name: 'tikv_scheduler_l0', help: 'Files at level 0', labels: ['cf'] })
   const memtables = telemetry.gauge({ name: 'tikv_scheduler_memtable', help: 'Waiting memtables', labels: ['cf'] })
@@ -33,7 +33,7 @@ export function flowMetrics(telemetry: Telemetry): FlowMetrics {
   })
   const actions = telemetry.counter({
     name: 'tikv_scheduler_throttle_action_total',
-    help: 'Steps of flow control',
+    help: 'Flow control actions',
     labels: ['cf', 'type'],
   })
   return {

@@ -13,7 +13,7 @@ interface Waiting {
   readonly end: (verdict: Verdict) => void
 }
 
-/** Clients are not sent away for longer than this. By then, the speed is mostly another. */
+/** Upper bound on the retry delay given to clients. By then the rate has usually changed. */
 const maxRetryAfterMs = 5_000
 
 /** Refuses a write that would have to wait for `waitMs`. */
@@ -21,21 +21,21 @@ export function refusalFor(waitMs: number): AdmissionRefusal {
   return { retryAfterMs: Math.min(maxRetryAfterMs, Math.ceil(waitMs)) }
 }
 
-/** Bytes that may pass at once after a pause, as time at the present speed. Timers are not more exact than this. */
+/** Burst allowance after an idle period, as time at the current rate. Timers are no more precise than this. */
 const burstMs = 20
 
 /**
- * Lets writes pass at a given speed, in the order in which they came. A write of any size may begin while nothing is owed. What it takes is
- * owed afterwards, and the next write waits for that.
+ * A FIFO token bucket for writes. A write of any size may start while the balance is not negative. It may overdraw the
+ * balance, and the next write waits until that has recovered.
  */
 export class WriteGate {
   readonly #clock: Clock
   readonly #maxWaitMs: number
   #bytesPerSecond = Number.POSITIVE_INFINITY
-  /** Bytes that may pass now. Below 0, they are owed. */
+  /** The token balance in bytes. Negative when overdrawn. */
   #creditBytes = 0
   #creditAt: Instant
-  /** Oldest first. Those that have given up are removed at once. */
+  /** Oldest first. Writes that time out are removed immediately. */
   readonly #queue = new Set<Waiting>()
   #queuedBytes = 0
   #next: Timer | undefined
@@ -50,17 +50,17 @@ export class WriteGate {
     return this.#bytesPerSecond
   }
 
-  /** `Infinity`: everything passes at once. */
+  /** `Infinity`: no limit. */
   set bytesPerSecond(speed: number) {
     this.#earn()
-    // What is owed at the old speed is still owed, but after a time without a limit nothing is.
+    // A deficit carries over to the new rate, but the balance is reset after an unlimited period.
     if (this.#bytesPerSecond === Number.POSITIVE_INFINITY) this.#creditBytes = 0
     this.#bytesPerSecond = speed
     this.#next?.cancel()
     this.#release()
   }
 
-  /** How long a write that comes now would have to wait. */
+  /** How long a write arriving now would have to wait. */
   get waitMs(): number {
     if (this.#bytesPerSecond === Number.POSITIVE_INFINITY) return 0
     this.#earn()
@@ -94,7 +94,7 @@ export class WriteGate {
     })
   }
 
-  /** Takes bytes without waiting. A negative number gives them back. */
+  /** Charges bytes without waiting. A negative number refunds them. */
   take(bytes: number): void {
     this.#earn()
     if (this.#bytesPerSecond < Number.POSITIVE_INFINITY) this.#creditBytes -= bytes

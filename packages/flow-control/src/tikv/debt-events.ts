@@ -1,7 +1,7 @@
 import type { TreeDebt } from '@stratakv/core'
 import type { FlowObservation } from '../flow-policy.ts'
 
-/** Something that RocksDB or the garbage collector would have told TiKV. */
+/** An event that TiKV would receive from RocksDB or the GC worker. */
 export type DebtEvent =
   | { readonly type: 'flush' | 'level0-compaction' | 'compaction'; readonly tree: TreeDebt }
   | { readonly type: 'range-deletion-begins' | 'range-deletion-ends' }
@@ -14,13 +14,14 @@ export function treeName(tree: TreeDebt): string {
 }
 
 /**
- * What must have happened between two observations. Several flushes between them are seen as one, and so are several compactions. A tree that
- * is seen for the first time has no events.
+ * Infers the events between two observations. Multiple flushes are reported as one, as are multiple compactions. A tree
+ * seen for the first time has no events.
  */
 export function debtEvents(before: Seen | undefined, after: Seen): DebtEvent[] {
   const wasDeletingRange = before?.isDeletingRange ?? false
   const events: DebtEvent[] = []
-  // A deletion makes debt jump. It begins before the jump and ends after it, so that the jump is not taken for the clients' debt.
+  // A range deletion makes the backlog jump. Its events enclose the jump, so that the jump is not attributed to
+  // clients.
   if (after.isDeletingRange && !wasDeletingRange) events.push({ type: 'range-deletion-begins' })
   for (const tree of after.debts) {
     const old = before?.debts.find((other) => treeName(other) === treeName(tree))

@@ -1,11 +1,11 @@
 import type { Instant } from '@stratakv/core'
 import { Smoother, type SmootherOptions } from './smoother.ts'
 
-/** The latest records of one kind of debt, for each tree. */
+/** Recent samples of one backlog metric, per tree. */
 export class DebtWindows {
   readonly #options: SmootherOptions
   readonly #windows = new Map<string, Smoother>()
-  /** Trees whose debt is no longer what a restart left behind. */
+  /** Trees whose backlog is no longer left over from before a restart. */
   readonly #started = new Set<string>()
 
   constructor(options: SmootherOptions) {
@@ -19,8 +19,8 @@ export class DebtWindows {
   }
 
   /**
-   * False until the tree was below the threshold once, or has a growing debt. After a restart the debt can be high although nobody has written
-   * yet. A limit made from the measured flow of writes would then be tiny.
+   * False until the tree has been below the threshold once, or its backlog is growing. After a restart the backlog can
+   * be high before any client has written, and a limit based on the measured write rate would be tiny.
    */
   hasStarted(tree: string, threshold: number, now: Instant): boolean {
     if (this.#started.has(tree)) return true
@@ -30,13 +30,13 @@ export class DebtWindows {
     return hasStarted
   }
 
-  /** True if no other tree has more of this debt. */
+  /** True if no other tree has a higher value of this metric. */
   isWorst(tree: string): boolean {
     const { recent } = this.of(tree)
     return [...this.#windows.values()].every((other) => other.recent <= recent)
   }
 
-  /** Forgets all records. */
+  /** Discards all samples. */
   clear(): void {
     this.#windows.clear()
   }

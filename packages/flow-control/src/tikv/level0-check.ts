@@ -6,15 +6,18 @@ import { maxBytesPerSecond, type SpeedLimit } from './speed-limit.ts'
 import type { WriteFlow } from './write-flow.ts'
 
 const slowdown = 0.8
-/** A tree takes over only with this many files more than the other one, so that the two do not take turns. */
+/** Another tree takes over the limit only with this many more files, to avoid flapping. */
 const takeOverFileCount = 4
 
-/** Lowers the speed limit at each flush and compaction that leaves too many files at level 0, and ends it at the first that does not. */
+/**
+ * Lowers the speed limit at each flush or compaction that leaves too many L0 files, and lifts it at the first that does
+ * not.
+ */
 export class Level0Check {
   readonly #limit: SpeedLimit
   readonly #flow: WriteFlow
   readonly #files = new DebtWindows({ capacity: 20 })
-  /** Where the next limit begins. 0: there was no limit yet. */
+  /** Initial value of the next limit; 0 if there has been no limit yet. */
   #nextBytesPerSecond = 0
 
   constructor(limit: SpeedLimit, flow: WriteFlow) {
@@ -47,7 +50,7 @@ export class Level0Check {
       return limit.begin('init', tree, this.#nextBytesPerSecond || this.#flow.usualBytesPerSecond, cause)
     }
     if (!limit.isOn) return []
-    // TiKV lets this pass the highest limit. From then on a new limit would end before it begins, for ever.
+    // TiKV lets this exceed the maximum limit, after which every new limit is lifted as soon as it starts.
     this.#nextBytesPerSecond = Math.min(limit.bytesPerSecond / slowdown, maxBytesPerSecond)
     return limit.change(tree, Number.POSITIVE_INFINITY, `${count} files at level 0, not more than ${threshold}`)
   }

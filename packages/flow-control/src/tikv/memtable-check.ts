@@ -7,12 +7,15 @@ import type { WriteFlow } from './write-flow.ts'
 
 const stepBytesPerSecond = MiB(1)
 
-/** Begins a speed limit when too many full memtables wait, or moves the limit that is there by small steps, and takes them back later. */
+/**
+ * Starts a speed limit when too many immutable memtables are waiting, or adjusts an existing limit in small steps that
+ * are reverted later.
+ */
 export class MemtableCheck {
   readonly #limit: SpeedLimit
   readonly #flow: WriteFlow
   readonly #memtables = new DebtWindows({ capacity: 20 })
-  /** For each tree: steps down, less steps up, that are not taken back yet. */
+  /** Per tree: net downward steps that have not been reverted yet. */
   readonly #stepsDown = new Map<string, number>()
 
   constructor(limit: SpeedLimit, flow: WriteFlow) {

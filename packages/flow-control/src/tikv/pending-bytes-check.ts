@@ -5,22 +5,25 @@ import type { FlowThresholds } from '../thresholds.ts'
 import { treeName } from './debt-events.ts'
 import { DebtWindows } from './debt-windows.ts'
 
-/** How much of the old share is in the new one. The estimate of pending bytes goes up and down a lot. */
+/** Weight of the previous discard ratio in the new one. The estimate of pending bytes is noisy. */
 const inertia = 0.6
 const maxFirstShare = 0.01
-/** A share is a whole number of ten-millionths, so that one that only shrinks comes to 0. */
+/** The ratio is truncated to ten-millionths, so that a decaying one reaches 0. */
 const shareUnits = 10_000_000
 
-/** The estimate changes by orders of magnitude, so its logarithm is what counts. That of 0 would be infinite, and spoil every average. */
+/**
+ * The estimate varies by orders of magnitude, so its logarithm is used. The logarithm of 0 would make every average
+ * infinite.
+ */
 const scaled = (bytes: number) => Math.log2(Math.max(bytes, 1))
 const softLimit = (thresholds: FlowThresholds) => scaled(thresholds.softPendingCompactionBytesLimit)
 
-/** Refuses a share of the commands: none while the pending bytes are below the soft limit, all of them at the hard limit. */
+/** Rejects a fraction of commands: none below the soft limit of pending compaction bytes, all at the hard limit. */
 export class PendingBytesCheck {
   readonly #bytes = new DebtWindows({ capacity: 1024, minTrendSpanMs: 60_000 })
   /**
-   * Trees that may owe more because a range of keys is or was deleted. No command is refused for that until their debt is below the soft limit
-   * again. Meanwhile only memtables and files at level 0 slow clients down.
+   * Trees whose backlog may be inflated by a range deletion. Their pending bytes are ignored until they are below the
+   * soft limit again. Meanwhile only memtables and L0 files throttle clients.
    */
   readonly #excused = new Set<string>()
   #isDeletingRange = false
@@ -42,8 +45,8 @@ export class PendingBytesCheck {
     const isExcused = this.#excused.has(tree)
     const share = average < soft || isExcused ? 0 : this.#nextShare(average, thresholds)
     const cause = isExcused
-      ? 'the bytes that wait for compaction come from the deletion of a range of keys, and do not count'
-      : `${byteText(2 ** average)} wait for compaction on average, and the soft limit is ${byteText(2 ** soft)}`
+      ? 'ignoring pending compaction bytes caused by a range deletion'
+      : `pending compaction bytes average ${byteText(2 ** average)}, soft limit ${byteText(2 ** soft)}`
     return this.#refuse(share, tree, cause)
   }
 
@@ -65,13 +68,13 @@ export class PendingBytesCheck {
         this.#excused.delete(cf)
         continue
       }
-      const cause = `${byteText(debt.pendingCompactionBytes)} wait for compaction after a range of keys was deleted, and do not count`
+      const cause = `ignoring ${byteText(debt.pendingCompactionBytes)} of pending compaction bytes after a range deletion`
       steps.push({ action: 'pending_bytes_jump', cause, cf })
     }
     return steps
   }
 
-  /** Begins anew, without the old records. */
+  /** Resets the check and discards its samples. */
   clear(tree: string, cause: string): FlowStep[] {
     this.#bytes.clear()
     if (!this.#isDeletingRange) this.#excused.clear()
@@ -79,8 +82,9 @@ export class PendingBytesCheck {
   }
 
   /**
-   * TiKV compares with the average from before the deletion instead. It can be 0, and then the tree would be excused for ever. The number of now
-   * is not enough either: while the average is still high, commands would be refused for the deletion.
+   * TiKV compares with the average from before the deletion instead. That can be 0, and the tree would then be exempt
+   * forever. The current value alone is not enough either: while the average is still high, commands would be rejected
+   * because of the deletion.
    */
   #isBelow(debt: TreeDebt, soft: number): boolean {
     return scaled(debt.pendingCompactionBytes) < soft && this.#bytes.of(treeName(debt)).average < soft

@@ -3,18 +3,18 @@ import type { Instant } from '@stratakv/core'
 export type Trend = 'increasing' | 'decreasing' | 'none'
 
 export interface SmootherOptions {
-  /** The oldest record makes room for a new one beyond this. */
+  /** Maximum number of records; the oldest is dropped beyond it. */
   readonly capacity: number
   /** No trend is seen in records that cover less time. Default 0. */
   readonly minTrendSpanMs?: number
 }
 
-/** Older records are forgotten, except for the last two. */
+/** Older records are dropped, except for the last two. */
 const staleMs = 300_000
 /** A smaller difference between two averages is no trend. In the unit of the records. */
 const trendTolerance = 2
 
-/** The latest records of one number. Every answer is 0 while there are none. */
+/** A sliding window of samples of one value. All statistics are 0 while it is empty. */
 export class Smoother {
   readonly #records: { readonly value: number; readonly at: Instant }[] = []
   readonly #capacity: number

@@ -2,10 +2,10 @@ import { KiB, MiB } from '@stratakv/core'
 import type { FlowStep } from '../flow-policy.ts'
 
 const minBytesPerSecond = KiB(16)
-/** A limit above this is none. */
+/** A limit above this is treated as unlimited. */
 export const maxBytesPerSecond = MiB(200)
 
-/** The limit for the bytes of all clients. Files at level 0 and memtables both decide about it. */
+/** The write rate limit for all clients, controlled by both the L0 check and the memtable check. */
 export class SpeedLimit {
   #bytesPerSecond = Number.POSITIVE_INFINITY
   #tree: string | undefined
@@ -20,12 +20,15 @@ export class SpeedLimit {
     return this.#bytesPerSecond < Number.POSITIVE_INFINITY
   }
 
-  /** The tree whose files at level 0 decide about the limit. Undefined while there is no limit. */
+  /** The tree whose L0 files control the limit; `undefined` while there is no limit. */
   get tree(): string | undefined {
     return this.#tree
   }
 
-  /** True if memtables began the limit. Then files at level 0 do not change it, and it ends when the memtables are written. */
+  /**
+   * True if the memtable check started the limit. L0 files then do not change it, and it ends when the memtables are
+   * flushed.
+   */
   get isFromMemtables(): boolean {
     return this.#isFromMemtables
   }
@@ -39,7 +42,7 @@ export class SpeedLimit {
     return [{ action, cause, cf: tree }]
   }
 
-  /** Lets another tree decide. */
+  /** Lets another tree control the limit. */
   handOver(tree: string, cause: string): FlowStep {
     this.#tree = tree
     this.#isFromMemtables = false

@@ -9,7 +9,7 @@ import { SpeedLimit } from './speed-limit.ts'
 import { WriteFlow } from './write-flow.ts'
 
 export interface TikvPolicy extends FlowPolicy {
-  /** May be replaced at any time. New ones count from the next flush or compaction on. @throws FlowThresholdError */
+  /** May be replaced at any time. New ones take effect at the next flush or compaction. @throws FlowThresholdError */
   thresholds: FlowThresholds
 }
 
@@ -21,8 +21,8 @@ const optionsCheck = is.options<Partial<FlowThresholds>>({
 })
 
 /**
- * The flow controller of TiKV 6.1, without its bugs. Too many full memtables or files at level 0 limit the bytes per second, in steps. Too many
- * pending bytes refuse a share of the commands.
+ * The flow controller of TiKV 6.1, without its bugs. Too many full memtables or files at level 0 limit the bytes per
+ * second, in steps. Too many pending bytes reject a fraction of commands.
  *
  * @throws FlowThresholdError
  */
@@ -31,7 +31,7 @@ export function tikvPolicy(options: Partial<FlowThresholds> = {}): TikvPolicy {
   return new EventDrivenPolicy(flowThresholds(options))
 }
 
-/** An engine without a flush or compaction for this long does not work on any debt. */
+/** An engine with no flush or compaction for this long is considered idle. */
 const idleMs = 10_000
 
 class EventDrivenPolicy implements TikvPolicy {
@@ -91,11 +91,11 @@ class EventDrivenPolicy implements TikvPolicy {
     }
   }
 
-  /** Only an event can end a limit. An idle engine has none, so the limit would outlive the debt. */
+  /** Only an event can lift a limit. An idle engine has no events, so the limit would outlive the backlog. */
   #releaseIdle(debts: readonly TreeDebt[]): FlowStep[] {
     const [first] = debts
     if (first === undefined || debts.some((debt) => this.#isTooMuch(debt))) return []
-    const cause = `no debt is above its threshold, and the engine has not flushed or compacted for ${idleMs / 1000} s`
+    const cause = `no backlog is above its threshold, and the engine has not flushed or compacted for ${idleMs / 1000} s`
     const steps: FlowStep[] = []
     if (this.#limit.isOn) {
       steps.push(...this.#limit.change(this.#limit.tree ?? treeName(first), Number.POSITIVE_INFINITY, cause))

@@ -3,7 +3,7 @@ import { Smoother } from './smoother.ts'
 
 const tickMs = 1000
 
-/** How fast clients have written in the last seconds. The first limit is made from it. */
+/** The client write rate over the last few seconds. The initial limit is based on it. */
 export class WriteFlow {
   readonly #bytesPerSecond = new Smoother({ capacity: 30 })
   #tickedAt: Instant | undefined
@@ -14,13 +14,13 @@ export class WriteFlow {
     this.#bytes += bytes
     const elapsedMs = now - this.#tickedAt
     if (elapsedMs < tickMs) return
-    // A second without a write is no record. When every client has to wait, it would say nothing about what they want to write.
+    // Seconds without writes are not sampled. If every client is blocked, they say nothing about demand.
     if (this.#bytes > 0) this.#bytesPerSecond.observe(Math.floor((this.#bytes * 1000) / elapsedMs), now)
     this.#tickedAt = now
     this.#bytes = 0
   }
 
-  /** Nine of ten records are not above it. 0 if nothing was written yet. */
+  /** The 90th percentile of the samples; 0 if nothing has been written yet. */
   get usualBytesPerSecond(): number {
     return this.#bytesPerSecond.percentile90
   }

@@ -3,13 +3,16 @@ import { type FlowPolicy, type FlowStep, observationIntervalMs } from '../../src
 
 export interface LoadRunOptions {
   readonly seconds: number
-  /** Undefined: only the engine's own brake. */
+  /** If undefined, only the engine's own write stalls apply. */
   readonly policy: FlowPolicy | undefined
   /** What clients want to write in the given second. */
   readonly offeredBytes: (second: number) => number
   /** Called at the beginning of each second, to change the engine. */
   readonly onSecond?: (second: number) => void
-  /** Writes of other leaders' clients that this store applies as a follower, as a multiple of its own. They pass no flow control. */
+  /**
+   * Writes of other leaders' clients that this store applies as a follower, as a multiple of its own. They bypass flow
+   * control.
+   */
   readonly followedShare?: number
 }
 

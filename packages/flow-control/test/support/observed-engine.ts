@@ -11,7 +11,7 @@ export const treeDebt = (debt: Debt = {}, ...columnFamilies: ColumnFamily[]): Tr
   ...debt,
 })
 
-/** An engine whose debt a test changes, and a policy that looks at it each time. */
+/** An engine whose backlog a test changes, and a policy that observes each change. */
 export class ObservedEngine {
   readonly #policy: FlowPolicy
   readonly #trees = new Map<ColumnFamily, TreeDebt>()
@@ -37,7 +37,7 @@ export class ObservedEngine {
     })
   }
 
-  /** Changes the debt of one tree, 100 ms later. */
+  /** Changes the backlog of one tree, 100 ms later. */
   owe(debt: Debt, cf: ColumnFamily = 'default'): FlowDecision {
     this.#trees.set(cf, { ...this.#trees.get(cf)!, ...debt })
     return this.wait(100)

@@ -3,12 +3,12 @@ import { tikvPolicy } from '@stratakv/flow-control'
 import { describe, expect, it } from 'vitest'
 import { actions, ObservedEngine } from '../support/observed-engine.ts'
 
-/** Looks at each number of pending bytes in turn, and returns the last decision. */
+/** Observes each value of pending bytes in order, and returns the last decision. */
 function pend(engine: ObservedEngine, ...counts: readonly number[]) {
   return counts.map((pendingCompactionBytes) => engine.owe({ pendingCompactionBytes })).at(-1)!
 }
 
-describe('the refused share of tikv-6.1', () => {
+describe('the discard ratio of tikv-6.1', () => {
   it('follows the average of pending bytes', () => {
     const engine = new ObservedEngine(tikvPolicy())
     // Left over from before the start.
@@ -19,7 +19,7 @@ describe('the refused share of tikv-6.1', () => {
       steps: [
         {
           action: 'refuse_more',
-          cause: '316 GiB wait for compaction on average, and the soft limit is 192 GiB',
+          cause: 'pending compaction bytes average 316 GiB, soft limit 192 GiB',
           cf: 'default',
         },
       ],
@@ -34,7 +34,7 @@ describe('the refused share of tikv-6.1', () => {
     const limits = { softPendingCompactionBytesLimit: GiB(1), hardPendingCompactionBytesLimit: GiB(16) }
     const engine = new ObservedEngine(tikvPolicy(limits))
     pend(engine, MiB(1))
-    // The first record is old by then, and makes room for the third.
+    // The first record is old by then, and is replaced by the third.
     engine.wait(400_000)
     const shares = [0, 1, 2, 3].map((more) => pend(engine, GiB(4) + more).limits.refusedShare)
     for (const [at, share] of [0, 0.01, 0.206, 0.3236].entries()) expect(shares[at]).toBeCloseTo(share, 4)
@@ -45,13 +45,13 @@ describe('the refused share of tikv-6.1', () => {
     pend(engine, GiB(1000), GiB(100), GiB(1000), GiB(1))
     expect(actions(engine.deleteRange(true))).toEqual([])
     expect(pend(engine, GiB(2), GiB(10_000_000)).limits.refusedShare).toBe(0)
-    // Bug of TiKV 6.1: it looks only at the number of now, which is low. The average is still above the soft limit.
+    // Bug of TiKV 6.1: it checks only the current value, which is low. The average is still above the soft limit.
     const end = engine.deleteRange(false, { pendingCompactionBytes: GiB(100) })
     expect(end.limits.refusedShare).toBe(0)
     expect(end.steps).toEqual([
       {
         action: 'pending_bytes_jump',
-        cause: '100 GiB wait for compaction after a range of keys was deleted, and do not count',
+        cause: 'ignoring 100 GiB of pending compaction bytes after a range deletion',
         cf: 'default',
       },
     ])
@@ -61,7 +61,7 @@ describe('the refused share of tikv-6.1', () => {
     expect(pend(engine, GiB(1_000_000_000)).limits.refusedShare).toBe(0.01)
   })
 
-  it('counts again after a range deletion that began without any debt', () => {
+  it('counts again after a range deletion that began without a backlog', () => {
     const engine = new ObservedEngine(tikvPolicy())
     engine.deleteRange(true)
     pend(engine, GiB(10), GiB(500), GiB(600))
@@ -95,7 +95,7 @@ describe('the refused share of tikv-6.1', () => {
     expect(shares.at(-1)).toBeCloseTo(1)
   })
 
-  it('is decided by the tree that owes most', () => {
+  it('is determined by the tree with the largest backlog', () => {
     const engine = new ObservedEngine(tikvPolicy(), 'default', 'write')
     pend(engine, GiB(100), GiB(900), GiB(901))
     const before = pend(engine, GiB(902), GiB(903), GiB(904), GiB(905), GiB(906)).limits.refusedShare
@@ -106,7 +106,7 @@ describe('the refused share of tikv-6.1', () => {
     })
   })
 
-  it('ends when the engine is idle without debt', () => {
+  it('ends when the engine is idle without a backlog', () => {
     const engine = new ObservedEngine(tikvPolicy())
     pend(engine, GiB(1), ...Array.from({ length: 100 }, (_, at) => GiB(900) + at))
     expect(pend(engine, 0).limits.refusedShare).toBeGreaterThan(0)

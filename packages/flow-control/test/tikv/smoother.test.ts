@@ -29,7 +29,7 @@ describe('a smoother', () => {
     expect(smoother.trend(0)).toBe('increasing')
   })
 
-  it('answers 0 while it has no records', () => {
+  it('returns 0 while it has no records', () => {
     expect(smootherOf([])).toMatchObject({ average: 0, recent: 0, max: 0, percentile90: 0 })
     expect(smootherOf([]).trend(0)).toBe('none')
   })

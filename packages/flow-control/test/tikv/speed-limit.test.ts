@@ -5,7 +5,7 @@ import { actions, ObservedEngine } from '../support/observed-engine.ts'
 
 const unlimited = Number.POSITIVE_INFINITY
 
-/** Clients have written this much per second, and the debt was low. */
+/** Clients have written this much per second, and the backlog was low. */
 function busyEngine({ bytesPerSecond = MiB(10), policy = tikvPolicy() } = {}): ObservedEngine {
   const engine = new ObservedEngine(policy)
   engine.wait(1000, bytesPerSecond)
@@ -102,7 +102,7 @@ describe('the speed limit of tikv-6.1', () => {
     expect(engine.owe({ level0Files: 30 }).limits.bytesPerSecond).toBe(MiB(200))
   })
 
-  it('is decided by another tree only if that has many more files', () => {
+  it('switches to another tree only if that has many more files', () => {
     const engine = new ObservedEngine(tikvPolicy(), 'default', 'write')
     engine.wait(1000, MiB(10))
     for (const cf of ['default', 'write'] as const) engine.flush(0, cf)
@@ -117,7 +117,7 @@ describe('the speed limit of tikv-6.1', () => {
     expect(actions(engine.owe({ level0Files: 1 }, 'write'))).toEqual(['release'])
   })
 
-  it('does not come after a restart under debt, until the debt grows', () => {
+  it('does not start after a restart with a backlog, until the backlog grows', () => {
     const engine = new ObservedEngine(tikvPolicy())
     engine.owe({ level0Files: 40, waitingMemtables: 8 })
     engine.wait(1000, MiB(1))
@@ -141,7 +141,7 @@ describe('the speed limit of tikv-6.1', () => {
     expect(actions(engine.owe({ level0Files: 11 }))).toEqual(['down'])
   })
 
-  it('ends when the engine is idle and the debt is no longer too much', () => {
+  it('ends when the engine is idle and the backlog is below the thresholds', () => {
     const policy = tikvPolicy()
     const engine = busyEngine({ policy })
     engine.owe({ level0Files: 30 })
@@ -152,7 +152,7 @@ describe('the speed limit of tikv-6.1', () => {
       steps: [
         {
           action: 'release',
-          cause: 'no debt is above its threshold, and the engine has not flushed or compacted for 10 s',
+          cause: 'no backlog is above its threshold, and the engine has not flushed or compacted for 10 s',
           cf: 'default',
         },
       ],

@@ -29,7 +29,7 @@ const thresholds = fc
     hardPendingCompactionBytesLimit: 2 ** soft * more,
   }))
 
-it('has limits that are possible, gives a cause for each change, and ends every limit when the debt is gone', () => {
+it('has valid limits, gives a cause for each change, and lifts every limit when the backlog is gone', () => {
   fc.assert(
     fc.property(thresholds, observations, (options, history) => {
       const policy = tikvPolicy(options)

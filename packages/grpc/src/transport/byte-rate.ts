@@ -1,9 +1,9 @@
 import type { Clock, Instant } from '@stratakv/core'
 
-/** Shorter waits than this are skipped, so that a small burst passes at once. */
+/** Shorter waits are skipped, so that a small burst passes immediately. */
 const burstMs = 50
 
-/** Limits the bytes per second of all callers together. Each caller waits until the bytes granted before are used up. */
+/** A rate limiter shared by all callers. Each caller waits until the previously granted bytes have been consumed. */
 export class ByteRate {
   readonly #clock: Clock
   readonly #bytesPerSecond: number

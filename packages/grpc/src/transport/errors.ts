@@ -7,7 +7,7 @@ export class NotStrataKvError extends StrataError {
   readonly address: string
   constructor(storeId: StoreId, address: string, options?: ErrorOptions) {
     super(
-      `store ${storeId} at ${address} is not a StrataKV store but perhaps one of TiKV: regions cannot be replicated to it. Remove it from the cluster`,
+      `store ${storeId} at ${address} is not a StrataKV store (it may be TiKV), so regions cannot be replicated to it. Remove it from the cluster`,
       options,
     )
     this.storeId = storeId

@@ -35,36 +35,40 @@ export interface GrpcTransportDeps {
   readonly rpc: Rpc
   readonly clock: Clock
   readonly random: Random
-  /**
-   * Asks the placement driver for the address of a store, `host:port`. Called for each new connection. Rejects when the address is unknown.
-   */
+  /** Resolves a store's `host:port` through PD. Called for each new connection. Rejects if the address is unknown. */
   readonly resolve: (storeId: StoreId) => Promise<string>
   /**
-   * Called when a store cannot be reached or refuses this one. While that lasts, at most once per store in {@link unreachableIntervalMs}.
+   * Called when a store is unreachable or rejects this one, at most once per store per {@link unreachableIntervalMs}.
    */
   readonly onTrouble?: (storeId: StoreId, error: Error) => void
-  /** Called instead of `onTrouble` when a store says that it shuts down. */
+  /** Called instead of `onError` when a store reports that it is shutting down. */
   readonly onShutDown?: (storeId: StoreId) => void
 }
 
 export interface GrpcTransportOptions {
   readonly clusterId: bigint
   readonly storeId: StoreId
-  /** Messages that may wait for one store; further ones are dropped. Default 8192, as TiKV's `server.raft-client-queue-size`. */
+  /**
+   * Maximum queued messages per store; further ones are dropped. Default: 8192, like TiKV's
+   * `server.raft-client-queue-size`.
+   */
   readonly maxQueueCount?: number
-  /** Bytes of messages that may wait for one store. Default 64 MiB. */
+  /** Maximum queued bytes per store. Default: 64 MiB. */
   readonly maxQueueBytes?: number
-  /** Most messages in one batch. Default 128, as TiKV's `server.raft-msg-max-batch-size`. */
+  /** Maximum messages per batch. Default: 128, like TiKV's `server.raft-msg-max-batch-size`. */
   readonly maxBatchCount?: number
   /** Approximate size limit of one batch. Default 4 MiB. */
   readonly maxBatchBytes?: number
   /**
-   * Snapshots that may be sent and received at the same time. Default 32 each, as TiKV's
+   * Maximum concurrent outgoing and incoming snapshots. Default: 32 each, like TiKV's
    * `server.concurrent-send-snap-limit` and `server.concurrent-recv-snap-limit`.
    */
   readonly maxSendingCount?: number
   readonly maxReceivingCount?: number
-  /** Limit for all outgoing snapshots together; 0: no limit. Default 100 MiB, as TiKV's `server.snap-max-write-bytes-per-sec`. */
+  /**
+   * Rate limit shared by all outgoing snapshots, or 0 for none. Default: 100 MiB/s, like TiKV's
+   * `server.snap-max-write-bytes-per-sec`.
+   */
   readonly snapshotBytesPerSecond?: number
   /**
    * After a failure, messages to that store are dropped for this long. The time doubles with each failure,
@@ -99,17 +103,17 @@ const validOptions = is.object<GrpcTransportOptions>({
   maxBackoffMs: nonNegative,
 })
 
-/** A way that was open for so long has worked, and its end is news. */
+/** A stream that stayed open this long was healthy, so its loss is reported as a new failure. */
 const steadyMs = 1000
 
 /**
- * Sends Raft messages and snapshots to other stores over TiKV's own methods: BatchRaft with one stream per store, and Snapshot with one
- * call per snapshot. Before the first message both stores introduce themselves. Nothing is sent to or accepted from a store that belongs to
- * another cluster, has another id than expected, or is not a StrataKV store.
+ * Sends Raft messages and snapshots to other stores over TiKV's methods: one BatchRaft stream per store, and one
+ * Snapshot call per snapshot. The stores exchange a handshake before the first message. Nothing is sent to or accepted
+ * from a store that belongs to another cluster, has an unexpected ID, or is not a StrataKV store.
  */
 export class GrpcTransport implements Transport {
   readonly storeId: StoreId
-  /** Methods that other stores call. They must be served at the address that the placement driver has for this store. */
+  /** Methods that other stores call. They must be served at the address that this store registered with PD. */
   readonly methods: readonly MethodBinding[]
   readonly #deps: GrpcTransportDeps
   readonly #clusterId: bigint
@@ -118,7 +122,7 @@ export class GrpcTransport implements Transport {
   readonly #rate: ByteRate
   readonly #links = new Map<StoreId, StoreLink>()
   readonly #troubleAt = new Map<StoreId, Instant>()
-  /** Stores whose trouble nobody was told of yet. */
+  /** Stores with a failure that has not been reported yet. */
   readonly #untold = new Set<StoreId>()
   readonly #incoming = new Set<{ fail(): void }>()
   readonly #closing = new AbortController()
@@ -231,9 +235,10 @@ export class GrpcTransport implements Transport {
           this.#droppedCount += count
         },
         onDown: (error, openMs, isFirst) => {
-          // A store that restarts twice in a short time is lost twice. One that ends every stream at once stays lost.
+          // A store that restarts twice in quick succession is reported twice; one that closes every stream
+          // immediately is not.
           if (openMs >= steadyMs) this.#troubleAt.delete(to)
-          // The placement driver knows a new store a moment before it listens.
+          // A new store registers with PD shortly before it starts listening.
           this.#tellTrouble(to, error, isFirst && openMs === 0 && isUnavailable(error))
         },
       },
@@ -244,7 +249,7 @@ export class GrpcTransport implements Transport {
     return link
   }
 
-  /** @param mayPass the next try can end the trouble. So people are told of it only if that fails, too */
+  /** @param mayBeTransient defers the report until the next attempt has also failed */
   #tellTrouble(storeId: StoreId, error: Error, mayPass = false): void {
     if (this.#isClosed) return
     const now = this.#deps.clock.now()
@@ -280,7 +285,7 @@ export class GrpcTransport implements Transport {
   #takeMessages<M>(stream: RpcStream<M, Uint8Array>, messagesOf: (message: M) => readonly Uint8Array[]): void {
     const { from } = this.#admitStream(stream)
     stream.onMessage((message) => {
-      // Before the message is taken, so that it can be answered.
+      // End any backoff first, so that a response to the message can be sent.
       this.#links.get(from)?.heard()
       for (const one of messagesOf(message)) if (!this.#isClosed) this.#receiver!.onMessage(from, one)
     })
@@ -307,7 +312,7 @@ export class GrpcTransport implements Transport {
           stream.end()
         },
         (error: Error) => {
-          // UNAVAILABLE: the connection broke, or this side closed. ABORTED: the receiver refused the snapshot.
+          // UNAVAILABLE: the connection broke, or this side closed. ABORTED: the receiver rejected the snapshot.
           const status = error instanceof SnapshotCutError || this.#isClosed ? rpcStatus.unavailable : rpcStatus.aborted
           stream.fail(new RpcStatusError(status, error.message))
         },
@@ -319,8 +324,8 @@ export class GrpcTransport implements Transport {
   }
 
   /**
-   * Checks who opened an incoming stream. The stream will end when this side closes.
-   * @throws RpcStatusError when the sender is refused
+   * Validates the sender of an incoming stream. The stream will end when this side closes.
+   * @throws RpcStatusError if the sender is rejected
    */
   #admitStream(stream: Pick<RpcStream<never, Uint8Array>, 'metadata' | 'peer' | 'signal' | 'fail'>): Introduction {
     const introduction = introductionOf(stream)

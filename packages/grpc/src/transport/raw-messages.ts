@@ -14,7 +14,7 @@ function varintBytes(value: number): number {
   return count
 }
 
-/** Encodes fields of bytes, in the order given. */
+/** Encodes bytes fields, in the order given. */
 function encodeFields(fields: readonly (readonly [number: number, value: Uint8Array])[]): Uint8Array {
   let length = 0
   for (const [, value] of fields) length += 1 + varintBytes(value.length) + value.length
@@ -31,7 +31,10 @@ function encodeFields(fields: readonly (readonly [number: number, value: Uint8Ar
   return out
 }
 
-/** Calls `take` with every field of bytes and skips all others. Values are views of `bytes`. @throws RpcStatusError INTERNAL */
+/**
+ * Calls `take` with every length-delimited field and skips all others. Values are views of `bytes`. @throws
+ * RpcStatusError INTERNAL
+ */
 function decodeFields(
   bytes: Uint8Array,
   budget: FieldBudget | undefined,
@@ -41,12 +44,12 @@ function decodeFields(
   const varint = (): number => {
     let value = 0
     for (let scale = 1; scale <= 2 ** 63; scale *= 0x80) {
-      if (at >= bytes.length) throw malformed('a number is cut off')
+      if (at >= bytes.length) throw malformed('truncated varint')
       const byte = bytes[at++]!
       value += (byte & 0x7f) * scale
       if (byte < 0x80) return value
     }
-    throw malformed('a number is too long')
+    throw malformed('varint too long')
   }
   while (at < bytes.length) {
     budget?.take(1)
@@ -58,16 +61,16 @@ function decodeFields(
     else if (wireType === 5) at += 4
     else if (wireType === lengthDelimited) {
       const length = varint()
-      if (length > bytes.length - at) throw malformed('a field is cut off')
+      if (length > bytes.length - at) throw malformed('truncated field')
       take(number, bytes.subarray(at, at + length))
       at += length
-    } else throw malformed(`a field has the type ${wireType}`)
+    } else throw malformed(`unsupported wire type ${wireType}`)
   }
-  if (at > bytes.length) throw malformed('a field is cut off')
+  if (at > bytes.length) throw malformed('truncated field')
 }
 
 function malformed(detail: string): RpcStatusError {
-  return new RpcStatusError(rpcStatus.internal, `malformed message of a store: ${detail}`)
+  return new RpcStatusError(rpcStatus.internal, `malformed store message: ${detail}`)
 }
 
 const opaque: MessageCodec<Uint8Array> = { encode: (bytes) => bytes, decode: (bytes) => bytes }

@@ -1,7 +1,7 @@
 import { RpcStatusError, type RpcStream, rpcStatus, SnapshotCutError, type StoreId } from '@stratakv/core'
 import type { RawSnapshotChunk } from './raw-messages.ts'
 
-/** Chunks that may wait to be read. From this number on the sender is told to hold back. */
+/** Number of buffered chunks at which the sender gets backpressure. */
 const maxBufferedCount = 4
 
 export interface IncomingSnapshot {
@@ -12,12 +12,12 @@ export interface IncomingSnapshot {
 }
 
 /**
- * Reads a snapshot from a stream of chunks. A slow reader makes the sender hold back. `chunks` throws
- * SnapshotCutError when the stream ends before the snapshot does.
+ * Reads a snapshot from a stream of chunks, with backpressure. `chunks` throws SnapshotCutError if the stream ends
+ * early.
  */
 export function incomingSnapshot(stream: RpcStream<RawSnapshotChunk, Uint8Array>, from: StoreId): IncomingSnapshot {
   const buffer: Uint8Array[] = []
-  let end: 'none' | 'whole' | 'cut' = 'none'
+  let end: 'none' | 'complete' | 'aborted' = 'none'
   let wake = (): void => {}
   let takeHeader: (header: Uint8Array) => void
   let refuseHeader: (error: Error) => void
@@ -27,29 +27,29 @@ export function incomingSnapshot(stream: RpcStream<RawSnapshotChunk, Uint8Array>
   })
   header.catch(() => {})
   let hasHeader = false
-  const finish = (how: 'whole' | 'cut'): void => {
+  const finish = (how: 'complete' | 'aborted'): void => {
     if (end !== 'none') return
-    end = hasHeader ? how : 'cut'
+    end = hasHeader ? how : 'aborted'
     if (!hasHeader) refuseHeader(new SnapshotCutError(from))
     wake()
   }
   stream.onMessage(({ message, data }) => {
     if (message !== undefined) {
       if (hasHeader) {
-        stream.fail(new RpcStatusError(rpcStatus.aborted, 'a snapshot has one header, and it comes first'))
-        finish('cut')
+        stream.fail(new RpcStatusError(rpcStatus.aborted, 'duplicate snapshot header'))
+        finish('aborted')
         return
       }
       hasHeader = true
       takeHeader(message)
     }
     if (data !== undefined) buffer.push(data)
-    if (message === undefined && data === undefined) finish('whole')
+    if (message === undefined && data === undefined) finish('complete')
     if (buffer.length >= maxBufferedCount) stream.pause()
     wake()
   })
-  stream.onHalfClose(() => finish('cut'))
-  stream.signal.addEventListener('abort', () => finish('cut'))
+  stream.onHalfClose(() => finish('aborted'))
+  stream.signal.addEventListener('abort', () => finish('aborted'))
 
   async function* chunks(): AsyncGenerator<Uint8Array> {
     for (;;) {
@@ -57,8 +57,8 @@ export function incomingSnapshot(stream: RpcStream<RawSnapshotChunk, Uint8Array>
       if (next !== undefined) {
         if (buffer.length < maxBufferedCount) stream.resume()
         yield next
-      } else if (end === 'whole') return
-      else if (end === 'cut') throw new SnapshotCutError(from)
+      } else if (end === 'complete') return
+      else if (end === 'aborted') throw new SnapshotCutError(from)
       else {
         await new Promise<void>((ready) => {
           wake = ready
@@ -66,5 +66,5 @@ export function incomingSnapshot(stream: RpcStream<RawSnapshotChunk, Uint8Array>
       }
     }
   }
-  return { header, chunks: chunks(), cut: () => finish('cut') }
+  return { header, chunks: chunks(), cut: () => finish('aborted') }
 }

@@ -22,8 +22,8 @@ export interface StoreLinkDeps {
   readonly onSent: (count: number) => void
   readonly onDropped: (count: number) => void
   /**
-   * Called when the link goes down, after it had been open for `openMs`. Messages are lost until it is up again. `isFirst`: there was no other
-   * failure since the link last worked.
+   * Called when the link goes down after being open for `openMs`. Messages are dropped until it is up again. `isFirst`
+   * marks the first failure since the link was last healthy.
    */
   readonly onDown: (error: Error, openMs: number, isFirst: boolean) => void
 }
@@ -37,14 +37,14 @@ export interface StoreLinkOptions {
   readonly maxBackoffMs: number
 }
 
-/** A store that is heard and cannot be reached, because its address is wrong, is tried no more often than this. */
+/** Minimum backoff for a store that sends to us but cannot be reached, for example because its address is wrong. */
 const minSilenceMs = 100
 
 type BatchStream = RpcCallStream<readonly Uint8Array[], Uint8Array>
 
 /**
- * Sends messages to one other store. It opens a stream for the first message. After a failure it is silent for a while and drops messages
- * at once. The waiting messages are limited in number and bytes; further ones are dropped.
+ * Sends messages to one other store, opening a stream for the first one. After a failure it backs off and drops
+ * messages immediately. The queue is bounded in count and bytes; further messages are dropped.
  */
 export class StoreLink {
   readonly #deps: StoreLinkDeps
@@ -52,7 +52,7 @@ export class StoreLink {
   readonly #introduction: Introduction
   #queue: Uint8Array[] = []
   #queuedBytes = 0
-  #state: 'idle' | 'connecting' | 'open' | 'silent' | 'closed' = 'idle'
+  #state: 'idle' | 'connecting' | 'open' | 'backoff' | 'closed' = 'idle'
   #stream: BatchStream | undefined
   #isFull = false
   #isFlushDue = false
@@ -61,7 +61,7 @@ export class StoreLink {
   #failureCount = 0
   #timer: Timer | undefined
   #silentSince: Instant = 0
-  /** The other store has spoken during this silence. */
+  /** Whether the other store has sent anything during this backoff. */
   #isHeard = false
 
   constructor(deps: StoreLinkDeps, introduction: Introduction, options: StoreLinkOptions) {
@@ -70,12 +70,12 @@ export class StoreLink {
     this.#options = options
   }
 
-  /** Queues a message. False: it was dropped, and counted. */
+  /** Queues a message. Returns false if it was dropped. */
   send(message: Uint8Array): boolean {
     const { maxQueueCount, maxQueueBytes } = this.#options
     const isFull = this.#queue.length >= maxQueueCount || this.#queuedBytes + message.length > maxQueueBytes
-    // An empty queue takes a message of any length.
-    if (this.#state === 'silent' || this.#state === 'closed' || (isFull && this.#queue.length > 0)) {
+    // An empty queue accepts a message of any length.
+    if (this.#state === 'backoff' || this.#state === 'closed' || (isFull && this.#queue.length > 0)) {
       this.#deps.onDropped(1)
       return false
     }
@@ -98,9 +98,12 @@ export class StoreLink {
     }
   }
 
-  /** Something came from the other store, so it is there: a silence ends soon, however often connecting has failed before. */
+  /**
+   * Called when a message arrives from the other store. It is evidently up, so the backoff is cut short, however many
+   * attempts have failed.
+   */
   heard(): void {
-    if (this.#state !== 'silent' || this.#isHeard) return
+    if (this.#state !== 'backoff' || this.#isHeard) return
     this.#isHeard = true
     this.#beSilentUntil(this.#silentSince + minSilenceMs)
   }
@@ -164,16 +167,16 @@ export class StoreLink {
     if (this.#state === 'closed') return
     this.#stream?.cancel()
     this.#stream = undefined
-    this.#state = 'silent'
+    this.#state = 'backoff'
     this.#dropAll()
     const { minBackoffMs, maxBackoffMs } = this.#options
-    // A store that accepts a stream and ends it at once counts as unreachable.
+    // A store that accepts a stream and ends it immediately counts as unreachable.
     const openMs = this.#openedAt === undefined ? 0 : this.#deps.clock.now() - this.#openedAt
     if (openMs >= maxBackoffMs) this.#failureCount = 0
     this.#openedAt = undefined
     const isFirst = this.#failureCount === 0
     const backoffMs = Math.min(maxBackoffMs, minBackoffMs * 2 ** this.#failureCount++)
-    // Between half and all of `backoffMs`, so that the stores that lost this one do not all come back at the same moment.
+    // Jitter between half and all of `backoffMs`, so that the stores do not all reconnect at once.
     const waitMs = backoffMs / 2 + (this.#deps.random.uint32() / 2 ** 32) * (backoffMs / 2)
     this.#silentSince = this.#deps.clock.now()
     this.#isHeard = false
@@ -188,7 +191,7 @@ export class StoreLink {
     if (restMs <= 0) this.#state = 'idle'
     else {
       this.#timer = clock.after(restMs, () => {
-        if (this.#state === 'silent') this.#state = 'idle'
+        if (this.#state === 'backoff') this.#state = 'idle'
       })
     }
   }
@@ -200,17 +203,17 @@ export class StoreLink {
   }
 }
 
-/** Longest wait for the answer to an introduction. It delays only this link. */
+/** A slow handshake delays only this link. */
 const introduceMs = 5000
 
 /**
- * Introduces this store to the one at `address` and checks the answer.
- * @throws RpcStatusError, FAILED_PRECONDITION when another store answers; NotStrataKvError
+ * Exchanges handshakes with the store at `address` and validates its response.
+ * @throws RpcStatusError (FAILED_PRECONDITION if a different store responds), NotStrataKvError
  */
 export async function introduce(rpc: Rpc, address: string, own: Introduction): Promise<void> {
   let answer: Introduction
   try {
-    // Links have a silence of their own after a failure, which ends early when the other store speaks.
+    // Skip the channel's backoff: links have their own, which ends early when the other store sends something.
     answer = await rpc.unary(address, introduceMethod, own, { timeoutMs: introduceMs, skipsBackoff: true })
   } catch (error) {
     if (!(error instanceof RpcStatusError) || error.status !== rpcStatus.unimplemented) throw error

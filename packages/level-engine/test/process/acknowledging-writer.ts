@@ -4,8 +4,8 @@ import { openLevelEngine } from '@stratakv/level-engine'
 import { ClassicLevel } from 'classic-level'
 
 /**
- * Started under strace by durability.test.ts. Makes writes and prints a line after each step, which strace shows among the other system
- * calls. `ACK` means that everything so far must be durable. `WROTE` means that it need not be.
+ * Started under strace by durability.test.ts. Issues writes and prints a line after each step, which strace shows among
+ * the other system calls. `ACK` means that everything so far must be durable. `WROTE` means that it need not be.
  */
 const [scenario, path] = process.argv.slice(2) as ['engine' | 'leveldb alone', string]
 const memtableBytes = MiB(1)

@@ -1,9 +1,9 @@
-/** A system call of the trace that matters here. */
+/** A relevant system call in the trace. */
 type TracedCall =
   | { readonly kind: 'write log' | 'sync log' | 'remove log'; readonly log: string }
-  | { readonly kind: 'say'; readonly text: string }
+  | { readonly kind: 'print'; readonly text: string }
 
-/** A line that the traced process printed, and the state of the logs at that moment. */
+/** A line that the traced process printed, and the state of the logs at that point. */
 export interface SaidMoment {
   readonly text: string
   /** Logs that have not been removed and have unsynced bytes. */
@@ -29,7 +29,7 @@ export function readSyncTrace(lines: readonly string[]): SyncTrace {
   const moments: SaidMoment[] = []
   let logWriteCount = 0
   for (const call of completedCalls(lines)) {
-    if (call.kind === 'say') moments.push({ text: call.text, unsyncedLogs: [...unsynced], logWriteCount })
+    if (call.kind === 'print') moments.push({ text: call.text, unsyncedLogs: [...unsynced], logWriteCount })
     else if (call.kind === 'write log') {
       logWriteCount++
       unsynced.add(call.log)
@@ -64,9 +64,9 @@ function* completedCalls(lines: readonly string[]): Generator<TracedCall> {
     } else if (call === 'unlink' || call === 'unlinkat') {
       if (log !== undefined) yield { kind: 'remove log', log }
     } else if (/^1</.test(argument)) {
-      // The compiler of TypeScript is traced too, and writes source text to its own descriptor 1.
+      // The TypeScript compiler is traced too, and writes source text to its own descriptor 1.
       const text = /"((?:ACK|WROTE) .*?)\\n"/.exec(argument)?.[1]
-      if (text !== undefined) yield { kind: 'say', text }
+      if (text !== undefined) yield { kind: 'print', text }
     } else if (log !== undefined && /^\d+<[^>]*\.log/.test(argument)) {
       yield { kind: 'write log', log }
     }

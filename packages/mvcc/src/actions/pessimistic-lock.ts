@@ -14,29 +14,32 @@ import { type Steps, wait } from '../steps.ts'
 import type { VersionedWrite } from '../write-record.ts'
 import { type CommitTimestamps, later } from './prewrite.ts'
 
-/** What the client wants to know of each key that it locks. */
+/** What to return for each locked key (kvrpcpb's `check_existence` and `return_values`). */
 export type LockQuestion = 'nothing' | 'existence' | 'value'
 
-/** What all keys of one lock request share. */
+/** Properties shared by all keys of one lock request. */
 export interface PessimisticLockProperties {
   readonly startTs: Timestamp
   /** Raw key. */
   readonly primary: Uint8Array
   readonly lockTtlMs: number
-  /** The transaction has seen everything that was committed up to here. A newer version of a key is a conflict. */
+  /** The transaction has seen all commits up to this timestamp. A newer version of a key is a conflict. */
   readonly forUpdateTs: Timestamp
   readonly minCommitTs: Timestamp
   readonly question: LockQuestion
-  /** Take no new lock on a key that has no value. Absent: false. */
+  /** Do not acquire a new lock on a key that has no value. Default: false. */
   readonly locksOnlyIfExists?: boolean
 }
 
 export interface PessimisticLockOutcome {
-  /** The lock to take, in memory or on disk. `undefined`: the transaction has it already, or `locksOnlyIfExists` applies. */
+  /**
+   * The lock to acquire, in memory or on disk. `undefined`: the transaction already holds it, or `locksOnlyIfExists`
+   * applies.
+   */
   readonly lock: MemoryLock | undefined
-  /** False also when the client did not ask. */
+  /** Always false if neither existence nor the value was requested. */
   readonly exists: boolean
-  /** `undefined` when the key has no value, or the client did not ask for it. */
+  /** `undefined` if the key has no value or the value was not requested. */
   readonly value: Uint8Array | undefined
 }
 
@@ -54,11 +57,12 @@ const pessimisticLockPropertiesCheck = is.having<PessimisticLockProperties>({
 const timestampsCheck = is.implementing('CommitTimestamps', 'updateMaxTs')
 
 /**
- * Decides whether a transaction can have a pessimistic lock on one key. It only decides: the caller takes the lock.
+ * Checks whether a transaction can acquire a pessimistic lock on one key. The caller stores the returned lock.
  *
  * @param key encoded
  * @param mustNotExist the client is going to insert the key
- * @throws KeyIsLockedError, LockTypeNotMatchError, WriteConflictError, PessimisticLockRolledBackError, AlreadyExistError
+ * @throws KeyIsLockedError, LockTypeNotMatchError, WriteConflictError, PessimisticLockRolledBackError,
+ * AlreadyExistError
  */
 export function* acquirePessimisticLock(
   reader: MvccReader,
@@ -74,7 +78,7 @@ export function* acquirePessimisticLock(
   checkArgument('mustNotExist', mustNotExist, is.boolean)
   const { startTs, forUpdateTs, question, locksOnlyIfExists = false } = properties
   const needsData = mustNotExist || locksOnlyIfExists || question !== 'nothing'
-  // What the client learns is a read at `forUpdateTs`: no calculated commit may appear below it later.
+  // Returning data counts as a read at `forUpdateTs`: no calculated commit may appear below it later.
   if (needsData) timestamps.updateMaxTs(forUpdateTs)
 
   const present = yield* wait(reader.loadLock(key))
@@ -96,7 +100,7 @@ export function* acquirePessimisticLock(
     throw new WriteConflictError(startTs, write.startTs, commitTs, decodeKey(key), properties.primary)
   }
   yield* checkRollback(reader, startTs, key, newest)
-  // `checkRollback` may have moved the reader, which does not matter here: each call finds its own place.
+  // `checkRollback` may have moved the reader's cursor. That is harmless because each call seeks again.
   const data = needsData ? yield* reader.newestDataSteps(key, newest) : undefined
   if (mustNotExist && data?.write.kind === 'put') throw new AlreadyExistError(decodeKey(key))
   const takesLock = !locksOnlyIfExists || data?.write.kind === 'put'
@@ -104,8 +108,8 @@ export function* acquirePessimisticLock(
 }
 
 /**
- * Refuses a request that comes late: the transaction was rolled back on this key. Nothing would ever remove the lock but the end of its
- * time to live.
+ * Rejects a stale request whose transaction was rolled back on this key. Its lock would otherwise stay until its TTL
+ * expired.
  */
 function* checkRollback(reader: MvccReader, startTs: Timestamp, key: Uint8Array, newest: VersionedWrite): Steps<void> {
   const own = newest.commitTs > startTs ? yield* wait(reader.seekWrite(key, startTs)) : newest
@@ -132,7 +136,7 @@ function newLock(properties: PessimisticLockProperties): MemoryLock {
   return { primary, startTs, ttlMs: lockTtlMs, forUpdateTs, minCommitTs }
 }
 
-/** The lock that replaces the transaction's own one. `undefined` when this request is a repeated or an older one. */
+/** The lock that replaces the transaction's existing one; `undefined` if this request is a duplicate or older. */
 function newerLock(properties: PessimisticLockProperties, present: Lock): MemoryLock | undefined {
   if (properties.forUpdateTs <= present.forUpdateTs) return undefined
   const lock = newLock(properties)

@@ -29,7 +29,7 @@ export interface KeyMutation {
   /** New value for a put or an insert; ignored otherwise. */
   readonly value: Uint8Array
   readonly assertion: MutationAssertion
-  /** The client says that the transaction holds a pessimistic lock on the key. */
+  /** The client claims that the transaction holds a pessimistic lock on the key. */
   readonly isPessimisticLock: boolean
   /** In a pessimistic transaction: the key is not locked, and is checked as in an optimistic one (DO_CONSTRAINT_CHECK). Absent: false. */
   readonly checksConstraints?: boolean | undefined
@@ -49,7 +49,7 @@ export type CommitKind =
   | { readonly type: 'async'; readonly maxCommitTs: Timestamp }
   | { readonly type: 'one-phase'; readonly maxCommitTs: Timestamp }
 
-/** What all keys of one prewrite request share. */
+/** Properties shared by all keys of one prewrite request. */
 export interface PrewriteProperties {
   readonly startTs: Timestamp
   /** Raw key. */
@@ -67,9 +67,9 @@ export type PrewriteMode =
   | { readonly type: 'pessimistic'; readonly forUpdateTs: Timestamp; readonly isRetryRequest: boolean }
 
 /**
- * Connects a prewrite that calculates its commit timestamp with the readers of the store: the commit must not
- * appear below a timestamp that somebody has read at. The prewrite takes `maxTs` and calls `guard` without
- * waiting in between, and `guard` must make the lock visible to readers at once.
+ * Coordinates a prewrite that calculates its commit timestamp with the store's readers: the commit must not land below
+ * any timestamp already read at. The prewrite reads `maxTs` and calls `guard` in one synchronous step, and `guard` must
+ * make the lock visible to readers immediately.
  */
 export interface CommitTimestamps {
   maxTs(): Timestamp
@@ -170,7 +170,8 @@ function checkOwner(lock: Lock, { startTs, mode }: PrewriteProperties, mutation:
   if (lock.startTs !== startTs) {
     if (mutation.isPessimisticLock) throw new PessimisticLockNotFoundError(startTs, decodeKey(mutation.key))
     const info = lockInfo(mutation.key, lock)
-    // A pessimistic transaction must not wait in its prewrite. A time to live of 0 makes the client resolve the lock at once.
+    // A pessimistic transaction must not wait in its prewrite. A TTL of 0 makes the client resolve the lock
+    // immediately.
     throw new KeyIsLockedError(mode.type === 'pessimistic' ? { ...info, ttlMs: 0 } : info)
   }
   if (lock.kind === 'pessimistic' && mode.type !== 'pessimistic') {
@@ -179,16 +180,17 @@ function checkOwner(lock: Lock, { startTs, mode }: PrewriteProperties, mutation:
 }
 
 /**
- * Returns what an earlier try returned for a key that it has prewritten already. One-phase commit is the exception:
- * it would commit all keys but this one, whose lock is already on disk. The result 0 makes it go on in two phases.
+ * The result for a key that an earlier attempt already prewrote: the same as that attempt's. One-phase commit is the
+ * exception, because it would commit all keys except this one, whose lock is already persisted. Returning 0 makes it
+ * fall back to two-phase commit.
  */
 function repeatedAnswer(lock: Lock, { commitKind }: PrewriteProperties): Timestamp {
   return lock.useAsyncCommit && commitKind.type !== 'one-phase' ? lock.minCommitTs : 0n
 }
 
 /**
- * Smallest commit timestamp that a key allows which was only checked. Readers of the key do not matter, because the commit does not change
- * the key. So its timestamp need not be above theirs.
+ * Minimum commit timestamp for a key that was only checked. The commit does not change the key, so it need not be above
+ * the key's readers.
  */
 function checkedAnswer(
   { startTs, minCommitTs, commitKind }: PrewriteProperties,
@@ -203,8 +205,9 @@ function isCalculated(commitKind: CommitKind, secondaries: readonly Uint8Array[]
 }
 
 /**
- * Checks whether a transaction may go on although its pessimistic lock is lost: the lock was in memory only, or its write failed. It
- * may if the key was not written since the transaction started. The lost lock's own for_update_ts would be more exact, but is unknown.
+ * Checks whether a transaction may proceed although its pessimistic lock was lost (it was only in memory, or its write
+ * failed). It may if the key has not been written since the transaction started. The lost lock's for_update_ts would be
+ * more precise, but is unknown.
  */
 function* amendPessimisticLock(
   reader: MvccReader,

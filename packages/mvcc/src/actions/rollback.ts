@@ -12,7 +12,7 @@ import { createRollback, isProtectedRollback, type Write, withOverlappedRollback
 /** What to do when a key has no trace of the transaction: write a rollback record, or throw TxnNotFoundError. */
 export type MissingLockAction = 'rollback' | 'protected-rollback' | 'throw'
 
-/** What became of a transaction that holds no lock on the key. */
+/** The status of a transaction that holds no lock on the key. */
 export type MissingLockStatus =
   | { readonly type: 'committed'; readonly commitTs: Timestamp }
   | { readonly type: 'rolled-back' }
@@ -33,8 +33,8 @@ function rollbackRecord(
 }
 
 /**
- * Removes the next older record of the key if it is an unprotected rollback, so that rollbacks do not pile up
- * on a busy key. The transaction must not have a record of its own on the key yet.
+ * Removes the next older record of the key if it is an unprotected rollback, so that rollbacks do not pile up on a hot
+ * key. The transaction must not have a record of its own on the key yet.
  */
 export function* collapseOlderRollback(reader: MvccReader, txn: MvccTxn, key: Uint8Array): Steps<void> {
   const older = yield* wait(reader.seekWrite(key, txn.startTs))
@@ -60,7 +60,7 @@ export function* rollbackLock(
   checkArgument('isProtected', isProtected, is.boolean)
   const record = yield* reader.commitRecordSteps(key, txn.startTs)
   if (record.type === 'record' && record.write.kind !== 'rollback') {
-    // The key has a lock and a commit record of the same transaction. The commit counts.
+    // The key has a lock and a commit record of the same transaction. The commit wins.
     throw new CommittedError(txn.startTs, record.commitTs, decodeKey(key))
   }
   if (record.type === 'none') {
@@ -76,9 +76,11 @@ export function* rollbackLock(
 }
 
 /**
- * Finds out what became of a transaction that has no lock on `key`. If there is no trace of it, writes a rollback record.
- * @param other the lock of another transaction on the key
- * @param resolvesPessimisticLock write nothing if there is no trace: the caller asks about a pessimistic lock only
+ * Determines the status of a transaction that has no lock on `key`. If there is no trace of it, writes a rollback
+ * record.
+ * @param other another transaction's lock on the key
+ * @param resolvesPessimisticLock write nothing if there is no trace, because the caller is only resolving a pessimistic
+ * lock
  * @throws TxnNotFoundError with `action` `throw`
  */
 export function* checkMissingLock(
@@ -109,8 +111,8 @@ export function* checkMissingLock(
 }
 
 /**
- * Writes the rollback record of a transaction that has no lock on `key`. If `other` could replace this record
- * when it commits, notes the rollback in that lock too.
+ * Writes the rollback record of a transaction that has no lock on `key`. If `other` could replace this record when it
+ * commits, records the rollback in that lock too.
  */
 export function putMissingRollback(
   txn: MvccTxn,
@@ -126,9 +128,9 @@ export function putMissingRollback(
 }
 
 /**
- * Notes this rollback in the lock of another transaction that uses async commit. Its commit timestamp is
- * calculated, so it may equal this transaction's start timestamp, and its commit record would then replace
- * the rollback record. With the note, the commit record stands for both.
+ * Records this rollback in the lock of another transaction that uses async commit. Its commit timestamp is calculated,
+ * so it may equal this transaction's start timestamp, and its commit record would then replace the rollback record.
+ * With the mark, the commit record represents both.
  */
 function markRollback(txn: MvccTxn, key: Uint8Array, lock: Lock): void {
   if (!lock.useAsyncCommit || txn.startTs < lock.minCommitTs) return
@@ -140,8 +142,8 @@ export type CleanupOutcome = 'rolled-back' | 'already-rolled-back'
 
 /**
  * Rolls the transaction back on one key.
- * @param currentTs the current time: a lock whose time to live is not over stays. 0: roll back in any case
- * @throws KeyIsLockedError if the time to live is not over, CommittedError
+ * @param currentTs the current time: a lock whose TTL has not expired is kept. 0: roll back unconditionally
+ * @throws KeyIsLockedError if the TTL has not expired, CommittedError
  */
 export function* cleanupKey(
   reader: MvccReader,

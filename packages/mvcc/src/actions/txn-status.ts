@@ -20,22 +20,23 @@ export type TxnStatus =
   | MissingLockStatus
   /** The transaction is still running. `pushed`: it will commit above the caller's timestamp, so the caller may ignore its locks. */
   | { readonly type: 'uncommitted'; readonly lock: LockInfo; readonly minCommitTs: 'pushed' | 'unchanged' }
-  /** The time to live was over, and the transaction is rolled back now. */
+  /** The TTL had expired, and the transaction is now rolled back. */
   | { readonly type: 'expired' }
-  /** The time to live was over, but the primary had only a pessimistic lock. The lock is removed; the transaction is not rolled back. */
+  /**
+   * The TTL had expired, but the primary had only a pessimistic lock. The lock is removed; the transaction is not
+   * rolled back.
+   */
   | { readonly type: 'pessimistic-rolled-back' }
 
 export interface TxnStatusQuestion {
-  /**
-   * Timestamp at which the caller reads. `maxTimestamp`: it reads the newest version. 0: it does not ask for `minCommitTs` to be pushed.
-   */
+  /** The caller's read timestamp. `maxTimestamp`: it reads the latest version. 0: do not push `minCommitTs`. */
   readonly callerStartTs: Timestamp
   /** Current time, to be compared with the lock's time to live. */
   readonly currentTs: Timestamp
   readonly rollbackIfNotExist: boolean
   /** Treat an async-commit transaction as an ordinary one: the caller knows that it has fallen back to two phases. */
   readonly forceSyncCommit: boolean
-  /** The caller asks because of a pessimistic lock. */
+  /** The caller is resolving a pessimistic lock. */
   readonly resolvingPessimisticLock: boolean
   /** Check that the lock on the key is a primary lock, and throw PrimaryMismatchError otherwise. Absent: false. */
   readonly verifyIsPrimary?: boolean
@@ -51,8 +52,8 @@ const txnStatusQuestionCheck = is.having<TxnStatusQuestion>({
 })
 
 /**
- * Finds out the state of a transaction from its primary key. Rolls the transaction back if its time to live
- * is over, or if there is no trace of it and `rollbackIfNotExist` is set.
+ * Determines the status of a transaction from its primary key. Rolls the transaction back if its TTL has expired, or if
+ * there is no trace of it and `rollbackIfNotExist` is set.
  * @param key the encoded primary
  * @throws TxnNotFoundError when there is no trace and `rollbackIfNotExist` is false; PrimaryMismatchError
  */
@@ -80,7 +81,8 @@ export function* checkTxnStatus(
   // PrimaryMismatch; this status also makes them remove their stale pessimistic lock and nothing else.
   if (!verifyIsPrimary) return { type: 'lock-not-exist-do-nothing' }
   if (resolvingPessimisticLock || lock.kind !== 'pessimistic') throw new PrimaryMismatchError(lockInfo(key, lock))
-  // The caller has met a prewritten lock, which always names the final primary. So this lock is the stale one (tikv#14692).
+  // The caller encountered a prewritten lock, which always names the final primary. So this lock is the stale one
+  // (tikv#14692).
   const status = yield* checkMissingLock(reader, txn, key, undefined, action, false)
   txn.unlock(key)
   return status
@@ -113,7 +115,8 @@ function* checkPresentLock(
     current = { ...lock, minCommitTs: above > currentTs ? above : currentTs }
     txn.putLock(key, current)
   }
-  // A caller that reads the newest version may always ignore the lock: whatever commits from now on commits after it asked.
+  // A caller that reads the newest version may always ignore the lock: whatever commits from now on commits after its
+  // request.
   const passed = callerStartTs === maxTimestamp || (callerStartTs !== 0n && current.minCommitTs > callerStartTs)
   return { type: 'uncommitted', lock: lockInfo(key, current), minCommitTs: passed ? 'pushed' : 'unchanged' }
 }
@@ -124,7 +127,10 @@ export type SecondaryStatus =
   | { readonly type: 'committed'; readonly commitTs: Timestamp }
   | { readonly type: 'rolled-back' }
 
-/** Finds out the state of one secondary key. If the key was not prewritten, writes a protected rollback, so that a late prewrite fails. */
+/**
+ * Determines the status of one secondary key. If the key was not prewritten, writes a protected rollback, so that a
+ * late prewrite fails.
+ */
 export function* checkSecondaryLock(reader: MvccReader, txn: MvccTxn, key: Uint8Array): Steps<SecondaryStatus> {
   checkArgument('reader', reader, mvccReaderCheck)
   checkArgument('txn', txn, mvccTxnCheck)
@@ -145,10 +151,10 @@ export function* checkSecondaryLock(reader: MvccReader, txn: MvccTxn, key: Uint8
 }
 
 /**
- * Raises the time to live of the transaction's lock to at least `adviseTtlMs`, and returns the resulting value. If the lock was in
- * memory only, it is now written to disk: otherwise a change of leader could lose the longer time that the client was promised.
+ * Raises the TTL of the transaction's lock to at least `adviseTtlMs` and returns the resulting value. An in-memory lock
+ * is persisted now, because a leader change could otherwise lose the extension promised to the client.
  * @param key the encoded primary
- * @throws TxnNotFoundError when the lock is gone
+ * @throws TxnNotFoundError if the lock is gone
  */
 export function* heartbeat(reader: MvccReader, txn: MvccTxn, key: Uint8Array, adviseTtlMs: number): Steps<number> {
   checkArgument('reader', reader, mvccReaderCheck)

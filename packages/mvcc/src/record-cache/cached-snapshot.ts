@@ -20,39 +20,39 @@ import { OrderedCursor } from './ordered-cursor.ts'
 import type { NewestRecord } from './record-ring.ts'
 import type { VersionOrder } from './version-order.ts'
 
-/** Longer scans are left to the engine: their keys would push out all others. */
+/** Longer scans bypass the cache, because their keys would evict all others. */
 const maxOrderedCount = 10_000
 
-/** What is known of each column family. */
+/** The cached records of each column family. */
 export interface CachedRecords {
   readonly default: NewestRecords
   readonly lock: NewestRecords
   /** With timestamps. */
   readonly write: NewestRecords
-  /** Versions of raw keys, which are in the column family `default`, too. Absent: there are none. */
+  /** Versions of raw keys, which also live in the `default` column family. Omitted if raw keys are not versioned. */
   readonly raw?: NewestRecords
 }
 
-/** What a snapshot needs of the cache. */
+/** The part of the cache that a snapshot uses. */
 export interface CacheSource {
   readonly records: CachedRecords
-  /** The newest versions of raw keys in the order of the keys. Absent: there are none. */
+  /** The newest versions of raw keys, in key order. Omitted if raw keys are not versioned. */
   readonly rawOrder?: VersionOrder
   readonly lookups: Counter
   readonly isClosed: boolean
-  /** The records among which a key of a column family is. */
+  /** The record table that covers a key of a column family. */
   recordsOf(cf: CachedFamily, key: Uint8Array): NewestRecords
-  /** The records with timestamps that have all keys of this range; `undefined` when there are none. */
+  /** The versioned record table that covers this whole range; `undefined` if there is none. */
   versionsIn(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): NewestRecords | undefined
 }
 
 export type CachedFamily = 'default' | 'lock' | 'write'
 
-/** A snapshot of the engine, which answers from the cache what has not changed since. */
+/** An engine snapshot that serves keys from the cache if they have not changed since it was taken. */
 export class CachedSnapshot implements EngineSnapshot {
   readonly cache: CacheSource
   readonly engine: EngineSnapshot
-  /** The snapshot has all writes up to this number, and perhaps some later ones. */
+  /** The snapshot includes all writes up to this sequence number, and possibly some later ones. */
   readonly endedNumber: number
   #isReleased = false
 
@@ -132,15 +132,15 @@ export class CachedSnapshot implements EngineSnapshot {
 const zeroByte = new Uint8Array(1)
 
 /**
- * A cursor over keys with timestamps, for callers that look only at the versions of the key that they seek. It answers a seek from memory
- * when the newest record of the key is known and old enough for the caller. For everything else it opens a cursor of the engine.
+ * A cursor over versioned keys, for callers that read only the versions of the key they seek. It serves a seek from the
+ * cache if the key's newest record is cached and old enough for the caller. Otherwise it opens an engine cursor.
  */
 class CachedVersionsCursor implements EngineIterator {
   readonly #snapshot: CachedSnapshot
   readonly #cf: ColumnFamily
   readonly #records: NewestRecords
   readonly #options: IterateOptions
-  /** The record on which the cursor stands, if it is from memory. */
+  /** The current record, if it came from the cache. */
   #record: NewestRecord | undefined
   #engineCursor: EngineIterator | undefined
   /** True when the position is that of the engine's cursor. */
@@ -247,7 +247,7 @@ class CachedVersionsCursor implements EngineIterator {
     this.#snapshot.cache.lookups.add(1, this.#cf, result)
   }
 
-  /** The engine's cursor, which has the position from now on. */
+  /** Switches to the engine cursor and returns it. */
   #engine(): EngineIterator {
     this.#engineCursor ??= this.#snapshot.engine.iterate(this.#cf, this.#options)
     this.#record = undefined
@@ -255,7 +255,7 @@ class CachedVersionsCursor implements EngineIterator {
     return this.#engineCursor
   }
 
-  /** Seeks the newest record of the key first, to learn it, and goes on to `key` if that record is too new. */
+  /** Seeks the key's newest record first, to cache it, then seeks `key` if that record is too new. */
   #seekNewest(slot: number, key: Uint8Array): MaybePromise<boolean> {
     this.#count('miss')
     const cursor = this.#engine()

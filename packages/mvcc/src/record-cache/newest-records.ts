@@ -5,25 +5,25 @@ import { type NewestRecord, RecordRing } from './record-ring.ts'
 
 /** Memory for each slot: two numbers. */
 const slotBytes = 16
-/** One slot for this much memory. An entry takes about as much, so most keys have a slot of their own. */
+/** One slot per this many bytes. An entry is about this large, so most keys get their own slot. */
 const bytesPerSlot = 128
 
 export interface NewestRecordsOptions {
   /** Length of the timestamp at the end of each key. 0: each key has one record at most. */
   readonly timestampBytes: number
-  /** Limit of the memory for entries and slots. The entries that were not used for longest make room for new ones. */
+  /** Memory limit for entries and slots. The least recently used entries are evicted first. */
   readonly maxBytes: number
-  /** True: also learns records from writes alone, once `learnWritesAbove` was called. Default: only what was read is known. */
+  /** Also cache records on write, once `cacheWritesAbove` has been called. Default: records are cached only on read. */
   readonly learnsWrites?: boolean
 }
 
 /**
- * Knows the newest record of some keys of a column family, or that a key has none, and keeps this true while the records change.
- * Synchronous, without I/O. Where a method takes a key, its timestamp does not matter unless a comment says so.
+ * Caches the newest record of some keys of a column family, or the fact that a key has none, and keeps this consistent
+ * with writes. Synchronous, without I/O. Methods ignore the timestamp of a key unless stated otherwise.
  *
- * A key belongs to the slot that its hash names. A slot has the number of the last write that changed one of its keys, whether their records
- * are known or not. This number decides who may use what is known: a snapshot sees the same record if it has that write and all earlier ones.
- * The entry of a key is in its slot or in the neighbour, so that two keys of one slot do not push each other out.
+ * A key maps to a slot by its hash. A slot stores the sequence number of the last write to any of its keys, cached or
+ * not. A snapshot may use an entry only if it includes that write and all earlier ones. A key's entry is in its slot or
+ * in the adjacent one, so that two keys of one slot do not evict each other.
  */
 export class NewestRecords {
   readonly #timestampBytes: number
@@ -32,9 +32,9 @@ export class NewestRecords {
   /** Position in the ring of the entry that is in each slot. 0: none. */
   readonly #positions: Float64Array
   readonly #writeNumbers: Float64Array
-  /** The greatest timestamp that was put to a key of each slot, rounded. Absent: writes alone teach nothing. */
+  /** The highest timestamp put to any key of each slot, rounded. Omitted unless records are cached on write. */
   readonly #greatestPuts: Float64Array | undefined
-  /** Timestamps above this one are greater than those of all records that were there at the start. */
+  /** Timestamps above this are higher than those of all records that existed at startup. */
   #newSince = Number.POSITIVE_INFINITY
   /** The last write that may have changed any key. */
   #forgottenAt = 0
@@ -50,8 +50,9 @@ export class NewestRecords {
   }
 
   /**
-   * From now on a put is known to be the newest record of its key if its timestamp is above this one and above those of all puts to its slot.
-   * `timestamp` must be greater than those of all records that were there when this object was made.
+   * From now on, a put is cached as the newest record of its key if its timestamp is above `timestamp` and above all
+   * earlier puts to its slot. `timestamp` must be higher than those of all records that existed when this object was
+   * created.
    */
   learnWritesAbove(timestamp: Timestamp): void {
     this.#newSince = Number(timestamp)
@@ -72,14 +73,14 @@ export class NewestRecords {
     if (place === undefined) return 'unknown'
     const position = this.#positions[place]!
     const record = this.#ring.read(position)
-    // Records that are in use are kept.
+    // Reinsert an old entry on access, so that it is not evicted.
     if (this.#ring.isOld(position)) this.learn(slot, record?.key ?? key, record?.value)
     return record ?? 'none'
   }
 
   /**
-   * Keeps the newest record of a key, here with its timestamp; without `value`, the key has none. The caller has read this from a snapshot
-   * for which `isUnchangedSince` is true now.
+   * Caches the newest record of a key, including its timestamp. Without `value`, caches that the key has none. The
+   * record must come from a snapshot for which `isUnchangedSince` is currently true.
    */
   learn(slot: number, key: Uint8Array, value: Uint8Array | undefined): void {
     const place = this.#placeOf(slot, key) ?? this.#olderPlace(slot)
@@ -95,7 +96,7 @@ export class NewestRecords {
     const isNewest = change.type === 'put' && this.#isNewestPut(slot, key)
     const place = this.#placeOf(slot, key)
     if (place === undefined) {
-      // Otherwise an unknown key stays unknown. It may have a newer record than this one.
+      // Otherwise an uncached key stays uncached, because it may have a newer record than this one.
       if (isNewest) this.learn(slot, key, change.value)
       return
     }
@@ -107,11 +108,11 @@ export class NewestRecords {
     // Greater keys have older timestamps. Only the newest record matters here.
     if (order > 0) return
     if (change.type === 'put') this.learn(slot, key, change.value)
-    // Nobody knows which record is the newest now.
+    // The newest record was deleted, and the next one is unknown.
     else if (order === 0) this.#positions[place] = 0
   }
 
-  /** Forgets everything, because the write with this number may change any key. */
+  /** Invalidates all entries, because the write with this sequence number may change any key. */
   forgetAll(writeNumber: number): void {
     // A write may fail, and be reported here, while a later one is running.
     this.#forgottenAt = Math.max(this.#forgottenAt, writeNumber)
@@ -141,8 +142,8 @@ export class NewestRecords {
 }
 
 /**
- * The timestamp at the end of a versioned key as a number: the nearest one to which `Number` would round it. Such numbers keep the order of
- * timestamps, but some that differ become the same. To compare numbers is much cheaper than to make a bigint for each write.
+ * The timestamp suffix of a versioned key, rounded as by `Number`. Rounding preserves order but may make distinct
+ * timestamps equal. Comparing numbers is much cheaper than allocating a bigint per write.
  */
 function roundedTimestamp(versionedKey: Uint8Array): number {
   const at = versionedKey.length - timestampBytes

@@ -10,12 +10,12 @@ import {
 import { isVersionOf, keyOf, versionsEnd } from '../key.ts'
 import type { VersionOrder } from './version-order.ts'
 
-/** After so many keys in one go, the order learns them. This limits the memory of a cursor. */
+/** Keys are inserted into the `VersionOrder` in batches of this size, which bounds a cursor's memory. */
 const maxLearnedCount = 256
 
 export interface OrderedCursorDeps {
   readonly order: VersionOrder
-  /** The snapshot has all writes up to this number. */
+  /** The snapshot includes all writes up to this sequence number. */
   readonly snapshotNumber: number
   /** False when the snapshot or the cache is closed. */
   isOpen(): boolean
@@ -24,20 +24,21 @@ export interface OrderedCursorDeps {
 }
 
 /**
- * A cursor over keys with timestamps, without values, for callers that need only the newest version of each key. It goes from key to key in
- * memory as far as their order is known, and then on in the engine, where it also finds the older versions. What it finds there is learned.
+ * A keys-only cursor over versioned keys, for callers that need only the newest version of each key. It iterates in the
+ * cache as far as the key order is cached, then continues in the engine, where it also sees older versions. Keys found
+ * in the engine are added to the cache.
  */
 export class OrderedCursor implements EngineIterator {
   readonly #deps: OrderedCursorDeps
   readonly #start: Uint8Array
   readonly #end: Uint8Array
   #isClosed = false
-  /** The current entry, if it is from memory. */
+  /** The current entry, if it came from the cache. */
   #known: Uint8Array | undefined
   #engineCursor: EngineIterator | undefined
   /** True when the position is that of the engine's cursor. */
   #isOnEngine = false
-  /** The newest versions of keys that the cursor found one directly after another, in the order of the steps. */
+  /** The newest versions of consecutive keys that the cursor has found, in iteration order. */
   #found: Uint8Array[] = []
   #isDescending = false
   #hasLeftOut = false
@@ -153,7 +154,7 @@ export class OrderedCursor implements EngineIterator {
     return version !== 'none'
   }
 
-  /** The engine's cursor, which has the position from now on. */
+  /** Switches to the engine cursor and returns it. */
   #engine(): EngineIterator {
     this.#engineCursor ??= this.#deps.openEngine()
     this.#known = undefined
@@ -161,7 +162,7 @@ export class OrderedCursor implements EngineIterator {
     return this.#engineCursor
   }
 
-  /** Notes the entry on which the engine's cursor has arrived from below, if it belongs to another key than the one before. */
+  /** Records the entry that the engine cursor reached moving forward, if it belongs to a new key. */
   #ascend(moved: MaybePromise<boolean>, before: Uint8Array | undefined): MaybePromise<boolean> {
     return chain(moved, (isFound) => {
       const { key } = isFound ? this.#engineCursor! : { key: undefined }

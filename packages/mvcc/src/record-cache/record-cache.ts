@@ -28,7 +28,7 @@ export interface RecordCacheDeps {
 }
 
 export interface RecordCacheOptions {
-  /** Limit of the memory for records. It is taken as the cache is filled. */
+  /** Memory limit for records. Memory is allocated as the cache fills. */
   readonly maxBytes: number
   /** Keys in the column family `default` that have timestamps, other than the values of transactions: versions of raw keys. Absent: none. */
   readonly rawVersions?: KeyRange | undefined
@@ -40,9 +40,11 @@ export interface KeyRange {
   readonly end: Uint8Array
 }
 
-/** How the memory is divided. Locks need least, because most of them are gone soon. */
+/** How the memory is divided. Locks need the least, because they are short-lived. */
 const shares = { default: 1 / 2, lock: 1 / 8, write: 3 / 8, raw: 0 }
-/** Raw keys get as much as without versions, when they have the records of `default` for themselves. */
+/**
+ * With versioned raw keys. These get the same share in total as unversioned ones, which have `default` to themselves.
+ */
 const sharesWithRaw = { default: 1 / 8, lock: 1 / 8, write: 1 / 4, raw: 3 / 8 }
 /** The rest, for the order of raw keys. */
 const rawOrderShare = 1 / 8
@@ -55,16 +57,16 @@ const recordCacheOptionsCheck = is.object<RecordCacheOptions>({
 })
 
 /**
- * Makes an engine that answers from memory what was lately read or written: the lock, the newest write record and the value of a key. A
- * transaction looks for the same write record twice, to read the key and to check for conflicts. Each time that is a seek, the most expensive
- * read of an engine.
+ * Wraps an engine with a cache of recently read or written records: the lock, the newest write record and the value of
+ * a key. A transaction looks up the same write record twice, to read the key and to check for conflicts, and each
+ * lookup is a seek, the most expensive engine read.
  *
- * Three calls of a snapshot use the cache: `get`, cursors over write records or versions of raw keys with
- * {@link IterateOptions.versionBytes}, and cursors over the newest versions of raw keys with {@link IterateOptions.newestVersionBytes}. All
- * other calls go to the engine as they are.
+ * Three snapshot calls use the cache: `get`, cursors over write records or versions of raw keys with
+ * {@link IterateOptions.versionBytes}, and cursors over the newest versions of raw keys with
+ * {@link IterateOptions.newestVersionBytes}. All other calls go directly to the engine.
  *
- * The cache never serves a snapshot that saw something else. Writes are numbered, and the cache has the number of the last write that
- * changed a key. A snapshot may use what is known about the key only if that write had ended when the snapshot was taken.
+ * The cache preserves snapshot consistency. Writes have sequence numbers, and the cache tracks the last write that
+ * changed each key. A snapshot may use a cached entry only if that write had completed when the snapshot was taken.
  */
 export function openRecordCache(deps: RecordCacheDeps, options: RecordCacheOptions): RecordCache {
   checkArgument('deps', deps, recordCacheDepsCheck)
@@ -75,8 +77,8 @@ export function openRecordCache(deps: RecordCacheDeps, options: RecordCacheOptio
 /** An engine with a record cache. */
 export interface RecordCache extends KvEngine {
   /**
-   * Lets the cache learn versions of raw keys when they are written, and not only when they are read. `timestamp` must be greater than those of
-   * all versions that the engine had when the cache was opened: one that the placement driver has given since.
+   * Enables caching versions of raw keys on write, not only on read. `timestamp` must be higher than those of all
+   * versions in the engine when the cache was opened, such as one that PD has allocated since.
    */
   learnRawWritesAbove(timestamp: Timestamp): void
 }
@@ -112,7 +114,7 @@ class CachedEngine implements RecordCache {
     }
     this.lookups = telemetry.counter({
       name: 'stratakv_record_cache_lookups_total',
-      help: 'Searches for a lock, a value or a write record. A hit is answered from memory, a miss by the engine.',
+      help: 'Record cache lookups of locks, values and write records. A miss is served by the engine.',
       labels: ['cf', 'result'],
     })
   }
@@ -168,7 +170,8 @@ class CachedEngine implements RecordCache {
 
   deleteRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array, options: EngineWriteOptions): Promise<void> {
     const number = this.#order.begin()
-    // Ranges are deleted when replicas leave and when tables are dropped. That is rare enough to begin anew.
+    // Ranges are deleted when replicas are removed and when tables are dropped. That is rare enough to invalidate
+    // everything.
     if (cf !== 'raft') this.records[cf].forgetAll(number)
     if (cf === 'default') {
       this.records.raw?.forgetAll(number)
@@ -185,7 +188,7 @@ class CachedEngine implements RecordCache {
   async close(): Promise<void> {
     this.isClosed = true
     await this.#engine.close()
-    // The engine has waited for all writes, but their callers learn of it a little later.
+    // The engine has waited for all writes, but their callers are notified a little later.
     await this.#lastWrite.catch(() => {})
   }
 
@@ -193,7 +196,7 @@ class CachedEngine implements RecordCache {
     try {
       await write()
     } catch (error) {
-      // The engine may have all of the changes, or none, or those of a range in part.
+      // The engine may have applied all changes, none, or part of a range deletion.
       for (const records of Object.values(this.records)) records.forgetAll(number)
       this.rawOrder?.forgetAll(number)
       throw error

@@ -11,21 +11,21 @@ export interface NewestRecord {
 const headerBytes = 4
 /** Length of the value of a key that has no record. */
 const noRecord = 0xffff
-/** Longer entries are not kept: a few of them would push out everything else. */
+/** Larger entries are not cached, because a few of them would evict everything else. */
 const maxEntryBytes = KiB(4)
 const firstBufferBytes = KiB(64)
 
 /**
- * The newest records of keys, one after another in one buffer. When the buffer is full, new entries overwrite the oldest ones. An object for
- * each entry would take several times as much memory, and the garbage collector would have to visit all of them.
+ * A ring buffer of the newest records of keys. When it is full, new entries overwrite the oldest. An object per entry
+ * would use several times as much memory and add garbage collector work.
  *
- * The position of an entry counts all bytes that were ever added before it, so a position is never used twice.
+ * An entry's position is the total number of bytes added before it, so positions are never reused.
  */
 export class RecordRing {
   readonly #timestampBytes: number
   readonly #capacityBytes: number
   #buffer = new Uint8Array(firstBufferBytes)
-  /** Position of the next entry. Begins at 1, so that 0 can stand for "none" in a table of positions. */
+  /** Position of the next entry. Begins at 1, so that 0 can mean "none" in a table of positions. */
   #end = 1
 
   /**
@@ -98,16 +98,16 @@ export class RecordRing {
     const valueLength = (buffer[at + 2]! << 8) | buffer[at + 3]!
     if (valueLength === noRecord) return undefined
     const keyLength = (buffer[at]! << 8) | buffer[at + 1]!
-    // One copy for both: to allocate a buffer takes longer than to fill it.
+    // One copy for both, because allocating a buffer takes longer than filling it.
     const copy = buffer.slice(at + headerBytes, at + headerBytes + keyLength + valueLength)
     return { key: copy.subarray(0, keyLength), value: copy.subarray(keyLength) }
   }
 
-  /** Returns an offset in the buffer with room for `entryBytes`, and moves the end there. */
+  /** Returns an offset in the buffer with space for `entryBytes`, and moves the end there. */
   #reserve(entryBytes: number): number {
     let at = this.#end % this.#capacityBytes
     if (at + entryBytes > this.#capacityBytes) {
-      // An entry is never split. The rest of the buffer stays unused in this round.
+      // An entry is never split. The rest of the buffer stays unused until the next wraparound.
       this.#end += this.#capacityBytes - at
       at = 0
     }

@@ -1,7 +1,7 @@
 import { compareBytes, type KeyChange } from '@stratakv/core'
 import { isVersionOf, keyOf, timestampBytes } from '../key.ts'
 
-/** About what an entry takes in memory, without the bytes of its key. */
+/** Approximate memory per entry, excluding its key. */
 const entryBytes = 256
 /** Number of changes that are remembered. Few writes end while a scan runs, so this covers almost all scans. */
 const recentChangeCount = 1024
@@ -9,22 +9,28 @@ const recentChangeCount = 1024
 interface KnownKey {
   /** The newest version of the key. */
   newest: Uint8Array
-  /** A snapshot that has all writes up to this number has this version as the newest one. Infinity: nobody knows the newest version. */
+  /**
+   * In a snapshot with all writes up to this sequence number, this version is the newest. Infinity: the newest version
+   * is unknown.
+   */
   newestSince: number
-  /** In a snapshot that has all writes up to this number, no key lies between this one and the next in the list. */
+  /**
+   * In a snapshot with all writes up to this sequence number, there is no key between this one and the next in the
+   * list.
+   */
   adjacentSince: number
 }
 
 /**
- * Knows the newest versions of some keys in the order of the keys, and between which of them there are no other keys. So a scan need not read
- * all versions. Synchronous, without I/O. The numbers of writes are those of `WriteOrder`.
+ * A sorted index of the newest versions of some keys, which also records which keys are adjacent, so that a scan need
+ * not read all versions. Synchronous, without I/O. Sequence numbers come from `WriteSequencer`.
  */
 export class VersionOrder {
   readonly #maxBytes: number
   #bytes = 0
   /** In ascending order. */
   #known: KnownKey[] = []
-  /** The place that was found last. Most searches are for this place or for the next one. */
+  /** The index found by the last search. Most searches hit this index or the next. */
   #lastIndex = 0
   /** The last changes, in a ring. */
   readonly #recent: { readonly key: Uint8Array; readonly writeNumber: number }[] = []
@@ -33,10 +39,13 @@ export class VersionOrder {
   #forgottenAt = 0
   /** The last write that changed a key. */
   #lastChange = 0
-  /** False until the first scan. Changes are not remembered before, so that writes cost nothing where nobody scans. */
+  /**
+   * False until the first scan. Changes are not tracked before that, so that writes cost nothing in workloads without
+   * scans.
+   */
   #isInUse = false
 
-  /** @param maxBytes limit of the memory. When it is reached, everything is forgotten, and scans begin to fill the list anew */
+  /** @param maxBytes memory limit. When it is reached, the index is cleared and refilled by later scans */
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes
   }
@@ -67,8 +76,8 @@ export class VersionOrder {
   }
 
   /**
-   * Learns the newest versions of keys that follow each other directly, in ascending order. The caller has read them from a snapshot that has
-   * all writes up to `snapshotNumber`.
+   * Inserts the newest versions of consecutive keys, in ascending order. They must come from a snapshot with all writes
+   * up to `snapshotSequence`.
    */
   learn(versions: readonly Uint8Array[], snapshotNumber: number): void {
     if (versions.length < 2) return
@@ -102,7 +111,7 @@ export class VersionOrder {
     const key = keyOf(version)
     const index = this.#placeOf(key)
     if (!this.#isAt(index, key)) {
-      // A new key: its neighbours do not follow each other any more.
+      // A new key, so its neighbors are no longer adjacent.
       const before = this.#known[index - 1]
       if (type === 'put' && before !== undefined) before.adjacentSince = Number.POSITIVE_INFINITY
       return
@@ -119,7 +128,7 @@ export class VersionOrder {
     }
   }
 
-  /** Forgets everything, because the write with this number may change any key. */
+  /** Invalidates all entries, because the write with this sequence number may change any key. */
   forgetAll(writeNumber: number): void {
     // A write may fail, and be reported here, while a later one is running.
     this.#forgottenAt = Math.max(this.#forgottenAt, writeNumber)

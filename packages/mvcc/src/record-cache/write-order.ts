@@ -1,10 +1,10 @@
-/** Numbers the writes to an engine in the order of their calls, and knows which of them may still be running. */
+/** Assigns sequence numbers to engine writes in call order, and tracks which are still in flight. */
 export class WriteOrder {
   #lastNumber = 0
   /** In ascending order. */
   readonly #running = new Set<number>()
 
-  /** Returns the number of a write that begins now. */
+  /** Returns the sequence number of a write that starts now. */
   begin(): number {
     this.#lastNumber++
     this.#running.add(this.#lastNumber)
@@ -15,7 +15,7 @@ export class WriteOrder {
     this.#running.delete(number)
   }
 
-  /** The writes up to this number have ended. A snapshot that is taken now has all of them. */
+  /** All writes up to this sequence number have completed, so a snapshot taken now includes them. */
   get endedNumber(): number {
     if (this.#running.size === 0) return this.#lastNumber
     const [oldest] = this.#running

@@ -7,7 +7,7 @@ export interface NaiveKey {
   readonly lock: Lock | undefined
   /** Any order. */
   readonly writes: readonly { readonly commitTs: Timestamp; readonly write: Write }[]
-  /** Text of each value in the default column family, by start timestamp. */
+  /** Each value, as a string, in the default column family, by start timestamp. */
   readonly values: ReadonlyMap<Timestamp, string>
 }
 

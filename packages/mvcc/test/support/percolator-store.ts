@@ -23,13 +23,13 @@ import {
 
 export const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 export const text = (value: Uint8Array | undefined): string | undefined => value && new TextDecoder().decode(value)
-/** The encoded key of a text. */
+/** The encoded key of a string. */
 export const key = (name: string): Uint8Array => encodeKey(bytes(name))
 
 /** A value that does not fit into a record. */
 export const longValue = (seed: string): Uint8Array => bytes(seed.padEnd(300, '.'))
 
-/** A memory engine, with the actions run and applied on it one at a time. Keys are given as text. */
+/** A memory engine, with the actions run and applied on it one at a time. Keys are given as strings. */
 export class PercolatorStore {
   readonly engine: KvEngine = createMemoryEngine()
   maxTs: Timestamp = 0n

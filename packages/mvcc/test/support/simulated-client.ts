@@ -22,7 +22,7 @@ export interface World {
   readonly names: readonly string[]
   /** The next timestamp. Time passes with these calls only. */
   tso(): Timestamp
-  /** The last timestamp given out. */
+  /** The last timestamp allocated. */
   now(): Timestamp
   /** Prewrites that were sent. Any of them may arrive once more. */
   readonly sent: { readonly txn: SimulatedTxn; readonly again: () => Promise<unknown> }[]
@@ -136,8 +136,9 @@ export class SimulatedTxn {
 }
 
 /**
- * Finds out the state of the transaction that holds `lock`, as a client does that meets the lock. Removes the lock if that transaction has
- * ended or its time to live is over. `passed`: the transaction is still running, but the caller may read as if the lock were not there.
+ * Checks the status of the transaction that holds `lock`, as a client does when it encounters the lock. Removes the
+ * lock if that transaction has ended or its TTL has expired. `passed`: the transaction is still running, but the caller
+ * may read as if the lock were not there.
  */
 export async function resolve(
   world: World,
@@ -253,8 +254,9 @@ async function readByScan(world: World, view: ReadView, random: SeededRandom): P
 
 /** Sends an earlier prewrite again, as a network may. The result is ignored. */
 export async function deliverAgain(world: World, random: SeededRandom, safePoint: Timestamp): Promise<void> {
-  // Two kinds of late prewrites are left out, because nothing stops them in TiKV either: those from before the safe point,
-  // whose rollback records may be collected, and those of clients that gave up, whose rollback records are not protected.
+  // Two kinds of late prewrites are left out, because nothing stops them in TiKV either: those from before the safe
+  // point, whose rollback records may be collected, and those of clients that aborted, whose rollback records are not
+  // protected.
   const possible = world.sent.filter(({ txn }) => txn.startTs > safePoint && !txn.gaveUp)
   try {
     await possible[random.uint32() % Math.max(1, possible.length)]?.again()

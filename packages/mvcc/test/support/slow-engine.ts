@@ -9,15 +9,16 @@ import {
 } from '@stratakv/core'
 import { createMemoryEngine } from '@stratakv/memory'
 
-/** Most microtasks that a step of the engine takes. */
+/** Maximum number of microtasks per engine operation. */
 const maxTicks = 6
 
 /** The error of writes that fail on purpose. */
 export class InjectedFailure extends Error {}
 
 /**
- * A memory engine that takes its time. A write takes effect somewhere between its call and the end of its promise, and reads may need a
- * while too. Some writes fail, with or without an effect. `lastSnapshot` is the memory engine's own snapshot, to compare with.
+ * A memory engine with random delays. A write takes effect somewhere between its call and the end of its promise, and
+ * reads may be delayed too. Some writes fail, with or without an effect. `lastSnapshot` is the memory engine's own
+ * snapshot, to compare with.
  */
 export class SlowEngine implements KvEngine {
   readonly supports = { durable: false }

@@ -4,7 +4,7 @@ import { idParameter } from './http-parameters.ts'
 import { HttpError, type Route } from './http-routes.ts'
 import { jsonObjectIn } from './json-body.ts'
 
-/** Paths for repairs (pd v6.1.0, server/api/admin.go). */
+/** Administrative routes (pd v6.1.0, server/api/admin.go). */
 export function adminRoutes(pd: EmbeddedPlacementDriver): Route[] {
   return [
     {
@@ -20,12 +20,12 @@ export function adminRoutes(pd: EmbeddedPlacementDriver): Route[] {
       path: '/admin/reset-ts',
       answer: async ({ body }) => {
         const { tso } = jsonObjectIn(body)
-        // A timestamp has more digits than a number of JavaScript, so tools send it as text.
+        // A timestamp does not fit in a JavaScript number, so tools send it as a string.
         if (typeof tso !== 'string' || !/^\d{1,19}$/.test(tso)) throw new HttpError(400, 'invalid tso value')
         try {
           await pd.skipTimestamps(BigInt(tso))
         } catch (error) {
-          // BR takes this status for "nothing to do".
+          // BR treats this status as "nothing to do".
           if (error instanceof InvalidTimestampError) throw new HttpError(403, error.message)
           throw error
         }

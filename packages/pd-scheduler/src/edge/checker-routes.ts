@@ -3,7 +3,7 @@ import { HttpError, type Route } from './http-routes.ts'
 import { jsonObjectIn } from './json-body.ts'
 import { withRuleStatus } from './rule-errors.ts'
 
-/** Pauses and resumes the checkers of regions. Tools that import data do that (pd v6.1.0, server/api/checker.go). */
+/** Routes that pause and resume checkers, used by data import tools (pd v6.1.0, server/api/checker.go). */
 export function checkerRoutes({ scheduler: { checkers } }: EmbeddedPlacementDriver): Route[] {
   const path = '/checker/{name}'
   return [

@@ -6,7 +6,7 @@ import type { StoreRecord, StoreStateName } from '../stores.ts'
 import { hotRegions, hotRegionsOn } from './hot-spot-routes.ts'
 import { regionChecks } from './region-routes.ts'
 
-/** A store with a slow score of this much counts as slow, as in PD. */
+/** A store counts as slow from this slow score on, as in PD. */
 const minSlowScore = 80
 
 const countOfState: Readonly<Record<StoreStateName, string>> = {
@@ -18,17 +18,18 @@ const countOfState: Readonly<Record<StoreStateName, string>> = {
 }
 
 /**
- * Sets gauges of the whole cluster, with PD's names (pd v6.1.0, server/statistics/metrics.go). Looks at every region, so call it when somebody
- * asks for the metrics, and not more often. Timestamps and heartbeats are answered meanwhile.
+ * Updates the cluster-wide gauges, which have PD's names (pd v6.1.0, server/statistics/metrics.go). It scans every
+ * region, so call it only when metrics are scraped. It yields to the event loop, so TSO requests and heartbeats are not
+ * blocked.
  */
 export async function clusterFigures(pd: EmbeddedPlacementDriver, telemetry: Telemetry): Promise<void> {
   checkArgument('pd', pd, isDriver)
   checkArgument('telemetry', telemetry, is.telemetry)
   const gauge = (name: string, help: string, ...labels: string[]) => telemetry.gauge({ name, help, labels })
-  const cluster = gauge('pd_cluster_status', 'Stores by state, regions, leaders and space', 'type')
-  const regions = gauge('pd_regions_status', 'Regions that lack something, or have a size to look at', 'type')
-  const stores = gauge('pd_scheduler_store_status', 'What each store has and does', 'address', 'store', 'type')
-  const hotSpots = gauge('pd_hotspot_status', 'Regions of each store with much traffic', 'address', 'store', 'type')
+  const cluster = gauge('pd_cluster_status', 'Store counts by state, region and leader counts, and storage size', 'type')
+  const regions = gauge('pd_regions_status', 'Number of regions with abnormal peers or size', 'type')
+  const stores = gauge('pd_scheduler_store_status', 'Region counts, capacity and traffic of each store', 'address', 'store', 'type')
+  const hotSpots = gauge('pd_hotspot_status', 'Number of hot regions on each store', 'address', 'store', 'type')
   const records = pd.storeRecords({ includeTombstones: true })
   for (const [type, value] of Object.entries(clusterStatus(pd, records))) cluster.set(value, type)
   for (const [type, value] of Object.entries(await regionsStatus(pd))) regions.set(value, type)
@@ -43,7 +44,7 @@ export async function clusterFigures(pd: EmbeddedPlacementDriver, telemetry: Tel
   }
 }
 
-/** Regions that are looked at in one go. This takes about a millisecond. */
+/** Regions scanned between two yields to the event loop. A batch takes about a millisecond. */
 const maxRegionCount = 1000
 
 async function regionsStatus(pd: EmbeddedPlacementDriver): Promise<Record<string, number>> {

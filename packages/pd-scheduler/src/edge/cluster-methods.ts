@@ -32,7 +32,7 @@ import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { memberMessage, storeMessage } from './messages.ts'
 import { bindCall, HeaderError } from './pd-call.ts'
 
-/** Methods about members, bootstrap, ids, stores and splits. */
+/** RPCs for members, bootstrap, id allocation, stores and splits. */
 export function clusterBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
   return [
     bindCall(pd, pdMethods.getMembers, GetMembersResponse, 'open', () => ({
@@ -59,7 +59,7 @@ export function clusterBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
       cluster: { id: pd.id, maxPeerCount: pd.placement.maxReplicas },
     })),
     bindCall(pd, pdMethods.allocID, AllocIDResponse, 'same-cluster', async ({ count: asked }) => {
-      // Old clients do not know `count` and ask for one id. The reply has the last of the ids.
+      // Old clients do not send `count` and expect one id. The response carries the last allocated id.
       const count = Math.max(1, asked)
       return { id: (await pd.allocateIds(count)) + count - 1, count }
     }),
@@ -95,7 +95,7 @@ export function clusterBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
       await pd.reportResolvedTs(request.storeId, request.minResolvedTs)
       return {}
     }),
-    // These two calls only announce a split. The heartbeats that follow tell what the regions have become.
+    // These two RPCs only announce a split. The region cache is updated by the heartbeats that follow.
     bindCall(pd, pdMethods.reportSplit, ReportSplitResponse, 'bootstrapped', ({ left, right }) => {
       checkAdjacent([demand(left, 'missing left region'), demand(right, 'missing right region')])
       return {}
@@ -138,7 +138,7 @@ function checkAdjacent(regions: readonly RegionMessage[]): void {
   for (let index = 1; index < regions.length; index++) {
     const [left, right] = [regions[index - 1]!, regions[index]!]
     if (left.endKey.length === 0 || compareBytes(left.endKey, right.startKey) !== 0) {
-      throw new HeaderError(ErrorType.UNKNOWN, `region ${left.id} does not end where region ${right.id} begins`)
+      throw new HeaderError(ErrorType.UNKNOWN, `regions ${left.id} and ${right.id} are not adjacent`)
     }
   }
 }

@@ -7,7 +7,7 @@ import type { Json } from './json-text.ts'
 
 const noKey = new Uint8Array(0)
 
-/** Whether there is a cluster, and how far garbage collection may go. These paths answer before the cluster is bootstrapped, too. */
+/** Routes for the bootstrap status and GC safe points. They also work before the cluster is bootstrapped. */
 export function clusterStatusRoutes(pd: EmbeddedPlacementDriver): Route[] {
   return [
     { method: 'GET', path: '/cluster/status', answer: () => clusterStatusJson(pd) },
@@ -43,7 +43,7 @@ export function clusterStatusRoutes(pd: EmbeddedPlacementDriver): Route[] {
   ]
 }
 
-/** Figures of the whole cluster. */
+/** Routes for cluster-wide statistics. */
 export function clusterRoutes(pd: EmbeddedPlacementDriver): Route[] {
   const { regions } = pd
   return [
@@ -54,7 +54,8 @@ export function clusterRoutes(pd: EmbeddedPlacementDriver): Route[] {
       answer: (call) => regionStatsJson(regions.scan(keyOf(call, 'start_key'), keyOf(call, 'end_key'), 0)),
     },
     {
-      // 0 as long as the stores do not report (raftstore.report-min-resolved-ts-interval). `is_real_time` tells clients whether it can be used.
+      // 0 until the stores report it (raftstore.report-min-resolved-ts-interval). `is_real_time` indicates whether
+      // clients can use the value.
       method: 'GET',
       path: '/min-resolved-ts',
       answer: () => {
@@ -63,7 +64,7 @@ export function clusterRoutes(pd: EmbeddedPlacementDriver): Route[] {
       },
     },
     {
-      // The other mode, dr-auto-sync, needs stores that replicate synchronously to a second data centre.
+      // The other mode, dr-auto-sync, needs stores that replicate synchronously to a second data center.
       method: 'GET',
       path: '/replication_mode/status',
       answer: () => ({ mode: 'majority' }),

@@ -20,7 +20,7 @@ type Section = 'schedule' | 'replication' | 'pd-server' | 'label-property'
 
 const changed = 'The config is updated.'
 
-/** The paths of `pd-ctl config`, but for placement rules (pd v6.1.0, server/api/config.go). */
+/** Routes for `pd-ctl config`, except placement rules (pd v6.1.0, server/api/config.go). */
 export function configRoutes(pd: EmbeddedPlacementDriver): Route[] {
   return [
     { method: 'GET', path: '/config', answer: () => configJson(pd) },
@@ -59,13 +59,13 @@ export function configRoutes(pd: EmbeddedPlacementDriver): Route[] {
       answer: ({ body }) => {
         const mode = jsonObjectIn(body)['replication-mode']
         if (mode === 'majority') return 'The replication mode config is updated.'
-        throw new HttpError(400, `replication-mode takes "majority" here, got ${JSON.stringify(mode)}`)
+        throw new HttpError(400, `replication-mode must be "majority", got ${JSON.stringify(mode)}`)
       },
     },
   ]
 }
 
-/** Regions are replicated to a majority. PD has a mode for two data centres too, for which the stores lack what it needs. */
+/** Only majority replication is supported. PD's dr-auto-sync mode needs features that the stores lack. */
 const replicationMode: Json = { 'replication-mode': 'majority' }
 
 function configJson(pd: EmbeddedPlacementDriver): Json {
@@ -91,14 +91,14 @@ function sectionJson(section: Section, config: PlacementConfig): { readonly [key
   return Object.fromEntries(shown)
 }
 
-/** Includes the limits of the stores and the schedulers, as PD has them. */
+/** Includes the store limits and the schedulers, as in PD. */
 function scheduleJson(pd: EmbeddedPlacementDriver): Json {
   const schedulers = pd.scheduler.schedulers.list()
   return {
     ...sectionJson('schedule', pd.placement),
     'store-limit': storeLimitsJson(pd),
     'schedulers-v2': schedulers.map(({ name }) => ({
-      // The type of `balance-hot-region-scheduler` has another name than the scheduler itself.
+      // The type of `balance-hot-region-scheduler` is `hot-region`.
       type: name.replace(/-scheduler$/, '').replace(/^balance-hot-region$/, 'hot-region'),
       args: null,
       disable: false,
@@ -108,7 +108,7 @@ function scheduleJson(pd: EmbeddedPlacementDriver): Json {
   }
 }
 
-/** As in PD, `auto` is shown as the address that it means, to which tools then link. */
+/** As in PD, `auto` is resolved to an actual address, so that tools can link to it. */
 function serverJson(pd: EmbeddedPlacementDriver): Json {
   const { dashboardAddress } = pd.placement
   return {
@@ -122,7 +122,10 @@ function labelPropertyJson(pd: EmbeddedPlacementDriver): Json {
   return rejectLeaderLabels.length === 0 ? {} : sectionJson('label-property', pd.placement)
 }
 
-/** Reads and changes one section. Keys that do not belong to it are ignored, as in PD: tools send back the whole answer with one change. */
+/**
+ * GET and POST routes for one config section. Unknown keys are ignored, as in PD, because tools post back the whole GET
+ * response with one change.
+ */
 function sectionRoutes(pd: EmbeddedPlacementDriver, path: string, section: Section, show: () => Json): Route[] {
   return [
     { method: 'GET', path, answer: show },
@@ -147,8 +150,8 @@ function sectionRoutes(pd: EmbeddedPlacementDriver, path: string, section: Secti
 }
 
 /**
- * Changes options by their name with or without the section. With `ttlSecond`, the old values return by themselves after that time; 0 returns
- * them at once. Tools for backups pause the scheduling in this way.
+ * Changes options, named with or without their section. With `ttlSecond`, the old values are restored after that time;
+ * 0 restores them immediately. Backup tools use this to pause scheduling.
  */
 async function changeConfig(pd: EmbeddedPlacementDriver, { body, query }: RouteCall): Promise<Json> {
   const { 'cluster-version': version, ...values } = jsonObjectIn(body)
@@ -166,19 +169,19 @@ async function changeConfig(pd: EmbeddedPlacementDriver, { body, query }: RouteC
   return changed
 }
 
-/** Names of limits that have another name when they are temporary. */
+/** Store limits have different names when they are set with a TTL. */
 const temporaryNames: Readonly<Record<string, string>> = {
   'default-add-peer': placementOptions.addPeerPerMinute.key,
   'default-remove-peer': placementOptions.removePeerPerMinute.key,
 }
 
-/** Tools also send temporary numbers as text. */
+/** With a TTL, tools may send numbers as strings. */
 function temporaryValue([name, value]: [string, unknown]): [string, unknown] {
   const isNumber = typeof value === 'string' && /^\d+(\.\d+)?$/.test(value)
   return [temporaryNames[name] ?? name, isNumber ? Number(value) : value]
 }
 
-/** @throws HttpError when one of them is unknown or has a value that it does not take */
+/** @throws HttpError if an option is unknown or its value is invalid */
 function changesIn(values: JsonObject): Partial<PlacementConfig> {
   const changes: Partial<Record<PlacementOptionName, unknown>> = {}
   for (const [key, value] of Object.entries(values)) {
@@ -194,7 +197,10 @@ function changesIn(values: JsonObject): Partial<PlacementConfig> {
   return changes as Partial<PlacementConfig>
 }
 
-/** Leaves out options that have this value already. Otherwise all options of a section that is sent back would count as set by somebody. */
+/**
+ * Drops options whose value is unchanged. Otherwise, posting a section back would mark all its options as explicitly
+ * set.
+ */
 function withoutPresent(pd: EmbeddedPlacementDriver, changes: Partial<PlacementConfig>): Partial<PlacementConfig> {
   const isNew = ([name, value]: [string, unknown]) =>
     JSON.stringify(value) !== JSON.stringify(pd.placement[name as PlacementOptionName])
@@ -208,22 +214,25 @@ function optionNamed(key: string): PlacementOptionName | undefined {
   })
 }
 
-/** A change that a temporary value hides would look as if it had no effect. */
+/** A change to an option with an active TTL value would appear to have no effect. */
 function refuseTemporary(pd: EmbeddedPlacementDriver, changes: Partial<PlacementConfig>): void {
   const hidden = (Object.keys(changes) as PlacementOptionName[]).find((name) => pd.settings.isTemporary(name))
   if (hidden === undefined) return
   const { key } = placementOptions[hidden]
-  throw new HttpError(400, `${key} has a temporary value; end it first by setting it with ttlSecond=0`)
+  throw new HttpError(400, `${key} has a temporary value; clear it first by setting it with ttlSecond=0`)
 }
 
-/** Refuses changes that would have no effect because of the placement rules, or would undo what the rules protect. */
+/**
+ * Rejects changes that the placement rules would make ineffective, or that would remove replicas that the rules
+ * require.
+ */
 function refuseAgainstRules(pd: EmbeddedPlacementDriver, changes: Partial<PlacementConfig>): void {
   if (!pd.placement.enablePlacementRules) return
   const hasTiFlash = pd
     .storeRecords({ includeTombstones: false })
     .some(({ meta }) => labelValue(meta.labels, 'engine') === 'tiflash')
   if (changes.enablePlacementRules === false && hasTiFlash) {
-    // Only rules ask for the replicas there. Without rules they would all be removed.
+    // TiFlash replicas exist only because of rules. Without rules they would all be removed.
     throw new HttpError(400, 'cannot disable placement rules with TiFlash nodes')
   }
   if ((changes.maxReplicas ?? 1) > 1 && pd.rules.set.rules.get(ruleKey('pd', 'default'))?.role === 'leader') {
@@ -245,14 +254,14 @@ function refuseAgainstRules(pd: EmbeddedPlacementDriver, changes: Partial<Placem
 }
 
 async function changeVersion(pd: EmbeddedPlacementDriver, version: unknown): Promise<void> {
-  if (typeof version !== 'string') throw new HttpError(400, 'cluster-version takes a version such as "6.1.0"')
+  if (typeof version !== 'string') throw new HttpError(400, 'cluster-version must be a version such as "6.1.0"')
   await withStatus(pd.setClusterVersion(version))
 }
 
 /** `pd-ctl config set label-property` adds a label to a property or removes one. */
 async function changeLabelProperty(pd: EmbeddedPlacementDriver, request: JsonObject): Promise<Json> {
   const { action, type, 'label-key': key, 'label-value': value } = request
-  if (type !== 'reject-leader') throw new HttpError(400, `type takes reject-leader, got ${JSON.stringify(type)}`)
+  if (type !== 'reject-leader') throw new HttpError(400, `type must be reject-leader, got ${JSON.stringify(type)}`)
   if (action !== 'set' && action !== 'delete') throw new HttpError(400, `unknown action ${JSON.stringify(action)}`)
   const others = pd.placement.rejectLeaderLabels.filter((label) => label.key !== key || label.value !== value)
   const labels = action === 'set' ? [...others, { key, value }] : others

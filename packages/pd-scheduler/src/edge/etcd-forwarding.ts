@@ -12,20 +12,21 @@ import type { PlacementDriverMember } from '../member/placement-driver-member.ts
 
 const forwardedPaths: ReadonlySet<string> = new Set(Object.values(etcdKvMethods).map(({ path }) => path))
 
-/** Header of a call that another member has passed on, with the name of that member. PD uses this name for its HTTP requests. */
+/** Marks a forwarded call with the name of the forwarding member. PD uses the same header for HTTP requests. */
 const forwarderHeader = 'pd-redirector'
 
-/** etcd answers such a request in 7 s or not at all. */
+/** etcd itself times such requests out after 7 s. */
 const timeoutMs = 10_000
 
-/** True for etcd's reads and writes of keys. etcd answers them on every member, so its clients do not look for the leader. */
+/** True for etcd KV RPCs. etcd serves them on every member, so its clients do not look for the leader. */
 export function isForwarded({ path }: Pick<MethodDefinition<unknown, unknown>, 'path'>): boolean {
   return forwardedPaths.has(path)
 }
 
 /**
- * Passes a call on to the member that leads. A call is passed on once: if that member does not lead either, it refuses.
- * @throws RpcStatusError UNAVAILABLE without a leader, and whatever the leader answers
+ * Forwards a call to the leader. A call is forwarded at most once: if the receiver is not the leader either, it rejects
+ * the call.
+ * @throws RpcStatusError UNAVAILABLE if there is no leader, or the leader's error
  */
 export function forwardToLeader<Req, Res>(
   { leader, self }: PlacementDriverMember,

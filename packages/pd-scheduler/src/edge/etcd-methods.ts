@@ -31,8 +31,8 @@ import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { toStatusError } from './pd-call.ts'
 
 /**
- * The part of etcd that TiKV clients use on a placement driver's address: the member list when they start, and a few keys. Everything else
- * (leases, watches, old revisions) is refused with an error that names it.
+ * The subset of the etcd API that TiKV clients use at PD's address: the member list at startup, and a few keys. Other
+ * features (leases, watches, old revisions) are rejected with an error that names the feature.
  */
 export function etcdBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
   return [
@@ -87,7 +87,7 @@ function bindEtcd<Req, Res>(
   })
 }
 
-/** There is one member and no election, so the term is always 1. */
+/** The term is always reported as 1. */
 function header(pd: EmbeddedPlacementDriver, revision: number): ResponseHeader {
   return { clusterId: pd.id, memberId: pd.memberId, revision, raftTerm: 1 }
 }
@@ -98,8 +98,8 @@ function rangeOperation(request: RangeRequest): Extract<EtcdOperation, { kind: '
   refuse(request.minCreateRevision !== 0 || request.maxCreateRevision !== 0, 'filtering by create revision')
   refuse(!Object.values(RangeRequest_SortOrder).includes(request.sortOrder), `sort_order ${request.sortOrder}`)
   // Without a sort order, etcd still sorts by the target, in ascending order.
-  refuse(request.sortTarget !== RangeRequest_SortTarget.KEY, 'sorting by other than the key')
-  // The largest keys come last, so the limit is applied after the order was reversed.
+  refuse(request.sortTarget !== RangeRequest_SortTarget.KEY, 'sorting by a field other than the key')
+  // For descending order, the limit is applied after the result is reversed.
   const limit = request.sortOrder === RangeRequest_SortOrder.DESCEND ? 0 : request.limit
   return { kind: 'range', range: { key: request.key, rangeEnd: request.rangeEnd }, limit }
 }
@@ -119,7 +119,7 @@ function operation({ request }: RequestOp): EtcdOperation {
     case 'requestDeleteRange':
       return { kind: 'delete', range: { key: request.value.key, rangeEnd: request.value.rangeEnd } }
     case 'requestTxn':
-      throw new InvalidEtcdRequestError('transactions inside transactions are not supported')
+      throw new InvalidEtcdRequestError('nested transactions are not supported')
     case undefined:
       throw new InvalidEtcdRequestError('an operation is empty')
   }
@@ -166,7 +166,7 @@ function comparison(compare: Compare): EtcdComparison {
 function responseOp(answer: EtcdAnswer, { request }: RequestOp, answerHeader: ResponseHeader): ResponseOp {
   switch (request?.case) {
     case 'requestRange':
-      assert(answer.kind === 'range', 'a range is answered by a range')
+      assert(answer.kind === 'range', 'a range request has a range response')
       return { response: { case: 'responseRange', value: rangeMessage(answer, request.value, answerHeader) } }
     case 'requestPut':
       return { response: { case: 'responsePut', value: putMessage(answer, request.value.prevKv, answerHeader) } }

@@ -21,7 +21,7 @@ import { nullKeyspaceId } from '../keyspaces.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { bindCall, HeaderError } from './pd-call.ts'
 
-/** Methods about safe points, for two generations of clients: the calls of TiKV 6.1, and the GC states of the newest clients. */
+/** Safe point RPCs for two generations of clients: the TiKV 6.1 API, and the GC state API of the newest clients. */
 export function gcBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
   const { gc } = pd
   return [
@@ -51,7 +51,7 @@ export function gcBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
       const globalGcBarriers = request.includeGlobalGcBarriers ? { barriers: [] } : undefined
       return { gcState: gcState(pd, request.excludeGcBarriers), globalGcBarriers }
     }),
-    // PD lists only the keyspaces that collect their own garbage, and here none does.
+    // PD lists only keyspaces with keyspace-level GC, which is not supported here.
     bindCall(pd, pdMethods.getAllKeyspacesGCStates, GetAllKeyspacesGCStatesResponse, 'bootstrapped', (request) => ({
       gcStates: [gcState(pd, request.excludeGcBarriers)],
     })),
@@ -78,7 +78,10 @@ export function gcBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
   ]
 }
 
-/** The state that all keyspaces share. As in PD, it names no keyspace, whichever was asked for. */
+/**
+ * The GC state that all keyspaces share. As in PD, it carries the null keyspace regardless of the keyspace in the
+ * request.
+ */
 function gcState(pd: EmbeddedPlacementDriver, excludeBarriers: boolean): GCState {
   const state = pd.gc.state()
   return GCState.create({
@@ -94,7 +97,7 @@ function barrierMessage({ id, timestamp, ttlSeconds }: GcBarrier): GCBarrierInfo
   return { barrierId: id, barrierTs: timestamp, ttlSeconds }
 }
 
-/** Garbage collection is the same for all keyspaces. So a call that moves no safe point may name any known keyspace. */
+/** All keyspaces share one GC state, so a call that does not advance a safe point may name any existing keyspace. */
 function checkKeyspace(pd: EmbeddedPlacementDriver, scope: KeyspaceScope | undefined): void {
   const id = keyspaceId(scope)
   if (id !== nullKeyspaceId && pd.keyspaces.byId(id) === undefined) {
@@ -102,11 +105,11 @@ function checkKeyspace(pd: EmbeddedPlacementDriver, scope: KeyspaceScope | undef
   }
 }
 
-/** Only a garbage collector of the whole cluster may move a safe point. */
+/** Only cluster-wide GC may advance a safe point. */
 function demandNullKeyspace(scope: KeyspaceScope | undefined): void {
   const id = keyspaceId(scope)
   if (id !== nullKeyspaceId) {
-    throw new HeaderError(ErrorType.INVALID_VALUE, `keyspace ${id} does not collect its own garbage`)
+    throw new HeaderError(ErrorType.INVALID_VALUE, `keyspace ${id} does not use keyspace-level GC`)
   }
 }
 
@@ -114,10 +117,10 @@ function keyspaceId(scope: KeyspaceScope | undefined): number {
   const keyspace = scope?.keyspace
   if (keyspace === undefined) return nullKeyspaceId
   if (keyspace.case === 'keyspaceId') return keyspace.value
-  throw new HeaderError(ErrorType.INVALID_VALUE, 'a keyspace is named by its id here')
+  throw new HeaderError(ErrorType.INVALID_VALUE, 'the keyspace must be specified by id')
 }
 
-/** Errors of these calls are sent in the reply's header, unlike those of the older calls. */
+/** Unlike the older RPCs, the GC state RPCs return errors in the response header. */
 async function inHeader<T>(answer: Promise<T>): Promise<T> {
   try {
     return await answer

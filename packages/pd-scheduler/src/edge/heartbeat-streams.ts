@@ -13,18 +13,20 @@ import { regionReportFromMessage } from './messages.ts'
 import { checkClusterId, checkForwarding, HeaderError, responseHeader, toStatusError } from './pd-call.ts'
 
 /**
- * Region reports of one store, and the orders for its regions. The stream belongs to the store whose leader sent the first report. If a
- * store has two streams, the newer one gets the orders until it ends. As in PD, a report that was accepted gets no reply.
+ * The RegionHeartbeat stream: receives a store's region heartbeats and sends it operator steps. The stream is bound to
+ * the store of the leader in the first heartbeat. If a store has two streams, the newer one receives the steps until it
+ * closes. As in PD, an accepted heartbeat gets no response.
  */
 export function regionHeartbeatBinding(pd: EmbeddedPlacementDriver): MethodBinding {
   return streaming(pdMethods.regionHeartbeat, (stream) => {
     let ended = false
     let full = false
-    /** Replies that wait until the connection takes more. */
+    /** Responses queued until the stream drains. */
     const waiting: RegionHeartbeatResponse[] = []
     let orders: OrderStream | undefined
     const reply = (message: RegionHeartbeatResponse): boolean => {
-      // Some callers never read, such as PD's own heartbeat benchmark. Orders that are still needed are sent again.
+      // Some clients never read, such as PD's own heartbeat benchmark. Dropped steps are resent if they are still
+      // needed.
       if (ended || waiting.length >= maxWaitingOrders) return false
       if (full) waiting.push(message)
       else full = !stream.write(message)
@@ -40,7 +42,7 @@ export function regionHeartbeatBinding(pd: EmbeddedPlacementDriver): MethodBindi
         }),
       )
     }
-    /** Called before the report is handled, so that this stream gets the orders that follow from it. */
+    /** Called before the heartbeat is handled, so that this stream receives the steps that the heartbeat triggers. */
     const listen = (storeId: StoreId) => {
       if (storeId === 0 || pd.storeRecord(storeId) === undefined) return
       if (orders !== undefined && (!orders.isReplaced || pd.scheduler.streams.listens(orders.storeId))) return

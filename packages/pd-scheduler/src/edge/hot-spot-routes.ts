@@ -5,7 +5,7 @@ import type { StoreRecord, StoreReport } from '../stores.ts'
 import { HttpError, type Route } from './http-routes.ts'
 import type { Json } from './json-text.ts'
 
-/** The paths of `pd-ctl hot` (pd v6.1.0, server/api/hot_status.go). Stores do not tell the number of queries, so it is 0. */
+/** Routes for `pd-ctl hot` (pd v6.1.0, server/api/hot_status.go). Stores do not report query counts, so these are 0. */
 export function hotSpotRoutes(pd: EmbeddedPlacementDriver): Route[] {
   return [
     ...(['write', 'read'] as const).map((kind): Route => {
@@ -19,7 +19,7 @@ export function hotSpotRoutes(pd: EmbeddedPlacementDriver): Route[] {
       }
     }),
     { method: 'GET', path: '/hotspot/stores', answer: () => storeRates(pd) },
-    // The option hot-regions-reserved-days has no effect here, and its description says so.
+    // No history is kept: hot-regions-reserved-days is documented as having no effect.
     { method: 'GET', path: '/hotspot/regions/history', answer: () => ({ history_hot_region: [] }) },
   ]
 }
@@ -35,7 +35,7 @@ function storesNamed(pd: EmbeddedPlacementDriver, ids: readonly string[]): reado
   })
 }
 
-/** For each store its traffic, and its regions with much of it. */
+/** The traffic and the hot regions of each store. */
 function hotByStore(pd: EmbeddedPlacementDriver, kind: FlowKind, role: FlowRole, stores: readonly StoreRecord[]): Json {
   const hot = hotRegions(pd, kind)
   return Object.fromEntries(
@@ -64,7 +64,7 @@ function hotByStore(pd: EmbeddedPlacementDriver, kind: FlowKind, role: FlowRole,
   )
 }
 
-/** Those of the regions `hot` that are on a store, with most traffic first. */
+/** The regions in `hot` that are on the given store, hottest first. */
 export function hotRegionsOn(
   pd: EmbeddedPlacementDriver,
   hot: readonly HotRegion[],
@@ -74,7 +74,7 @@ export function hotRegionsOn(
   return hot.filter((region) => isOn(pd, region, role, id)).sort((a, b) => b.flow.bytes - a.flow.bytes)
 }
 
-/** Regions with much traffic for some time. */
+/** Regions that have been hot for at least `hot-region-cache-hits-threshold` measurements. */
 export function hotRegions(pd: EmbeddedPlacementDriver, kind: FlowKind): readonly HotRegion[] {
   return pd.scheduler.flows.hot(kind, pd.placement.hotRegionCacheHitsThreshold)
 }
@@ -85,7 +85,7 @@ function isOn(pd: EmbeddedPlacementDriver, { regionId }: HotRegion, role: FlowRo
   return state?.region.peers.some(({ storeId }) => storeId === id) ?? false
 }
 
-/** What each store reads and writes per second, by its own last report. */
+/** Per-second read and write rates of each store, from its latest heartbeat. */
 function storeRates(pd: EmbeddedPlacementDriver): Json {
   const reports = pd.storeRecords({ includeTombstones: false }).flatMap(({ report }) => report ?? [])
   const rates = (countOf: (report: StoreReport) => number): Json =>

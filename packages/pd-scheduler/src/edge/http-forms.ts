@@ -6,9 +6,9 @@ import type { RegionState } from '../region-state.ts'
 import type { StoreRecord } from '../stores.ts'
 import type { Json } from './json-text.ts'
 
-/** JSON as PD's HTTP paths show it. pd-ctl and dashboards read these names. */
+/** JSON representations of PD's HTTP API. pd-ctl and dashboards depend on these field names. */
 
-/** The PD release whose protocol is spoken. Tools decide by it what they may ask. */
+/** The PD release whose API is implemented. Tools use it for feature detection. */
 export const protocolVersion = 'v6.1.0'
 
 export function memberJson(pd: EmbeddedPlacementDriver): Json {
@@ -21,7 +21,7 @@ export function memberJson(pd: EmbeddedPlacementDriver): Json {
   }
 }
 
-/** Protobuf's numbers. 0 is left out, as in Go. */
+/** Protobuf enum values. 0 is omitted, as in Go. */
 const stateNumbers = { up: undefined, offline: 1, tombstone: 2 } as const
 const nodeStateNumbers = { up: 1, offline: 2, tombstone: 3 } as const
 

@@ -17,11 +17,11 @@ const maxRegionLimit = 10_240
 export function idParameter(call: RouteCall): number {
   const text = call.parameter('id')
   const id = Number(text)
-  if (!/^\d+$/.test(text) || !Number.isSafeInteger(id)) throw new HttpError(400, `"${text}" is not an id`)
+  if (!/^\d+$/.test(text) || !Number.isSafeInteger(id)) throw new HttpError(400, `"${text}" is not a valid id`)
   return id
 }
 
-/** A name in the path, such as that of a group of rules. @throws HttpError */
+/** A URL-decoded path parameter, such as the name of a rule group. @throws HttpError */
 export function nameParameter(call: RouteCall, name: string): string {
   const text = call.parameter(name)
   try {
@@ -31,22 +31,22 @@ export function nameParameter(call: RouteCall, name: string): string {
   }
 }
 
-/** How many regions are wanted, at most 10,240. @throws HttpError */
+/** The `limit` query parameter, capped at 10,240. @throws HttpError */
 export function limitOf(query: URLSearchParams, usual = regionLimitDefault): number {
   const limit = wholeOf(query, 'limit') ?? usual
   return limit < 1 ? usual : Math.min(limit, maxRegionLimit)
 }
 
-/** A whole number of the query; `undefined` when it is not there. @throws HttpError */
+/** An integer query parameter; `undefined` if it is missing. @throws HttpError */
 export function wholeOf(query: URLSearchParams, name: string): number | undefined {
   const text = query.get(name)
   if (text === null || text === '') return undefined
   const value = Number(text)
-  if (!Number.isSafeInteger(value)) throw new HttpError(400, `${name} takes a whole number, got "${text}"`)
+  if (!Number.isSafeInteger(value)) throw new HttpError(400, `${name} must be an integer, got "${text}"`)
   return value
 }
 
-/** A key of the query: its bytes, or hex with `format=hex`. @throws HttpError */
+/** A key from the query string: raw bytes, or hex if `format=hex`. @throws HttpError */
 export function keyOf(call: RouteCall, name: string): Uint8Array {
   return call.query.get('format') === 'hex' ? hexKey(call.query.get(name) ?? '') : call.bytes(name)
 }
@@ -56,11 +56,11 @@ export function hexKey(text: unknown): Uint8Array {
   try {
     return fromHex(String(text))
   } catch {
-    throw new HttpError(400, `"${text}" is not hex`)
+    throw new HttpError(400, `"${text}" is not a valid hex string`)
   }
 }
 
-/** Turns errors that a user can cause into HTTP errors with PD's status. */
+/** Converts user errors to HTTP errors with the status codes that PD uses. */
 export async function withStatus<T>(change: Promise<T>): Promise<T> {
   try {
     return await change

@@ -2,25 +2,25 @@ import { type HttpAnswer, type HttpHandler, InvalidArgumentError, type MaybeProm
 import { InvalidMetadataError, PdLimitError } from '../errors.ts'
 import { type Json, jsonText, WrittenJson } from './json-text.ts'
 
-/** A request as a route sees it. */
+/** The request that is passed to a route handler. */
 export interface RouteCall {
   readonly query: URLSearchParams
   readonly body: string
-  /** The bytes of a value of the query. Keys are not always text, and `query` has only text. Empty when it is not there. */
+  /** A query parameter as raw bytes, because keys need not be valid UTF-8. Empty if the parameter is missing. */
   bytes(name: string): Uint8Array
-  /** The segment of the path that stands for `{name}`, still percent-encoded. */
+  /** The path segment that matched `{name}`, still percent-encoded. */
   parameter(name: string): string
 }
 
 export interface Route {
   readonly method: 'GET' | 'DELETE' | 'POST' | 'PUT' | 'PATCH'
-  /** The path of the route. `{name}` stands for any one segment. */
+  /** Path pattern. `{name}` matches any single segment. */
   readonly path: string
-  /** An {@link HttpError} becomes its status and text. */
+  /** A thrown {@link HttpError} sets the response status and message. */
   answer(call: RouteCall): MaybePromise<Json | WrittenJson>
 }
 
-/** Ends a request with a status other than 200; the text is shown to the operator. */
+/** Fails a request with a status other than 200. The message is shown to the user. */
 export class HttpError extends Error {
   readonly status: number
   constructor(status: number, message: string) {
@@ -29,7 +29,9 @@ export class HttpError extends Error {
   }
 }
 
-/** Answers with the first route that fits. An unknown path below `prefix` is answered with 404. Other paths are not answered. */
+/**
+ * Dispatches to the first matching route. Unknown paths under `prefix` get 404; paths outside it are left unhandled.
+ */
 export function routed(prefix: string, routes: readonly Route[]): HttpHandler {
   const table = routes.map((route) => ({ route, segments: route.path.split('/') }))
   return async ({ method, path, query, search, body }) => {
@@ -58,7 +60,7 @@ export function isInvalidRequest(error: unknown): boolean {
   return [InvalidArgumentError, InvalidMetadataError, PdLimitError].some((type) => error instanceof type)
 }
 
-/** @param search the query, with or without the `?` before it */
+/** @param search the query string, with or without the leading `?` */
 function valueIn(search: string, name: string): string {
   const pairs = search.replace(/^\?/, '').split('&')
   return pairs.find((pair) => pair.startsWith(`${name}=`))?.slice(name.length + 1) ?? ''
@@ -76,13 +78,13 @@ function json(status: number, value: Json | WrittenJson): HttpAnswer {
   return { status, contentType: 'application/json; charset=UTF-8', body: `${text}\n` }
 }
 
-/** The bytes of a percent-encoded segment. Keys are bytes, not text, so UTF-8 is not involved. @throws HttpError */
+/** Decodes a percent-encoded segment to raw bytes, without UTF-8 decoding. @throws HttpError */
 export function percentDecoded(segment: string): Uint8Array {
   const bytes: number[] = []
   for (let at = 0; at < segment.length; at++) {
     const unit = segment.charCodeAt(at)
     if (unit !== 0x25) {
-      // '+' is a space, as Go's QueryUnescape has it.
+      // '+' decodes to a space, as in Go's QueryUnescape.
       bytes.push(unit === 0x2b ? 0x20 : unit)
       continue
     }

@@ -19,13 +19,13 @@ import { schedulerRoutes } from './scheduler-routes.ts'
 import { storeRoutes } from './store-routes.ts'
 import { trendRoutes } from './trend-routes.ts'
 
-/** PD's HTTP paths, as pd-ctl, dashboards and tools for backups use them. */
+/** PD's HTTP API, as used by pd-ctl, dashboards and backup tools. */
 export function pdHttp(pd: EmbeddedPlacementDriver): HttpHandler {
   checkArgument('pd', pd, isDriver)
   return routed('/pd', pdRoutes(pd))
 }
 
-/** Every path, with its method. `docs/compat.md` lists them. */
+/** All routes. `docs/compat.md` lists them. */
 export function pdRoutes(pd: EmbeddedPlacementDriver): Route[] {
   return [
     ...under('/pd', healthRoutes(pd)),
@@ -66,8 +66,8 @@ function under(prefix: string, routes: readonly Route[]): Route[] {
 }
 
 /**
- * Refuses requests until the cluster is bootstrapped. Tools look for this text to tell "no store has come yet" from a broken placement
- * driver.
+ * Rejects requests until the cluster is bootstrapped. Tools match on this message to distinguish "no store has started
+ * yet" from a PD failure.
  */
 function demandingCluster(pd: EmbeddedPlacementDriver, route: Route): Route {
   return {

@@ -1,5 +1,5 @@
 /**
- * The gRPC services and HTTP paths of the placement driver. They can be bound to any server; nothing here opens a socket.
+ * PD's gRPC services and HTTP API. They can be bound to any server; nothing here opens a socket.
  *
  * @packageDocumentation
  */

@@ -1,4 +1,4 @@
-/** An answer of the HTTP paths. Members that are `undefined` are left out, as with Go's `omitempty`. */
+/** An HTTP response body. Properties that are `undefined` are omitted, as with Go's `omitempty`. */
 export type Json =
   | null
   | boolean
@@ -8,7 +8,7 @@ export type Json =
   | readonly Json[]
   | { readonly [key: string]: Json | undefined }
 
-/** JSON that is text already. For long lists of numbers, which take too long to write in one go. */
+/** Pre-serialized JSON, for arrays of numbers that are too long to serialize without yielding to the event loop. */
 export class WrittenJson {
   readonly text: string
   constructor(text: string) {
@@ -17,8 +17,8 @@ export class WrittenJson {
 }
 
 /**
- * JSON text with an indent of two spaces. JSON.stringify would not do: cluster ids and timestamps are
- * 64-bit numbers, and Go clients read all their digits.
+ * Serializes JSON with two-space indentation. Unlike JSON.stringify, it writes bigints as numbers: Go clients expect
+ * cluster ids and timestamps as exact 64-bit integers.
  */
 export function jsonText(value: Json, indent = ''): string {
   if (typeof value === 'bigint') return value.toString()

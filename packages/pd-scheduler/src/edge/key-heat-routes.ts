@@ -6,7 +6,7 @@ import { hexKey, wholeOf } from './http-parameters.ts'
 import { HttpError, type Route } from './http-routes.ts'
 import { WrittenJson } from './json-text.ts'
 
-/** What the parameter `type` of the heat map can be. `integration` is the default. */
+/** Values of the `type` query parameter. Default: `integration`. */
 const heatKinds: Readonly<Record<string, readonly (keyof Traffic)[]>> = {
   integration: ['bytesWritten', 'bytesRead'],
   written_bytes: ['bytesWritten'],
@@ -17,12 +17,13 @@ const heatKinds: Readonly<Record<string, readonly (keyof Traffic)[]>> = {
 
 const maxRowCount = 1536
 const rangeSecondsDefault = 6 * 3600
-/** Work on a heat map lets others have their turn after this time. */
+/** Building a heatmap yields to the event loop after this long. */
 const maxBusyMs = 5
 
 /**
- * The heat map of all keys, with the parameters and the answer of TiDB Dashboard's `/dashboard/api/keyvisual/heatmaps`
- * (pkg/keyvisual/service.go). Beyond that, `gaps` has the columns of which nothing is known. Their values are 0.
+ * The Key Visualizer heatmap, with the parameters and response format of TiDB Dashboard's
+ * `/dashboard/api/keyvisual/heatmaps` (pkg/keyvisual/service.go). The extra field `gaps` lists the columns without
+ * data; their values are 0.
  */
 export function keyHeatRoutes(pd: EmbeddedPlacementDriver): Route[] {
   return [
@@ -32,14 +33,14 @@ export function keyHeatRoutes(pd: EmbeddedPlacementDriver): Route[] {
       answer: async ({ query }) => {
         const type = query.get('type') || 'integration'
         const kinds = heatKinds[type]
-        if (kinds === undefined) throw new HttpError(400, `type takes ${Object.keys(heatKinds).join(', ')}`)
+        if (kinds === undefined) throw new HttpError(400, `type must be one of ${Object.keys(heatKinds).join(', ')}`)
         const to = wholeOf(query, 'endtime') ?? Math.ceil(pd.clock.unixMs() / 1000)
         const from = wholeOf(query, 'starttime') ?? to - rangeSecondsDefault
         const startKey = hexKey(query.get('startkey') ?? '')
         const endKey = hexKey(query.get('endkey') ?? '')
-        if (from >= to) throw new HttpError(400, 'starttime has to be before endtime')
+        if (from >= to) throw new HttpError(400, 'starttime must be before endtime')
         if (endKey.length > 0 && compareBytes(startKey, endKey) >= 0) {
-          throw new HttpError(400, 'startkey has to be before endkey')
+          throw new HttpError(400, 'startkey must be before endkey')
         }
         const pause = pausing(pd.clock)
         const asked = { startKey, endKey, fromMs: from * 1000, toMs: to * 1000, kinds, maxRowCount }
@@ -60,14 +61,14 @@ async function heatMapText(
     await pause()
   }
   const timeAxis = timesMs.map((ms) => Math.round(ms / 1000))
-  // TiDB Dashboard has the names of tables as labels, if it knows them, and otherwise the key.
+  // TiDB Dashboard uses table names as labels where it knows them, and the key otherwise.
   const keyAxis = keys.map((key) => toHex(key).toLowerCase()).map((key) => ({ key, labels: [key] }))
   const gaps = columns.flatMap((column, index) => (column === undefined ? [index] : []))
   const [times, axis] = [JSON.stringify(timeAxis), JSON.stringify(keyAxis)]
   return `{"timeAxis":${times},"keyAxis":${axis},"data":{"${type}":[${lists.join(',')}]},"gaps":${JSON.stringify(gaps)}}`
 }
 
-/** Lets other work have its turn, each time when this one has been busy for some milliseconds. */
+/** Returns a function that yields to the event loop if `maxBusyMs` has passed since it last did. */
 function pausing(clock: Clock): () => MaybePromise<void> {
   let since = clock.now()
   return () => {

@@ -16,7 +16,7 @@ import { isKeyspaceRefusal, pdKeyspaceText } from './keyspace-refusals.ts'
 import { watchKeyspacesBinding } from './keyspace-watch.ts'
 import { bindCall, HeaderError } from './pd-call.ts'
 
-/** Methods about keyspaces. A client of API V2 loads its keyspace when it starts, and fails without it. */
+/** Keyspace RPCs. An API V2 client loads its keyspace at startup and fails without it. */
 export function keyspaceBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
   return [
     bindCall(pd, keyspaceMethods.loadKeyspace, LoadKeyspaceResponse, 'bootstrapped', ({ name, namespace }) => {
@@ -70,14 +70,17 @@ function keyspaceMessage(keyspace: Keyspace): KeyspaceMeta {
   })
 }
 
-/** The id in a request; 0 when there is none, as in protobuf. API V3 has identities instead of ids, which no storage has yet. */
+/**
+ * The keyspace id of a request; 0 if unset, as in protobuf. API V3 uses identities instead of ids, which are not
+ * supported yet.
+ */
 function idOf(keyspace: { readonly case: string; readonly value: unknown } | undefined): number {
   if (keyspace === undefined) return 0
   if (typeof keyspace.value === 'number') return keyspace.value
-  throw new HeaderError(ErrorType.INVALID_VALUE, 'a keyspace is named by its id here')
+  throw new HeaderError(ErrorType.INVALID_VALUE, 'the keyspace must be specified by id')
 }
 
-/** Namespaces belong to API V3. Ignoring one would return a keyspace of the same name that belongs to somebody else. */
+/** Namespaces belong to API V3. Ignoring one could return another tenant's keyspace of the same name. */
 function rejectNamespace(reference: NamespaceRef | undefined): void {
   if (reference?.namespace === undefined) return
   throw new HeaderError(
@@ -91,7 +94,7 @@ function demand(keyspace: Keyspace | undefined, asked: string | number): Keyspac
   return keyspace
 }
 
-/** Sends the refusal of a request in the reply's header. */
+/** Returns request errors in the response header. */
 async function inHeader<T>(answer: () => T | Promise<T>): Promise<T> {
   try {
     return await answer()

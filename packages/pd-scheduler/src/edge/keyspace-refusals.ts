@@ -9,7 +9,7 @@ import {
   KeyspaceStateError,
 } from '../keyspace-errors.ts'
 
-/** PD's names of the errors that a caller can cause. Its texts begin with them, and tools look for them. */
+/** PD's error codes for client errors. PD's messages start with them, and tools match on them. */
 const pdNames: ReadonlyMap<unknown, string> = new Map<unknown, string>([
   [KeyspaceNotFoundError, '[PD:keyspace:ErrKeyspaceNotFound]'],
   [KeyspaceExistsError, '[PD:keyspace:ErrKeyspaceExists]'],
@@ -20,7 +20,7 @@ const pdNames: ReadonlyMap<unknown, string> = new Map<unknown, string>([
   [PdLimitError, ''],
 ])
 
-/** True when a request about keyspaces was refused for what it asks. */
+/** True for keyspace errors that are caused by the request. */
 export function isKeyspaceRefusal(error: unknown): error is StrataError {
   return error instanceof Error && pdNames.has(error.constructor)
 }

@@ -7,7 +7,7 @@ import { jsonObjectIn } from './json-body.ts'
 import type { Json } from './json-text.ts'
 import { isKeyspaceRefusal, pdKeyspaceText } from './keyspace-refusals.ts'
 
-/** The paths for keyspaces below `/pd/api/v2`, which `pd-ctl keyspace` uses (pd v8.5, server/apiv2/handlers/keyspace.go). */
+/** Keyspace routes under `/pd/api/v2`, used by `pd-ctl keyspace` (pd v8.5, server/apiv2/handlers/keyspace.go). */
 export function keyspaceRoutes({ keyspaces }: EmbeddedPlacementDriver): Route[] {
   const named = (call: RouteCall): Keyspace => {
     const name = nameParameter(call, 'name')
@@ -75,7 +75,7 @@ function demand(keyspace: Keyspace | undefined, asked: string | number): Keyspac
   return keyspace
 }
 
-/** Gives errors PD's status and text. PD answers most refusals with 500. */
+/** Converts errors to PD's status codes and messages. PD returns 500 for most invalid requests. */
 async function refusing(answer: () => Json | Promise<Json>): Promise<Json> {
   try {
     return await answer()
@@ -86,7 +86,7 @@ async function refusing(answer: () => Json | Promise<Json>): Promise<Json> {
 }
 
 function textOf(value: unknown, name: string): string {
-  if (typeof value !== 'string') throw new HttpError(400, `${name} should be a text`)
+  if (typeof value !== 'string') throw new HttpError(400, `${name} must be a string`)
   return value
 }
 
@@ -95,7 +95,7 @@ function configOf(value: unknown): KeyspaceConfig {
   return Object.fromEntries(entries)
 }
 
-/** Entries as in a JSON merge patch: `null` stands for "absent". */
+/** Parses entries as in a JSON merge patch: `null` means that the entry is absent. */
 function changesOf(value: unknown, name: string): Map<string, string | undefined> {
   if (value === undefined || value === null) return new Map()
   if (typeof value !== 'object' || Array.isArray(value)) throw new HttpError(400, `${name} should be a JSON object`)

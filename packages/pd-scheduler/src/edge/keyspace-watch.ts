@@ -6,8 +6,8 @@ import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { checkClusterId, checkForwarding, responseHeader, toStatusError } from './pd-call.ts'
 
 /**
- * Sends all keyspaces in the first message, and after that each one that is created or changed. A caller that reads slowly misses states in
- * between, but not the last one. So no more waits for it than one state of each keyspace.
+ * Sends all keyspaces in the first message, then each keyspace that is created or changed. A slow reader may miss
+ * intermediate states but always gets the latest, so at most one state per keyspace is buffered.
  */
 export function watchKeyspacesBinding(
   pd: EmbeddedPlacementDriver,

@@ -20,24 +20,24 @@ import { HttpError, percentDecoded, type Route, type RouteCall, routed } from '.
 import type { Json } from './json-text.ts'
 
 export interface MemberHttpDeps {
-  /** Asks the other members whether they work. */
+  /** Used for health checks of the other members. */
   readonly rpc: Rpc
   /**
-   * Sends a request to the member that leads, with this member's name in the header `pd-redirector`, and resolves to the answer. Rejects
-   * when there is no answer.
+   * Forwards a request to the leader, with this member's name in the `pd-redirector` header. Rejects if the leader does
+   * not respond.
    */
   forward(request: HttpRequest, leader: GroupMember): Promise<HttpAnswer>
 }
 
-/** A member that does not answer for this long counts as not healthy, ms. */
+/** A member that does not respond within this time is reported as unhealthy. */
 const maxHealthMs = 1000
 
-/** These paths are about the members themselves. Every member answers them, even while nobody leads. */
+/** Membership paths. Every member serves reads of them, even while there is no leader. */
 const memberPath = /^\/pd(\/api\/v1)?\/(members|leader|health|ping)(\/|$)/
 
 /**
- * PD's HTTP paths for one of several members. Like PD 6.1, a member that does not lead passes requests on to the leader, and the leader takes
- * them. A request is passed on once: when the member that gets it does not lead either, it is refused.
+ * PD's HTTP API for one member of a multi-member PD. As in PD 6.1, followers forward requests to the leader. A request
+ * is forwarded at most once: if the receiver is not the leader either, the request is rejected.
  */
 export function memberHttp(member: PlacementDriverMember, deps: MemberHttpDeps): HttpHandler {
   checkArgument('member', member, isMember)
@@ -121,7 +121,7 @@ function memberRoutes(member: PlacementDriverMember, { rpc }: MemberHttpDeps): R
 function idOf(call: RouteCall): MemberId {
   const text = call.parameter('id')
   const id = Number(text)
-  if (!/^\d+$/.test(text) || !Number.isSafeInteger(id)) throw new HttpError(400, `"${text}" is not an id`)
+  if (!/^\d+$/.test(text) || !Number.isSafeInteger(id)) throw new HttpError(400, `"${text}" is not a valid id`)
   return id
 }
 
@@ -147,7 +147,7 @@ function membersJson(member: PlacementDriverMember): Json {
 }
 
 function memberJson({ id, name, clientUrls }: GroupMember): Json {
-  // Members talk to each other at the address for clients.
+  // Peer traffic uses the client URLs.
   return {
     name,
     member_id: id,

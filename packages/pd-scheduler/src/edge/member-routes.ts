@@ -14,11 +14,11 @@ export function healthRoutes(pd: EmbeddedPlacementDriver): Route[] {
   ]
 }
 
-/** The paths of `pd-ctl member`, and the version of this placement driver. They answer before the cluster is bootstrapped, too. */
+/** Routes for `pd-ctl member` and the version of a standalone PD. They also work before the cluster is bootstrapped. */
 export function memberRoutes(pd: EmbeddedPlacementDriver): Route[] {
-  /** There is nobody to take over. PD refuses a resignation for the same reason. */
+  /** A standalone PD has no member to take over. PD rejects a resign request for the same reason. */
   const refuse = () => {
-    throw new HttpError(500, 'there is no other member that could lead')
+    throw new HttpError(500, 'no other PD member can become the leader')
   }
   return [
     {

@@ -21,16 +21,16 @@ import { forwardToLeader, isForwarded } from './etcd-forwarding.ts'
 import { type PdServicesDeps, pdBindings, pdServices } from './services.ts'
 
 export interface MemberServicesDeps extends PdServicesDeps {
-  /** Reaches the other members. */
+  /** Transport to the other members. */
   readonly rpc: Rpc
 }
 
 /**
- * All methods to be served at the address of one member: those of {@link pdServices}, and those by which members talk to each other.
+ * All RPCs served at one member's address: those of {@link pdServices}, plus the internal member-to-member RPCs.
  *
- * Every member says who leads. Everything else is answered by the leader alone. Other members pass etcd's reads and writes of keys on to
- * the leader. They refuse the rest with UNAVAILABLE and the words `not leader`, after which clients look for the leader. Streams end in the
- * same way when the leader is deposed.
+ * Every member reports who the leader is. Everything else is served only by the leader. Followers forward etcd KV
+ * requests to the leader and reject the rest with UNAVAILABLE and the message `not leader`, which makes clients
+ * rediscover the leader. Open streams fail in the same way when the leader steps down.
  */
 export function memberServices(member: PlacementDriverMember, deps: MemberServicesDeps): MethodBinding[] {
   checkArgument('member', member, isMember)
@@ -38,19 +38,19 @@ export function memberServices(member: PlacementDriverMember, deps: MemberServic
   const tenures = new Tenures(member, deps)
   const everywhere = [getMembers(member), getClusterInfo(member), memberList(member)]
   const paths = new Set(everywhere.map(({ method }) => method.path))
-  // The list of methods does not depend on the placement driver. So it can be made without one.
+  // The list of methods does not depend on the PD instance, so a placeholder is enough.
   const led = pdBindings(noDriver, deps).filter(({ method }) => !paths.has(method.path))
   return [...member.methods, ...everywhere, ...led.map((binding) => tenures.bind(binding))]
 }
 
-/** Stands for a placement driver while the methods are listed. None of the handlers that are made with it is ever called. */
+/** Placeholder used only to enumerate the methods. The handlers created with it are never called. */
 const noDriver: EmbeddedPlacementDriver = new Proxy({} as EmbeddedPlacementDriver, { get: () => noDriver })
 
 function notLeader(): RpcStatusError {
   return new RpcStatusError(rpcStatus.unavailable, 'not leader')
 }
 
-/** Passes calls on to the placement driver of the present tenure. Its handlers are made anew for each tenure. */
+/** Dispatches calls to the PD instance of the current leader term. The handlers are recreated for each term. */
 class Tenures {
   readonly #member: PlacementDriverMember
   readonly #deps: MemberServicesDeps
@@ -102,7 +102,7 @@ class Tenures {
   }
 }
 
-/** A stream that ends when its placement driver does not lead any more. For its handler that looks as if the caller had gone. */
+/** A stream that fails when its PD instance loses leadership. To the handler, this looks like a client cancellation. */
 class LedStream implements RpcStream<unknown, unknown> {
   readonly driver: EmbeddedPlacementDriver
   readonly #inner: RpcStream<unknown, unknown>
@@ -173,7 +173,6 @@ class LedStream implements RpcStream<unknown, unknown> {
     this.#inner.fail(error)
   }
 
-  /** The leader was deposed. */
   depose(): void {
     if (this.#isOver) return
     this.#end()
@@ -190,7 +189,8 @@ class LedStream implements RpcStream<unknown, unknown> {
 function getMembers(member: PlacementDriverMember): MethodBinding {
   return unary(pdMethods.getMembers, () => {
     const { members, leader, clusterId, self, current } = member
-    // Clients go to the leader that they are told. Before its tenure has begun, or when its lease has ended, they would only be refused there.
+    // Do not advertise this member as the leader before it starts serving or after its lease has expired: it would
+    // reject the clients' requests.
     const isServing = leader !== undefined && (leader.id !== self.id || current !== undefined)
     const leading = isServing ? pdMember(leader) : undefined
     return GetMembersResponse.create({
@@ -199,7 +199,7 @@ function getMembers(member: PlacementDriverMember): MethodBinding {
         clusterId: clusterId ?? 0n,
         error:
           clusterId === undefined
-            ? { type: ErrorType.NOT_BOOTSTRAPPED, message: 'this member has no cluster yet' }
+            ? { type: ErrorType.NOT_BOOTSTRAPPED, message: 'this member has not joined a cluster yet' }
             : undefined,
       },
       members: members.map(pdMember),

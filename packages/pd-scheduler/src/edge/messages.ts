@@ -6,7 +6,7 @@ import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import type { RegionState } from '../region-state.ts'
 import type { StoreRecord } from '../stores.ts'
 
-/** Converts between the placement driver's types and protobuf messages. Byte strings are shared, not copied. */
+/** Converts between PD's types and protobuf messages. Byte arrays are shared, not copied. */
 
 export function memberMessage(pd: EmbeddedPlacementDriver): Member {
   return Member.create({ name: pd.name, memberId: pd.memberId, clientUrls: [...pd.clientUrls] })
@@ -18,7 +18,7 @@ export function storeMessage({ meta, lastHeartbeatMs }: StoreRecord): Store {
   return message
 }
 
-/** A missing region or leader gets id 0, which the placement driver refuses with the right text. */
+/** A missing region or leader gets id 0, which is later rejected with a specific error. */
 export function regionReportFromMessage(message: RegionHeartbeatRequest): RegionHeartbeat {
   return {
     region:
@@ -44,7 +44,7 @@ export function regionReportFromMessage(message: RegionHeartbeatRequest): Region
 
 const noBytes = new Uint8Array(0)
 
-/** The fields that the replies of GetRegion, ScanRegions and QueryRegion have in common. */
+/** The fields that the responses of GetRegion, ScanRegions and QueryRegion have in common. */
 export function regionFields(state: RegionState, needBuckets: boolean): RegionResponse {
   return {
     region: regionToMessage(state.region),

@@ -5,8 +5,8 @@ import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { checkForwarding } from './pd-call.ts'
 
 /**
- * PD's store for settings. Newer clients read it when they start, and use defaults for what it does not have. Without this method each
- * client would first retry for five seconds. Nothing can be stored here, so the answer is always empty.
+ * PD's meta storage service. Newer clients read settings from it at startup and use defaults for missing keys. Without
+ * this RPC, each client would first retry for five seconds. Writes are not supported, so the response is always empty.
  */
 export function metaStorageBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
   return [

@@ -22,7 +22,7 @@ const statuses = {
   replaced: OperatorStatus.REPLACE,
 } as const
 
-/** Methods by which clients ask for operators on regions and see how they went. */
+/** RPCs that create operators and query their status. */
 export function operatorBindings(pd: EmbeddedPlacementDriver, clock: Clock): MethodBinding[] {
   return [
     bindCall(pd, pdMethods.getOperator, GetOperatorResponse, 'bootstrapped', ({ regionId }) => {

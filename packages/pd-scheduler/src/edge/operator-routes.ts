@@ -10,7 +10,10 @@ import { HttpError, type Route, type RouteCall } from './http-routes.ts'
 import { type JsonObject, jsonObjectIn } from './json-body.ts'
 import { scattered } from './region-change-routes.ts'
 
-/** The paths of `pd-ctl operator`: show, add and cancel operators. Errors have status 400. When nothing is found it is 500, as in PD. */
+/**
+ * Routes for `pd-ctl operator`: show, add and cancel. Invalid requests get status 400; a missing operator gets 500, as
+ * in PD.
+ */
 export function operatorRoutes(pd: EmbeddedPlacementDriver): Route[] {
   const { scheduler } = pd
   return [
@@ -74,7 +77,7 @@ const statusNames = {
   replaced: 'REPLACE',
 } as const
 
-/** When the operator has ended; `undefined` while it runs. */
+/** When the operator finished; `undefined` while it is running. */
 export function finishedUnixMs({ startedUnixMs, startedAt, finishedAt }: OperatorRecord): number | undefined {
   return finishedAt === undefined ? undefined : startedUnixMs + finishedAt - startedAt
 }
@@ -85,7 +88,7 @@ function formatEnded(record: OperatorRecord): string {
   return `${formatOperator(record)} (finishAt:${new Date(finishedMs).toISOString()}, duration:${duration})`
 }
 
-/** An operator as PD prints it. If it failed, the reason follows. */
+/** Formats an operator as PD does, followed by the reason if it failed. */
 export function formatOperator(record: OperatorRecord): string {
   const { reason, brief, kind, regionId, epoch, startedUnixMs, stepIndex, steps, status, why } = record
   const started = new Date(startedUnixMs).toISOString()
@@ -97,21 +100,25 @@ export function formatOperator(record: OperatorRecord): string {
   )
 }
 
-/** Why a valid operator does not start. */
+/** Explains why a valid operator could not be started. */
 function obstacle({ scheduler }: EmbeddedPlacementDriver, wish: JsonObject): string {
   const id = number(wish, wish.name === 'merge-region' ? 'source_region_id' : 'region_id')
-  if (scheduler.book.running(id) !== undefined) return `region ${id} has an operator already`
-  if (!scheduler.hears(id)) return `the leader of region ${id} takes no orders`
-  return 'the region is as it should be already, or a store has reached its store-limit'
+  if (scheduler.book.running(id) !== undefined) return `region ${id} already has an operator`
+  if (!scheduler.hears(id)) return `the leader of region ${id} has no heartbeat stream to PD`
+  return 'the region already has the requested placement, or a store has reached its store-limit'
 }
 
-/** Starts the operator that `wish` describes. @returns false when it cannot start now. @throws HttpError when the request is invalid */
+/**
+ * Starts the operator that `request` describes.
+ * @returns false if it cannot start now
+ * @throws HttpError if the request is invalid
+ */
 function create(pd: EmbeddedPlacementDriver, wish: JsonObject): boolean {
   const { scheduler } = pd
   const name = String(wish.name)
   if (name === 'merge-region') {
     const [source, target] = [regionOf(pd, wish, 'source_region_id'), regionOf(pd, wish, 'target_region_id')]
-    if (!meet(source, target)) throw new HttpError(400, 'the two regions do not meet')
+    if (!meet(source, target)) throw new HttpError(400, 'the two regions are not adjacent')
     return scheduler.merge(source.region.id, target.region.id)
   }
   const state = regionOf(pd, wish, 'region_id')
@@ -199,11 +206,11 @@ function without(held: readonly StoreId[], id: StoreId): StoreId[] {
 
 const peerRoles = ['leader', 'voter', 'follower', 'learner'] as const
 
-/** A role for each store. `undefined`: no roles are given, so all are voters. */
+/** One role per store. `undefined` if the request has no roles, in which case all peers are voters. */
 function rolesOf({ peer_roles: roles }: JsonObject, count: number): (typeof peerRoles)[number][] | undefined {
   if (roles === undefined || roles === null) return undefined
   const isSound = Array.isArray(roles) && roles.length === count && roles.every((role) => peerRoles.includes(role))
-  if (!isSound) throw new HttpError(400, `peer_roles takes one of ${peerRoles.join(', ')} for each store`)
+  if (!isSound) throw new HttpError(400, `peer_roles must have one of ${peerRoles.join(', ')} for each store`)
   return roles
 }
 
@@ -212,7 +219,7 @@ const policies = { scan: 'scan', approximate: 'approximate', usekey: 'use-keys' 
 function policyOf(wish: JsonObject): 'scan' | 'approximate' | 'use-keys' {
   const name = String(wish.policy ?? 'scan').toLowerCase()
   if (name === 'scan' || name === 'approximate' || name === 'usekey') return policies[name]
-  throw new HttpError(400, `policy takes scan, approximate or usekey, not ${name}`)
+  throw new HttpError(400, `policy must be scan, approximate or usekey, got ${name}`)
 }
 
 function keysOf({ keys = [] }: JsonObject): Uint8Array[] {
@@ -231,6 +238,6 @@ function meet({ region: left }: RegionState, { region: right }: RegionState): bo
 
 function idOf(call: RouteCall): RegionId {
   const text = call.parameter('id')
-  if (!/^\d{1,15}$/.test(text)) throw new HttpError(400, `"${text}" is not an id`)
+  if (!/^\d{1,15}$/.test(text)) throw new HttpError(400, `"${text}" is not a valid id`)
   return Number(text)
 }

@@ -17,12 +17,12 @@ import { NotBootstrappedError, PdBusyError, StoreTombstoneError } from '../error
 import { PdNotLeaderError } from '../member/member-errors.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 
-/** What is checked before a method runs. Each level includes the ones before it (TiKV 6.1's PD, server/grpc_service.go). */
+/** The preconditions of an RPC. Each level includes the preceding ones (pd v6.1.0, server/grpc_service.go). */
 export type CallRule =
-  /** `open` is for clients that ask for the members and do not know the cluster yet. */
+  /** `open` is for clients that request the member list and do not know the cluster id yet. */
   'open' | 'same-cluster' | 'bootstrapped'
 
-/** An error that is sent in the reply's header, while the gRPC status is OK. */
+/** An error that is returned in the response header, with gRPC status OK. */
 export class HeaderError extends StrataError {
   readonly code = 'PD_HEADER_ERROR'
   readonly type: ErrorType
@@ -41,7 +41,8 @@ interface WithResponseHeader {
 }
 
 /**
- * Binds a unary method of PD. The checks of `rule` come first, every reply gets a header, and errors are sent where clients look for them.
+ * Binds a unary PD RPC: checks `rule`, adds the response header, and returns each error in the header or as a gRPC
+ * status, whichever clients expect.
  */
 export function bindCall<Req extends WithRequestHeader, Res extends WithResponseHeader>(
   pd: EmbeddedPlacementDriver,
@@ -78,8 +79,8 @@ export function responseHeader(pd: EmbeddedPlacementDriver, error?: HeaderError)
 }
 
 /**
- * Refuses calls that should be forwarded to another member, because there is none.
- * @throws RpcStatusError with a text that makes clients look for the leader again
+ * Rejects calls that ask to be forwarded to another member, which is not supported.
+ * @throws RpcStatusError with a message that makes clients rediscover the leader
  */
 export function checkForwarding(pd: EmbeddedPlacementDriver, call: RpcCall): void {
   const host = call.metadata('pd-forwarded-host')
@@ -97,8 +98,8 @@ export function checkClusterId(pd: EmbeddedPlacementDriver, header: WithRequestH
 }
 
 /**
- * The header form of an error, if it has one.
- * @throws RpcStatusError for other expected errors. A bug is thrown unchanged, so that it gets reported
+ * Converts an error to a header error if it has that form.
+ * @throws RpcStatusError for other expected errors. Unexpected errors are rethrown unchanged, so that they get reported
  */
 export function toHeaderError(error: unknown): HeaderError {
   if (error instanceof HeaderError) return error
@@ -114,7 +115,7 @@ function isBug(error: unknown): boolean {
 export function toStatusError(error: unknown): RpcStatusError {
   if (error instanceof RpcStatusError) return error
   const cause = { cause: error }
-  // Clients read these words as "look for another leader". That is right while this one shuts down, too.
+  // This message makes clients rediscover the leader, which is also what they should do during shutdown.
   if (error instanceof ClosedError || error instanceof PdNotLeaderError)
     return new RpcStatusError(rpcStatus.unavailable, 'not leader', cause)
   if (error instanceof PdBusyError) return new RpcStatusError(rpcStatus.resourceExhausted, error.message, cause)

@@ -5,10 +5,13 @@ import { HttpError, type Route } from './http-routes.ts'
 import { type JsonObject, jsonObjectIn } from './json-body.ts'
 import { percentage, splitAt } from './region-splits.ts'
 
-/** Regions of a range that are checked at once when a tool asks for it without a limit. */
+/** Number of regions that accelerate-schedule checks if the request has no limit. */
 const acceleratedDefault = 256
 
-/** Paths by which tools split and scatter regions and have them checked sooner (pd v6.1.0, server/api/region.go). Keys are in hex. */
+/**
+ * Routes that split and scatter regions and accelerate their scheduling (pd v6.1.0, server/api/region.go). Keys are
+ * hex-encoded.
+ */
 export function regionChangeRoutes(pd: EmbeddedPlacementDriver): Route[] {
   return [
     {
@@ -25,7 +28,7 @@ export function regionChangeRoutes(pd: EmbeddedPlacementDriver): Route[] {
       answer: async ({ body }) => {
         const { split_keys: keys } = jsonObjectIn(body)
         if (!Array.isArray(keys) || keys.length === 0)
-          throw new HttpError(400, 'split_keys takes a list of keys in hex')
+          throw new HttpError(400, 'split_keys must be a list of hex-encoded keys')
         const { ids, finishedPercentage } = await splitAt(pd, pd.clock, keys.map(hexKey))
         return { 'processed-percentage': finishedPercentage, 'regions-id': ids }
       },
@@ -53,8 +56,8 @@ export function regionChangeRoutes(pd: EmbeddedPlacementDriver): Route[] {
 }
 
 /**
- * Scatters the regions of a range, or those that `idsName` lists.
- * @returns the share of them that is where it should be or on its way
+ * Scatters the regions of a range, or those listed in the field `idsName`.
+ * @returns the percentage of regions that are already in place or have an operator started
  */
 export function scattered(
   pd: EmbeddedPlacementDriver,
@@ -71,13 +74,13 @@ export function scattered(
 
 function keyIn(body: JsonObject, name: string): Uint8Array {
   const value = body[name]
-  if (typeof value !== 'string') throw new HttpError(400, `${name} takes a key in hex`)
+  if (typeof value !== 'string') throw new HttpError(400, `${name} must be a hex-encoded key`)
   return hexKey(value)
 }
 
 function idsIn(body: JsonObject, name: string): RegionId[] {
   const value = body[name]
   if (!Array.isArray(value) || !value.every((id) => Number.isSafeInteger(id) && id > 0))
-    throw new HttpError(400, `${name} takes a list of ids`)
+    throw new HttpError(400, `${name} must be a list of ids`)
   return value
 }

@@ -7,7 +7,7 @@ import { jsonIn, jsonObjectIn } from './json-body.ts'
 import type { Json } from './json-text.ts'
 import { withRuleStatus } from './rule-errors.ts'
 
-/** The paths for the labels of regions (pd v6.1.0, server/api/region_label.go). */
+/** Region label routes (pd v6.1.0, server/api/region_label.go). */
 export function regionLabelRoutes({ regionLabels, regions }: EmbeddedPlacementDriver): Route[] {
   const labelsOf = (call: RouteCall): ReadonlyMap<string, string> => {
     const id = idParameter(call)

@@ -25,7 +25,7 @@ import {
   toStatusError,
 } from './pd-call.ts'
 
-/** Methods by which clients find regions. */
+/** Region lookup RPCs. */
 export function regionBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
   const { routes } = pd
   const answer = (state: RegionState | undefined, needBuckets: boolean) =>
@@ -75,7 +75,7 @@ function scanRanges(
     previousEnd = endKey
     const rest = limit === 0 ? 0 : limit - found.length
     if (limit > 0 && rest === 0) break
-    // Only the last region of the previous range can come a second time. It does not count against the limit.
+    // Only the last region of the previous range can appear again. It does not count against the limit.
     const last = found.at(-1)
     const scanned = pd.routes.scan(startKey, endKey, rest === 0 ? 0 : rest + 1)
     const fresh = scanned.filter((state) => state !== last)
@@ -103,7 +103,7 @@ function covers(states: readonly RegionState[], start: Uint8Array, end: Uint8Arr
   return cut || lastEnd.length === 0 || (end.length > 0 && compareBytes(lastEnd, end) >= 0)
 }
 
-/** The newest client-go asks for every region over this stream, and cannot fall back to the unary calls. */
+/** The newest client-go does all region lookups over this stream, and cannot fall back to the unary RPCs. */
 function queryRegionBinding(pd: EmbeddedPlacementDriver): MethodBinding {
   return streaming(pdMethods.queryRegion, (stream) => {
     let ended = false
@@ -137,8 +137,9 @@ function queryRegions(pd: EmbeddedPlacementDriver, request: QueryRegionRequest):
   const regionsById = new Map<number, RegionResponse>()
   const included = new Map<number, RegionState>()
   /**
-   * Adds a region to the answer.
-   * @returns its id; 0 when there is none, or when the answer already has another part of a region that is being split
+   * Adds a region to the response.
+   * @returns its id; 0 if there is no region, or if the response already has another part of a region that is being
+   * split
    */
   const include = (state: RegionState | undefined): number => {
     if (state === undefined) return 0

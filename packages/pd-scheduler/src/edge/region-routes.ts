@@ -9,7 +9,7 @@ import type { Json } from './json-text.ts'
 
 const noKey = new Uint8Array(0)
 
-/** The paths of `pd-ctl region` (pd v6.1.0, server/api/region.go). Lists of all regions look at every region. */
+/** Routes for `pd-ctl region` (pd v6.1.0, server/api/region.go). The list routes scan every region. */
 export function regionRoutes(pd: EmbeddedPlacementDriver): Route[] {
   const { regions } = pd
   const all = () => regions.scan(noKey, noKey, 0)
@@ -88,7 +88,7 @@ function orNull(state: RegionState | undefined): Json {
 const maxRegionSizeMiB = 144
 const maxRegionKeyCount = 1_440_000
 
-/** What `pd-ctl region check` looks for, by name. */
+/** The predicates of `pd-ctl region check`, by name. */
 export function regionChecks(pd: EmbeddedPlacementDriver): Readonly<Record<string, (state: RegionState) => boolean>> {
   const isLeaving = (storeId: number) => pd.storeRecord(storeId)?.meta.state !== 'up'
   return {
@@ -107,7 +107,7 @@ export function regionChecks(pd: EmbeddedPlacementDriver): Readonly<Record<strin
   }
 }
 
-/** What the lists of the greatest regions go by. */
+/** Sort keys of the top-N routes. */
 const orders: Readonly<Record<string, (state: RegionState) => number>> = {
   writeflow: (state) => state.bytesWritten,
   readflow: (state) => state.bytesRead,
@@ -117,12 +117,12 @@ const orders: Readonly<Record<string, (state: RegionState) => number>> = {
   keys: (state) => state.approximateKeyCount,
 }
 
-/** The greatest first. Regions of the same weight keep the order of their keys. */
+/** Sorts in descending order. Ties stay in key order. */
 function greatest(states: RegionState[], weigh: (state: RegionState) => number, limit: number): RegionState[] {
   return states.sort((left, right) => weigh(right) - weigh(left)).slice(0, limit)
 }
 
-/** How many regions are in each range of values. All ranges are equally wide; empty ones are left out. */
+/** Counts regions in equal-width buckets. Empty buckets are omitted. */
 function histogram(
   states: readonly RegionState[],
   weigh: (state: RegionState) => number,
@@ -140,7 +140,7 @@ function histogram(
     .map(([start, count]) => ({ start, end: start + width - 1, count }))
 }
 
-/** Ranges of keys for which no region is known, each as two keys in hex. */
+/** Key ranges that no known region covers, each as a pair of hex keys. */
 function holes(states: readonly RegionState[]): Json {
   const found: [string, string][] = []
   let from = ''

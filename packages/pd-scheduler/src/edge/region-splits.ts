@@ -1,13 +1,11 @@
 import { type Clock, compareBytes, equalBytes, type RegionId, sleep } from '@stratakv/core'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 
-/**
- * Time between two checks whether requested splits are done, and the longest wait for them (pd v6.1.0, server/schedule/region_splitter.go).
- */
+/** Poll interval and timeout for requested splits (pd v6.1.0, server/schedule/region_splitter.go). */
 const splitLookMs = 100
 const splitWaitMs = 60_000
 
-/** Splits regions at `keys`, and waits until that is done or takes too long. `ids` are the regions that begin at the keys. */
+/** Splits regions at `keys` and waits for completion or the timeout. `ids` are the regions that start at the keys. */
 export async function splitAt(
   pd: EmbeddedPlacementDriver,
   clock: Clock,
@@ -17,21 +15,20 @@ export async function splitAt(
   for (;;) {
     const missing = keys.filter((key) => idFrom(pd, key) === undefined)
     const asked = byRegion(pd, missing)
-    // After a split, one of the two regions reports first. Until the other one does, nobody knows the region of its keys.
+    // After a split, the two regions send their heartbeats separately. In between, some keys have no known region.
     const isBetweenReports = missing.some((key) => pd.regions.byKey(key) === undefined)
-    // Without a leader that listens to orders, as on a node that takes none, waiting is of no use.
+    // Waiting is pointless if no leader has a heartbeat stream on which it could receive the operator.
     const isHopeless = !isBetweenReports && ![...asked.keys()].some((id) => pd.scheduler.hears(id))
     if (clock.now() >= deadline || isHopeless) {
       const ids = keys.map((key) => idFrom(pd, key)).filter((id) => id !== undefined)
       return { ids: [...new Set(ids)], finishedPercentage: percentage(keys.length - missing.length, keys.length) }
     }
-    // Each round asks again. A region that was just split may still contain other keys, and a region that was busy may be free now.
+    // Retry in each round: a region that was just split may contain further keys, and a busy region may be free now.
     for (const [id, inside] of asked) pd.scheduler.split(id, 'use-keys', inside)
     await sleep(clock, splitLookMs)
   }
 }
 
-/** The region that begins at `key`. */
 function idFrom(pd: EmbeddedPlacementDriver, key: Uint8Array): RegionId | undefined {
   const region = pd.regions.byKey(key)?.region
   return region !== undefined && equalBytes(region.startKey, key) ? region.id : undefined

@@ -6,7 +6,7 @@ import { RuleCoverageError } from '../schedule/placement/rule-set.ts'
 import { InvalidPlacementConfigError } from '../schedule/placement-config.ts'
 import { HttpError, isInvalidRequest } from './http-routes.ts'
 
-/** Status and name of an error in PD. Its texts begin with the name, and tools look for it. */
+/** PD's HTTP status and error code for each error. PD's messages start with the code, and tools match on it. */
 const pdErrors: ReadonlyMap<unknown, readonly [status: number, name: string]> = new Map<unknown, [number, string]>([
   [InvalidPlacementRuleError, [400, '[PD:placement:ErrRuleContent]']],
   [InvalidHexKeyError, [400, '[PD:hex:ErrHexDecodingString]']],
@@ -17,7 +17,7 @@ const pdErrors: ReadonlyMap<unknown, readonly [status: number, name: string]> = 
   [CheckerNotFoundError, [500, '[PD:checker:ErrCheckerNotFound]']],
 ])
 
-/** Runs a request about rules, labels or checkers. Its errors get PD's status and text. */
+/** Runs a rule, label or checker request, and converts its errors to PD's status codes and messages. */
 export async function withRuleStatus<T>(request: () => T | Promise<T>): Promise<T> {
   try {
     return await request()

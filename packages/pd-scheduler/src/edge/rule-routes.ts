@@ -18,7 +18,7 @@ import { jsonIn } from './json-body.ts'
 import type { Json } from './json-text.ts'
 import { withRuleStatus } from './rule-errors.ts'
 
-/** The paths of `pd-ctl config placement-rules` (pd v6.1.0, server/api/rule.go). */
+/** Routes for `pd-ctl config placement-rules` (pd v6.1.0, server/api/rule.go). */
 export function ruleRoutes(pd: EmbeddedPlacementDriver): Route[] {
   const { rules } = pd
   const get = (path: string, answer: (call: RouteCall) => unknown): Route => ({
@@ -95,7 +95,7 @@ function rulesOf(set: RuleSet, group: string) {
   )
 }
 
-/** A group with its rules. An unknown one has none. */
+/** A group with its rules. An unknown group has no rules. */
 function bundleJson(set: RuleSet, id: string) {
   const { index, override } = groupOf(set, id)
   return { group_id: id, group_index: index, group_override: override, rules: rulesOf(set, id) }
@@ -125,7 +125,7 @@ function changeRules({ body }: RouteCall) {
       const rule = readRule(each)
       return (set) => withRules(set, [rule])
     }
-    if (action !== 'del') throw new HttpError(400, `action takes add or del, got "${action}"`)
+    if (action !== 'del') throw new HttpError(400, `action must be add or del, got "${action}"`)
     const [group, id] = [fields.text('group_id'), fields.text('id')]
     const isMeant = fields.flag('delete_by_id_prefix')
       ? (rule: PlacementRule) => rule.id.startsWith(id)
@@ -160,7 +160,7 @@ function putBundle(call: RouteCall) {
   return (set: RuleSet) => withBundles(set, [bundle])
 }
 
-/** Deletes a group with its rules; with `regexp`, all groups whose ids fit the expression. */
+/** Deletes a group with its rules; with `regexp`, all groups whose ids match the expression. */
 function deleteBundles(call: RouteCall) {
   const id = nameParameter(call, 'group')
   const pattern = call.query.has('regexp') ? patternOf(id) : undefined
@@ -178,7 +178,7 @@ function bundleIn(json: unknown, usualId = ''): RuleBundle {
 
 function listIn(body: string): readonly unknown[] {
   const value = jsonIn(body)
-  if (!Array.isArray(value)) throw new HttpError(400, 'the body is no JSON list')
+  if (!Array.isArray(value)) throw new HttpError(400, 'the request body must be a JSON array')
   return value
 }
 
@@ -186,6 +186,6 @@ function patternOf(text: string): RegExp {
   try {
     return new RegExp(text)
   } catch {
-    throw new HttpError(400, `"${text}" is no regular expression`)
+    throw new HttpError(400, `"${text}" is not a valid regular expression`)
   }
 }

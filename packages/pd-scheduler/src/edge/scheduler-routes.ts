@@ -14,8 +14,8 @@ import { jsonIn, jsonObjectIn } from './json-body.ts'
 import type { Json } from './json-text.ts'
 
 /**
- * The paths of `pd-ctl scheduler`: show, add, remove, pause, resume and configure schedulers (pd v6.1.0, server/api/scheduler.go). The last
- * route tells what a scheduler is doing and why, as later versions of PD do.
+ * Routes for `pd-ctl scheduler`: show, add, remove, pause, resume and configure (pd v6.1.0, server/api/scheduler.go).
+ * The diagnostic route, from later PD versions, reports what a scheduler is doing and why.
  */
 export function schedulerRoutes({ scheduler }: EmbeddedPlacementDriver): Route[] {
   const { schedulers } = scheduler
@@ -36,7 +36,7 @@ export function schedulerRoutes({ scheduler }: EmbeddedPlacementDriver): Route[]
       path: '/schedulers/{name}',
       async answer(call) {
         const name = call.parameter('name')
-        // `evict-leader-scheduler-4` stands for one store of a scheduler that may have more.
+        // `evict-leader-scheduler-4` refers to one store of a scheduler that may cover several.
         const [, manyStores, storeId] = /^((?:evict|grant)-leader-scheduler)-(\d+)$/.exec(name) ?? []
         if (manyStores !== undefined) {
           await withStatus(schedulers.removeStore(manyStores, Number(storeId)))
@@ -52,7 +52,7 @@ export function schedulerRoutes({ scheduler }: EmbeddedPlacementDriver): Route[]
       async answer(call) {
         const { delay } = jsonObjectIn(call.body)
         if (typeof delay !== 'number' || !Number.isSafeInteger(delay)) throw new HttpError(400, 'missing pause time')
-        // Here, PD answers 500 for a scheduler that is not there.
+        // On this route, PD returns 500 for an unknown scheduler.
         await withStatus(async () => schedulers.pause(call.parameter('name'), delay * 1000), 500)
         return 'Pause or resume the scheduler successfully.'
       },
@@ -77,7 +77,7 @@ export function schedulerRoutes({ scheduler }: EmbeddedPlacementDriver): Route[]
       path: '/scheduler-config/{name}/delete/{store}',
       async answer(call) {
         const id = Number(call.parameter('store'))
-        if (!Number.isSafeInteger(id)) throw new HttpError(400, `"${call.parameter('store')}" is not an id`)
+        if (!Number.isSafeInteger(id)) throw new HttpError(400, `"${call.parameter('store')}" is not a valid id`)
         const left = await withStatus(schedulers.removeStore(call.parameter('name'), id))
         return left === 'last' ? 'The last store has been deleted' : null
       },
@@ -116,21 +116,24 @@ async function configure(schedulers: SchedulerSet, call: RouteCall, change: Read
   return hasChanged ? 'success' : 'no changed'
 }
 
-/** As `GET /schedulers/diagnostic/NAME` of later PDs, for every scheduler. A default scheduler that was removed is `disabled`. */
+/**
+ * Like `GET /schedulers/diagnostic/NAME` in later PD versions, but for every scheduler. A removed default scheduler is
+ * `disabled`.
+ */
 function diagnosis(schedulers: SchedulerSet, name: string): Json {
   if (schedulers.removedDefaults().includes(name)) return { name, status: 'disabled', summary: '', timestamp: 0 }
   const { activity, summary, wantedCount, decidedMs }: SchedulerStatus = schedulers.status(name)
   return { name, status: activity, summary, timestamp: Math.floor(decidedMs / 1000), waiting_moves: wantedCount }
 }
 
-/** The beginning of PD's error texts. Tools look for these names. */
+/** PD's error codes, which start its messages. Tools match on them. */
 const errorNames: ReadonlyMap<unknown, string> = new Map<unknown, string>([
   [SchedulerNotFoundError, 'ErrSchedulerNotFound'],
   [SchedulerExistsError, 'ErrSchedulerExisted'],
   [SchedulerStoreNotFoundError, 'ErrScheduleConfigNotExist'],
 ])
 
-/** Turns errors that a user can cause into HTTP errors with PD's status and text. */
+/** Converts user errors to HTTP errors with PD's status codes and messages. */
 async function withStatus<T>(change: Promise<T> | (() => Promise<T>), notFound = 404): Promise<T> {
   try {
     return await (typeof change === 'function' ? change() : change)

@@ -17,10 +17,10 @@ export interface PdServicesDeps {
 }
 
 /**
- * All methods that clients, stores and tools call on a placement driver's address, except the health check. That belongs to the port, and
- * whoever binds these methods adds it. Other methods must be answered with UNIMPLEMENTED, which clients take as "an older PD".
+ * All RPCs that clients, stores and tools call on PD, except the health check, which the server adds once per port. The
+ * server must return UNIMPLEMENTED for other methods; clients then assume an older PD.
  *
- * Requests and replies can be large: the server should accept messages of at least 150 MiB, as PD does.
+ * Messages can be large: the server should accept at least 150 MiB, as PD does.
  */
 export function pdServices(pd: EmbeddedPlacementDriver, deps: PdServicesDeps): MethodBinding[] {
   checkArgument('pd', pd, isDriver)

@@ -9,7 +9,7 @@ import { HttpError, type Route, type RouteCall } from './http-routes.ts'
 import { type JsonObject, jsonObjectIn } from './json-body.ts'
 import type { Json } from './json-text.ts'
 
-/** The paths of `pd-ctl store` and `pd-ctl label` (pd v6.1.0, server/api/store.go and label.go). */
+/** Routes for `pd-ctl store` and `pd-ctl label` (pd v6.1.0, server/api/store.go and label.go). */
 export function storeRoutes(pd: EmbeddedPlacementDriver): Route[] {
   return [
     { method: 'GET', path: '/stores', answer: ({ query }) => storesJson(pd, storesIn(pd, query.getAll('state'))) },
@@ -35,7 +35,7 @@ export function storeRoutes(pd: EmbeddedPlacementDriver): Route[] {
       path: '/store/{id}/state',
       answer: async (call) => {
         const state = call.query.get('state') ?? ''
-        if (!/^(up|offline)$/i.test(state)) throw new HttpError(400, `state takes Up or Offline, got "${state}"`)
+        if (!/^(up|offline)$/i.test(state)) throw new HttpError(400, `state must be Up or Offline, got "${state}"`)
         const id = idParameter(call)
         await withStatus(state.toLowerCase() === 'up' ? pd.reviveStore(id) : pd.removeStore(id, { force: false }))
         return "The store's state is updated."
@@ -95,7 +95,7 @@ export function storeRoutes(pd: EmbeddedPlacementDriver): Route[] {
   ]
 }
 
-/** The limits that operators have set, and those that hold otherwise, for each store. */
+/** The effective limits of each store, whether set explicitly or by default. */
 export function storeLimitsJson(pd: EmbeddedPlacementDriver, includeTombstones = false): Json {
   const limits = pd.storeRecords({ includeTombstones }).map(({ meta: { id } }) => {
     return [id, { 'add-peer': pd.storeLimit(id, 'add-peer'), 'remove-peer': pd.storeLimit(id, 'remove-peer') }]
@@ -103,13 +103,13 @@ export function storeLimitsJson(pd: EmbeddedPlacementDriver, includeTombstones =
   return Object.fromEntries(limits)
 }
 
-/** Changes limits in the form of {@link storeLimitsJson}. Stores that are not there any more are ignored. @throws HttpError */
+/** Applies limits given in the format of {@link storeLimitsJson}. Removed stores are ignored. @throws HttpError */
 export async function changeStoreLimits(pd: EmbeddedPlacementDriver, limits: unknown): Promise<void> {
   const changes = Object.entries(Object(limits)).flatMap(([id, wanted]) =>
     bothFlows.map((flow) => {
       const rate: unknown = Object(wanted)[flow]
       if (typeof rate === 'number' && rate > 0) return { id: Number(id), flow, rate }
-      throw new HttpError(400, `store-limit takes numbers above 0, got ${JSON.stringify(rate)} for store ${id}`)
+      throw new HttpError(400, `store-limit must be greater than 0, got ${JSON.stringify(rate)} for store ${id}`)
     }),
   )
   for (const { id, flow, rate } of changes) {
@@ -124,7 +124,7 @@ function storesJson(pd: EmbeddedPlacementDriver, records: readonly StoreRecord[]
 
 const stateOfNumber = { 0: 'up', 1: 'offline', 2: 'tombstone' } as const
 
-/** @param states protobuf's numbers; none: all but tombstones */
+/** @param states protobuf enum values; if empty, all states except tombstone */
 function storesIn(pd: EmbeddedPlacementDriver, states: readonly string[]): StoreRecord[] {
   const wanted = states.map((text) => {
     if (text === '0' || text === '1' || text === '2') return stateOfNumber[text]
@@ -144,7 +144,7 @@ function storeNamed(pd: EmbeddedPlacementDriver, call: RouteCall): StoreRecord {
 
 function labelsIn(body: JsonObject): { readonly key: string; readonly value: string }[] {
   return Object.entries(body).map(([key, value]) => {
-    if (typeof value !== 'string') throw new HttpError(400, `label ${key} takes a text, got ${JSON.stringify(value)}`)
+    if (typeof value !== 'string') throw new HttpError(400, `label ${key} must be a string, got ${JSON.stringify(value)}`)
     return { key, value }
   })
 }
@@ -152,7 +152,7 @@ function labelsIn(body: JsonObject): { readonly key: string; readonly value: str
 function weightIn(body: JsonObject, name: string): number {
   const value = body[name]
   if (typeof value === 'number' && value >= 0) return value
-  throw new HttpError(400, `${name} takes a number of 0 or more, got ${JSON.stringify(value)}`)
+  throw new HttpError(400, `${name} must be a non-negative number, got ${JSON.stringify(value)}`)
 }
 
 /** `type` names one of the two limits. Without it, both are set. */
@@ -163,16 +163,16 @@ async function setLimits(
 ): Promise<void> {
   const { rate, type } = jsonObjectIn(body)
   if (typeof rate !== 'number' || !(rate > 0)) {
-    throw new HttpError(400, `rate takes a number above 0, got ${JSON.stringify(rate)}`)
+    throw new HttpError(400, `rate must be a number greater than 0, got ${JSON.stringify(rate)}`)
   }
   const flows = type === undefined ? bothFlows : bothFlows.filter((flow) => flow === type)
-  if (flows.length === 0) throw new HttpError(400, `type takes add-peer or remove-peer, got ${JSON.stringify(type)}`)
+  if (flows.length === 0) throw new HttpError(400, `type must be add-peer or remove-peer, got ${JSON.stringify(type)}`)
   const seconds = wholeOf(query, 'ttlSecond') ?? 0
   if (seconds <= 0) {
     for (const flow of flows) await withStatus(pd.setStoreLimit(stores, flow, rate))
     return
   }
-  if (stores !== 'all') throw new HttpError(400, 'only limits for all stores can be temporary')
+  if (stores !== 'all') throw new HttpError(400, 'ttlSecond is only supported when setting the limit of all stores')
   const option = { 'add-peer': 'addPeerPerMinute', 'remove-peer': 'removePeerPerMinute' } as const
   const changes = Object.fromEntries(flows.map((flow) => [option[flow], rate]))
   await withStatus(pd.settings.changeFor(changes, seconds * 1000))
@@ -194,19 +194,19 @@ function storesWith(pd: EmbeddedPlacementDriver, labels: readonly { key: string;
     .map(({ meta }) => meta.id)
 }
 
-/** Every label once. Names and values are compared without case. */
+/** All distinct labels. Keys and values are compared case-insensitively. */
 function allLabels(pd: EmbeddedPlacementDriver): Json {
   const labels = pd.storeRecords({ includeTombstones: false }).flatMap(({ meta }) => meta.labels)
   const byText = new Map(labels.map(({ key, value }) => [`${key}=${value}`.toLowerCase(), { key, value }]))
   return [...byText.values()]
 }
 
-/** A regular expression of the query. It finds names without regard to case. */
+/** Compiles a query parameter to a case-insensitive regular expression. */
 function patternOf(query: URLSearchParams, name: string): RegExp {
   const text = query.get(name) ?? ''
   try {
     return new RegExp(text, 'i')
   } catch {
-    throw new HttpError(400, `${name} is no regular expression: "${text}"`)
+    throw new HttpError(400, `${name} is not a valid regular expression: "${text}"`)
   }
 }

@@ -7,7 +7,7 @@ import type { Route } from './http-routes.ts'
 import type { Json } from './json-text.ts'
 import { finishedUnixMs } from './operator-routes.ts'
 
-/** How the cluster is loaded now, and what has moved lately, for pages that draw it (pd v6.1.0, server/api/trend.go). */
+/** Current store load and recent scheduling history, for dashboards (pd v6.1.0, server/api/trend.go). */
 export function trendRoutes(pd: EmbeddedPlacementDriver): Route[] {
   return [
     {
@@ -50,7 +50,7 @@ function trendOf(pd: EmbeddedPlacementDriver, record: StoreRecord): Json {
   }
 }
 
-/** Moves of operators that have succeeded since then, counted by kind and by the stores between which they went. */
+/** Counts the moves of operators that succeeded since `fromSeconds`, by kind, source store and target store. */
 function movesSince(pd: EmbeddedPlacementDriver, fromSeconds: number): Json {
   const counts = new Map<string, OperatorMove & { count: number }>()
   for (const record of pd.scheduler.records()) {

@@ -17,19 +17,20 @@ import type { TsoRequest, TsoResponse } from '@stratakv/proto/pdpb'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { checkClusterId, checkForwarding, responseHeader, toStatusError } from './pd-call.ts'
 
-/** Most requests of one stream that may wait. The stream is then paused; no request is refused. */
+/** Maximum number of queued requests per stream. At the limit the stream is paused; no request is rejected. */
 const maxWaiting = 1024
 
 /**
- * Gives timestamps over a stream: one reply for each request, in order. Most requests are answered within the call that delivers them.
+ * The Tso stream: one response per request, in order. Most requests are served synchronously.
  *
- * client-java uses the stream like a unary call: it sends one message, half-closes, and expects one reply and an OK end. So the stream ends
- * when the caller has half-closed, and only then: TiKV takes any other end for the loss of the leader.
+ * client-java uses the stream like a unary call: it sends one message, half-closes, and expects one response and status
+ * OK. So the stream is closed when the client has half-closed, and only then: TiKV treats any other close as a leader
+ * change.
  */
 export function tsoBinding(pd: EmbeddedPlacementDriver, clock: Clock, telemetry: Telemetry): MethodBinding {
   const duration = telemetry.histogram({
     name: 'pd_server_handle_tso_duration_seconds',
-    help: 'From the arrival of a timestamp request to its answer.',
+    help: 'Duration of TSO requests.',
   })
   return streaming(pdMethods.tso, (stream) => {
     new TsoStream(pd, stream, clock, duration)
@@ -49,9 +50,9 @@ class TsoStream {
   readonly #clock: Clock
   readonly #duration: Histogram
   readonly #waiting: WaitingRequest[] = []
-  /** True while the first request in line waits for the disk or the clock. */
+  /** True while the request at the head of the queue waits for the disk or the clock. */
   #awaiting = false
-  /** True while the caller does not read. */
+  /** True while the stream applies backpressure. */
   #full = false
   #paused = false
   #halfClosed = false
@@ -129,7 +130,7 @@ class TsoStream {
     this.#awaiting = true
     this.#pd.timestamps(next.request.count).then(
       (timestamp) => {
-        // The call may have ended meanwhile. The timestamp is then lost, which does no harm.
+        // The stream may have closed in the meantime. Discarding the timestamp is harmless.
         if (this.#ended) return
         this.#awaiting = false
         this.#waiting.shift()?.release?.()

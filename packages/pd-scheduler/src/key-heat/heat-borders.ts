@@ -1,27 +1,27 @@
 import { assert, compareBytes } from '@stratakv/core'
 
-/** A start key of rows, and the versions of the list of rows that have it. */
+/** The start key of a heatmap row, and the range of row layout versions that contain it. */
 export interface HeatBorder {
   readonly key: Uint8Array
-  /** The first version that has it. */
+  /** First version that contains the boundary. */
   readonly since: number
-  /** The first later version that does not have it. */
+  /** First later version that no longer contains it. */
   readonly until: number
 }
 
-/** `until` of a border that the present rows have. It fits into 32 bits, as it is saved. */
+/** `until` of a boundary in the current layout. It is persisted as 32 bits. */
 const stillThere = 0xffff_ffff
 
 const borderHeaderBytes = 10
 
 /**
- * The start keys of all rows that the columns of the heat map have or had. Regions split and merge, so columns have different rows; but most
- * borders stay for long. Each is kept once, and a column only names the version of the rows that it has.
+ * The row start keys of all heatmap columns. Regions split and merge, so columns have different row layouts, but most
+ * boundaries are long-lived. Each boundary is stored once, and a column refers to its layout by version.
  *
- * The rows of every version cover all keys. Versions begin at 1.
+ * Every layout covers the whole key space. Versions start at 1.
  */
 export class HeatBorders {
-  /** Sorted by key. After a border has gone and come back, it is there twice. */
+  /** Sorted by key. A boundary that was removed and added again has two entries. */
   #borders: readonly HeatBorder[]
   #version: number
 
@@ -30,7 +30,7 @@ export class HeatBorders {
     this.#version = version
   }
 
-  /** Version of the present rows. */
+  /** Version of the current row layout. */
   get version(): number {
     return this.#version
   }
@@ -49,8 +49,8 @@ export class HeatBorders {
   }
 
   /**
-   * Makes `startKeys` the present rows, in a new version if they differ from the last ones.
-   * @param startKeys in order; the first one is empty
+   * Sets the current row layout, creating a new version if it has changed.
+   * @param startKeys sorted; the first key is empty
    */
   follow(startKeys: readonly Uint8Array[]): void {
     assert(startKeys[0]?.length === 0, 'the first row begins at the first key')
@@ -85,12 +85,12 @@ export class HeatBorders {
     this.#version = version
   }
 
-  /** Forgets borders that neither the present rows nor those of `versions` have. @param versions ascending */
+  /** Drops boundaries that are in neither the current layout nor any of `versions`. @param versions ascending */
   keepOnly(versions: readonly number[]): void {
     this.#borders = this.#borders.filter((border) => border.until === stillThere || isInSome(border, versions))
   }
 
-  /** The form in which the borders are saved. `FORMAT.md` describes it. */
+  /** Encodes the boundaries in the persisted format (see `FORMAT.md`). */
   encode(): Uint8Array {
     const bytes = new Uint8Array(4 + this.sizeBytes)
     const view = new DataView(bytes.buffer)
@@ -123,7 +123,7 @@ export function isIn({ since, until }: HeatBorder, version: number): boolean {
   return since <= version && version < until
 }
 
-/** True when one of the ascending `versions` has the border. */
+/** True when one of the ascending `versions` contains the boundary. */
 export function isInSome({ since, until }: HeatBorder, versions: readonly number[]): boolean {
   let low = 0
   let high = versions.length

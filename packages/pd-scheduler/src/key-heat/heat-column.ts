@@ -3,15 +3,15 @@ import { decodeRate, encodeRate, trafficKindCount } from './traffic.ts'
 const headerBytes = 24
 const rowBytes = 2 * trafficKindCount
 
-/** The traffic of all rows in a stretch of time: one column of the heat map. Immutable. */
+/** One heatmap column: the traffic of all rows in a time interval. Immutable. */
 export class HeatColumn {
-  /** The form in which the column is saved (`FORMAT.md`). It is also the only form in memory: 8 bytes for each row. */
+  /** The persisted encoding (`FORMAT.md`), which is also the in-memory representation: 8 bytes per row. */
   readonly bytes: Uint8Array
   /** Unix ms. */
   readonly startMs: number
   /** Unix ms, exclusive. */
   readonly endMs: number
-  /** The rows, as a version of `HeatBorders`. */
+  /** The row layout, as a version of `HeatmapBoundaries`. */
   readonly version: number
 
   constructor(bytes: Uint8Array) {
@@ -24,8 +24,8 @@ export class HeatColumn {
 
   /**
    * @param time Unix ms
-   * @param version the rows, as a version of `HeatBorders`
-   * @param rates of each row per minute, for each of `trafficKinds`
+   * @param version the row layout, as a version of `HeatmapBoundaries`
+   * @param rates per-minute rates by row, for each of `trafficKinds`
    */
   static of(
     time: { readonly startMs: number; readonly endMs: number },
@@ -52,7 +52,7 @@ export class HeatColumn {
     return (this.bytes.length - headerBytes) / rowBytes
   }
 
-  /** What one of `trafficKinds` comes to per minute in each row. */
+  /** Per-minute rates by row, for the given index into `trafficKinds`. */
   rates(kind: number): Float64Array<ArrayBuffer> {
     const { rowCount } = this
     const view = viewOf(this.bytes)

@@ -7,7 +7,7 @@ import { trafficKinds } from './traffic.ts'
 interface HeatLayer {
   /** Width of its columns, as a multiple of the narrowest. Each width divides the next one. */
   readonly width: number
-  /** Columns that end longer ago than this many of the narrowest belong to the next layer. */
+  /** Columns older than this many base column widths move to the next layer. */
   readonly reach: number
 }
 
@@ -23,12 +23,12 @@ const layers: readonly HeatLayer[] = [
   { width: 240, reach: 35 * 24 * 60 },
 ]
 
-/** Most borders that are kept. At the limit, the oldest columns get the rows of younger ones. */
+/** Maximum number of boundaries. Above it, the oldest columns are projected onto the layout of newer ones. */
 export const maxHeatBorderCount = 8192
 
 /**
- * The columns of the heat map that are complete, in order and without overlaps. Where nothing was reported, there is a gap. Old columns are
- * joined to wider ones, so there are about 900 at most.
+ * The completed heatmap columns, in time order and non-overlapping. Periods without heartbeats are gaps. Old columns
+ * are compacted into wider ones, so there are at most about 900.
  */
 export class HeatHistory {
   readonly borders: HeatBorders
@@ -47,9 +47,9 @@ export class HeatHistory {
   }
 
   /**
-   * Adds the newest column, and joins old ones.
-   * @param time Unix ms; it begins where the last column ends, or later
-   * @param startKeys of its rows
+   * Appends a column and compacts old ones.
+   * @param time Unix ms; must not start before the last column ends
+   * @param startKeys the start keys of its rows
    * @param sums the traffic of each row, for each of `trafficKinds`
    */
   add(
@@ -61,13 +61,13 @@ export class HeatHistory {
     const minutes = (time.endMs - time.startMs) / 60_000
     const rates = sums.map((list) => list.map((sum) => sum / minutes))
     this.#columns = [...this.#columns, HeatColumn.of(time, this.borders.version, rates)]
-    // Widths and reaches are even, so nothing changes in between.
+    // All layer widths and ages are even, so compaction is only needed after every second column.
     if (floorTo(time.endMs, 2 * this.#columnMs) === time.endMs) this.#joinOld(time.endMs)
     this.#forgetBorders()
     for (let part = 8; this.borders.all.length > maxHeatBorderCount && part > 0; part--) this.#shareRows(part)
   }
 
-  /** Drops the columns that do not end before `unixMs`. For a clock that was set back. */
+  /** Drops the columns that end after `unixMs`. Used when the clock has stepped backward. */
   dropFrom(unixMs: number): void {
     this.#columns = this.#columns.filter(({ endMs }) => endMs <= unixMs)
   }
@@ -91,7 +91,7 @@ export class HeatHistory {
     this.#columns = kept
   }
 
-  /** One column with the mean rates of all, on the rows of the last one. */
+  /** Merges columns into one with their mean rates, using the row layout of the last. */
   #joined(columns: readonly HeatColumn[]): HeatColumn {
     const { version, endMs } = columns.at(-1)!
     const coveredMs = columns.reduce((sum, column) => sum + column.endMs - column.startMs, 0)
@@ -118,7 +118,10 @@ export class HeatHistory {
     this.borders.keepOnly([...new Set(this.#columns.map(({ version }) => version))])
   }
 
-  /** The oldest columns, a `part`th of all, get the rows of the first column after them. So their borders need not be kept. */
+  /**
+   * Projects the oldest 1/`part` of the columns onto the layout of the next column, so that their boundaries can be
+   * dropped.
+   */
   #shareRows(part: number): void {
     const count = Math.ceil(this.#columns.length / part)
     const version = this.#columns[count]?.version ?? this.borders.version
@@ -132,7 +135,7 @@ export class HeatHistory {
   }
 }
 
-/** Where the wide column begins that a column belongs to at its age. Unix ms. */
+/** Start time (Unix ms) of the wider column into which a column of this age is compacted. */
 function placeStartMs(startMs: number, nowMs: number, columnMs: number): number {
   let placeMs = floorTo(startMs, columnMs)
   for (let layer = 1; layer < layers.length; layer++) {

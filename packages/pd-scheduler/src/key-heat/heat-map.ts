@@ -10,26 +10,28 @@ export interface HeatMapQuery extends HeatRange {
   readonly fromMs: number
   /** Unix ms, exclusive. */
   readonly toMs: number
-  /** The figures that are added up. */
+  /** The traffic counters to sum. */
   readonly kinds: readonly (keyof Traffic)[]
-  /** If there are more rows, neighbours with little traffic are joined. */
+  /** Above this limit, adjacent low-traffic rows are merged. */
   readonly maxRowCount: number
 }
 
-/** Time against key ranges. */
+/** Traffic by time and key range. */
 export interface HeatMap {
-  /** The borders of the columns, Unix ms: one more than there are columns. */
+  /** Column boundaries in Unix ms: one more than there are columns. */
   readonly timesMs: readonly number[]
-  /** The borders of the rows: one more than there are rows. The last one is empty if the map reaches the end of all keys. */
+  /**
+   * Row boundaries: one more than there are rows. The last is empty if the heatmap extends to the end of the key space.
+   */
   readonly keys: readonly Uint8Array[]
-  /** For each column the traffic of each row per minute. `undefined`: nothing is known of this time. */
+  /** Per-minute traffic by column and row. `undefined` marks a period without data. */
   readonly columns: readonly (Float64Array | undefined)[]
 }
 
 /**
- * Draws a part of the history. Columns have different rows, so the map has the borders of all of them. The traffic of a row that has borders
- * inside goes to its parts in equal shares.
- * @param pause called after every few columns, so that the caller can let others work
+ * Builds a heatmap from part of the history. Columns have different row layouts, so the result uses the union of their
+ * boundaries. The traffic of a subdivided row is split equally among its parts.
+ * @param yieldIfDue called between columns, so that the caller can yield to the event loop
  */
 export async function heatMap(
   history: Pick<HeatHistory, 'columns' | 'borders'>,
@@ -85,7 +87,7 @@ export async function heatMap(
 }
 
 interface Grid {
-  /** Start keys of all lines: the borders of all columns within the asked range. */
+  /** Start keys of all lines: the boundaries of all columns within the requested range. */
   readonly keys: readonly Uint8Array[]
   /** The line at which each row of a version begins. A row outside the range begins where the next one does. */
   linesOf(version: number): number[]
@@ -114,8 +116,8 @@ function gridOf(borders: readonly HeatBorder[], columns: readonly HeatColumn[], 
 }
 
 /**
- * Joins neighbouring lines until at most `maxCount` rows are left, so that all rows have about the same traffic. Each line also counts as much as
- * the mean, so that quiet ranges do not disappear.
+ * Merges adjacent lines into at most `maxCount` rows of about equal traffic. The mean is added to each line's weight,
+ * so that idle ranges do not disappear.
  * @returns the row of each line
  */
 export function joinedRows(sums: Float64Array, maxCount: number): Int32Array {
@@ -135,7 +137,8 @@ export function joinedRows(sums: Float64Array, maxCount: number): Int32Array {
     })
     return row + 1
   }
-  // The rows become fewer as they may become larger. Twenty steps find the limit to one part in a million.
+  // Binary search for the smallest row weight that yields at most `maxCount` rows. Twenty steps give a precision of
+  // one in a million.
   let low = 0
   let high = total + base * sums.length
   for (let step = 0; step < 20; step++) {

@@ -7,12 +7,12 @@ export const bordersKey = 'key_heat/1/borders'
 export const columnPrefix = 'key_heat/1/column/'
 
 /**
- * Keeps a heat history in the metadata, so that it survives a restart and other members have it. Only columns that have changed since the last
- * time are written. The version of the format is in the keys: entries of another version are not read.
+ * Persists the heatmap history in the metadata, so that it survives restarts and is replicated to other members. Only
+ * changed columns are written. The keys contain the format version, so entries of another version are ignored.
  */
 export class HeatRecords {
   readonly #metadata: Metadata
-  /** What the metadata has for each start time; `undefined`: that is not known. */
+  /** The persisted column for each start time; `undefined` if its state is unknown. */
   readonly #saved = new Map<number, HeatColumn | undefined>()
   #savedVersion = 0
 
@@ -29,7 +29,10 @@ export class HeatRecords {
     return new HeatHistory(columnMs, HeatBorders.decode(borders), columns)
   }
 
-  /** Saves borders and columns in one commit, because neither can be read without the other. Resolves when that is durable. */
+  /**
+   * Saves boundaries and columns in one commit, because neither can be read without the other. Resolves when that is
+   * durable.
+   */
   async save({ borders, columns }: HeatHistory): Promise<void> {
     const present = new Map(columns.map((column) => [column.startMs, column]))
     const changed = [...present].filter(([startMs, column]) => this.#saved.get(startMs) !== column)
@@ -46,7 +49,7 @@ export class HeatRecords {
     try {
       await this.#metadata.commit(changes)
     } catch (error) {
-      // The next time tries all of it again.
+      // Retry all of these changes on the next save.
       for (const startMs of [...changed.map(([start]) => start), ...gone]) this.#saved.set(startMs, undefined)
       this.#savedVersion = 0
       throw error
@@ -54,7 +57,7 @@ export class HeatRecords {
   }
 }
 
-/** Digits are filled up with zeros, so that columns are in order. */
+/** Zero-padded, so that the keys sort by time. */
 function columnKey(startMs: number): string {
   return columnPrefix + startMs.toString().padStart(15, '0')
 }

@@ -14,33 +14,40 @@ interface HeatRow {
   readonly sums: Float64Array
   /** Bytes per column, averaged over about ten columns. */
   weight: number
-  /** True when a region was reported that reaches over the start of this row. The two rows are joined after the present column. */
+  /**
+   * True if a reported region spans this row's start key. The row is merged into its predecessor when the current
+   * column ends.
+   */
   isOutdated: boolean
-  /** The region with the most traffic in the present column, if it shares this row with others. */
+  /** The hottest region in the current column, if it shares this row with other regions. */
   busiest: (HeatRange & { readonly bytes: number }) | undefined
 }
 
 /**
- * Longer keys are cut off. So a row may begin a little before its region, and memory has a limit. Encoded keys have groups of 9 bytes, and whole
- * groups can still be decoded.
+ * Longer keys are truncated to bound memory, so a row may start slightly before its region. Encoded keys consist of
+ * 9-byte groups, and whole groups can still be decoded.
  */
 const maxKeyBytes = 14 * 9
-/** Rows that are divided after one column, when there is no room for more rows. */
+/** Maximum number of rows that are split after each column once the row limit is reached. */
 const maxDividedCount = 64
-/** Rows are joined to make room for a region that has this many times their traffic. With less, rows would be divided and joined without end. */
+/**
+ * Rows are merged to free a row for a region with at least this multiple of their traffic. A lower ratio would split
+ * and merge rows endlessly.
+ */
 const roomRatio = 4
 
 /**
- * The rows of the heat map while their traffic is counted. Each region gets a row of its own, as long as there are not too many. After that,
- * rows with little traffic are joined, and the regions with the most traffic get their place.
+ * Accumulates traffic in the rows of the open heatmap columns. Each region gets its own row until the row limit is
+ * reached. After that, cold rows are merged to free rows for the hottest regions.
  *
- * Traffic belongs to one of two columns: reports tell it afterwards, so that the earlier column has to stay open for one interval.
+ * Two columns are open at a time: heartbeats report past traffic, so the earlier column must stay open for one more
+ * interval.
  */
 export class HeatRows {
   readonly #maxRowCount: number
   #rows: HeatRow[]
 
-  /** @param startKeys of the first rows, in order; the first one is empty */
+  /** @param startKeys the initial rows, sorted; the first key is empty */
   constructor(startKeys: readonly Uint8Array[], maxRowCount: number) {
     this.#maxRowCount = maxRowCount
     this.#rows = startKeys.map((key) => emptyRow(key))
@@ -51,14 +58,15 @@ export class HeatRows {
   }
 
   /**
-   * Counts the traffic of a region.
-   * @param earlierShare the part that belongs to the earlier column, from 0 to 1
-   * @param laterShare the part that belongs to the later column
+   * Records the traffic of a region.
+   * @param earlierShare the fraction that belongs to the earlier column, from 0 to 1
+   * @param laterShare the fraction that belongs to the later column
    */
   count(region: HeatRange, traffic: Traffic, earlierShare: number, laterShare: number): void {
     const range = { startKey: cut(region.startKey), endKey: cut(region.endKey) }
     const [first, end] = this.#fit(range)
-    // A region that has just merged still has several rows. Nobody knows which part the traffic went to.
+    // A region that has just merged still spans several rows. Its traffic is split equally, because the distribution
+    // is unknown.
     const rowCount = end - first
     for (let at = first; at < end; at++) {
       const { sums } = this.#rows[at]!
@@ -73,7 +81,10 @@ export class HeatRows {
     if (bytes > (row.busiest?.bytes ?? 0) && !this.#isAlone(first, range)) row.busiest = { ...range, bytes }
   }
 
-  /** Ends the earlier column. The later one takes its place, and a new one begins. @returns the sums of each row, for each of `trafficKinds` */
+  /**
+   * Closes the earlier column and opens a new one after the later column. @returns the closed column's sums by row, for
+   * each of `trafficKinds`
+   */
   endColumn(): Float64Array<ArrayBuffer>[] {
     const sums = trafficKinds.map((_, kind) => Float64Array.from(this.#rows, (row) => row.sums[kind]!))
     for (const row of this.#rows) {
@@ -86,12 +97,12 @@ export class HeatRows {
     return sums
   }
 
-  /** Forgets the traffic of both open columns. */
+  /** Discards the traffic of both open columns. */
   clear(): void {
     for (const row of this.#rows) row.sums.fill(0)
   }
 
-  /** Gives regions with much traffic a row of their own, in place of borders between rows with little traffic. */
+  /** Gives hot regions their own rows, and merges cold rows to stay within the limit. */
   refine(): void {
     const shared = this.#rows.filter(({ busiest }) => busiest !== undefined)
     shared.sort((left, right) => right.busiest!.bytes - left.busiest!.bytes)
@@ -119,13 +130,16 @@ export class HeatRows {
     for (const row of this.#rows) row.busiest = undefined
   }
 
-  /** True when the row has no other region. */
+  /** True if the row covers exactly this region. */
   #isAlone(at: number, { startKey, endKey }: HeatRange): boolean {
     const end = this.#rows[at + 1]?.startKey ?? noKey
     return isSame(this.#rows[at]!.startKey, startKey) && isSame(end, endKey)
   }
 
-  /** Makes borders where a region begins and ends, if there is room. @returns its rows: the index of the first one, and the end */
+  /**
+   * Adds boundaries at the region's start and end, if the row limit allows. @returns the half-open index range of its
+   * rows
+   */
   #fit({ startKey, endKey }: HeatRange): readonly [first: number, end: number] {
     let first = this.#indexOf(startKey)
     if (this.#divide(first, startKey)) first++
@@ -146,7 +160,10 @@ export class HeatRows {
     return low - 1
   }
 
-  /** Divides the row that holds `key` there. @returns false when a row begins there already, or there are too many */
+  /**
+   * Splits the row that contains `key` at that key. @returns false if a row already starts there, or the row limit is
+   * reached
+   */
   #divide(at: number, key: Uint8Array): boolean {
     const row = this.#rows[at]!
     const next = this.#rows[at + 1]
@@ -161,7 +178,6 @@ export class HeatRows {
     return true
   }
 
-  /** Joins a row with the one before it. */
   #join(at: number): void {
     const [row] = this.#rows.splice(at, 1)
     const before = this.#rows[at - 1]!
@@ -180,7 +196,7 @@ function cut(key: Uint8Array): Uint8Array {
   return key.length > maxKeyBytes ? key.slice(0, maxKeyBytes) : key
 }
 
-/** @param end an empty one is behind all keys */
+/** @param end empty means unbounded */
 function isBefore(key: Uint8Array, end: Uint8Array): boolean {
   return end.length === 0 || compareBytes(key, end) < 0
 }

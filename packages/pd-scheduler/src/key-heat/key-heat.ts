@@ -13,32 +13,34 @@ export interface KeyHeatDeps {
 
 export interface KeyHeatOptions {
   /**
-   * Width of the newest columns in ms. Regions have to report at least this often. All widths grow with it, and so does the time that is kept:
-   * 5 weeks with columns of one minute.
+   * Width of the newest columns. Regions must send heartbeats at least this often. All other widths and the retention
+   * scale with it: one-minute columns are kept for 5 weeks.
    */
   readonly columnMs: number
 }
 
 export const defaultKeyHeatOptions: KeyHeatOptions = { columnMs: 60_000 }
 
-/** Most rows of a column. With {@link HeatHistory} that makes at most 16 MiB for all columns and borders. */
+/**
+ * Maximum rows per column. With the limits of {@link HeatmapHistory}, all columns and boundaries take at most 16 MiB.
+ */
 const maxRowCount = 2048
-/** The history is saved each time when this many columns are new. A crash loses no more than them. */
+/** The history is persisted after this many new columns, which bounds the loss in a crash. */
 const savedColumnCount = 5
 
 interface OpenColumn {
   /** Unix ms. */
   readonly startMs: number
   readonly endMs: number
-  /** False until a report tells something about this time. */
+  /** False until a heartbeat covers this interval. */
   isReported: boolean
 }
 
 /**
- * Remembers for weeks which keys were read and written how much, from the reports of regions: time against key ranges, as a heat map shows
- * it. It has no timer. Columns end with the first report after their time.
+ * Key Visualizer: records weeks of read and write traffic by time and key range, from region heartbeats. It uses no
+ * timer: a column is closed by the first heartbeat after its end.
  *
- * A region reports what has happened since its last report, so that two columns are open: the present one and the one before it.
+ * A heartbeat covers the time since the previous one, so two columns are open: the current one and the one before it.
  */
 export class KeyHeat {
   readonly #clock: Clock
@@ -46,12 +48,12 @@ export class KeyHeat {
   readonly #records: HeatRecords
   readonly #history: HeatHistory
   readonly #rows: HeatRows
-  /** Absent: the present column is the first one after a start or a gap. */
+  /** `undefined` if the current column is the first after startup or a gap. */
   #earlier: OpenColumn | undefined
   #present: OpenColumn | undefined
   #unsavedCount = 0
 
-  /** @internal Made by the placement driver. */
+  /** @internal */
   constructor({ clock, metadata }: KeyHeatDeps, { columnMs }: KeyHeatOptions) {
     this.#clock = clock
     this.#columnMs = columnMs
@@ -60,26 +62,27 @@ export class KeyHeat {
     this.#rows = new HeatRows(this.#history.borders.rowsOf(this.#history.borders.version), maxRowCount)
   }
 
-  /** @internal The complete columns. */
+  /** @internal The completed columns. */
   get history(): HeatHistory {
     return this.#history
   }
 
   /**
-   * Draws a part of what is known.
-   * @param pause called after every few columns, so that a large map does not hold up others
+   * Builds a heatmap for a time and key range.
+   * @param yieldIfDue called between columns, so that a large heatmap does not block the event loop
    */
   map(query: HeatMapQuery, pause: () => MaybePromise<void> = () => {}): Promise<HeatMap> {
     return heatMap(this.#history, query, pause)
   }
 
-  /** Counts what a region has reported. @param seconds the time in which that has happened; it ends now */
+  /** Records the traffic in a region heartbeat. @param seconds length of the reported interval, which ends now */
   note(region: HeatRange, traffic: Traffic, seconds: number): void {
     const nowMs = this.#clock.unixMs()
     const fromMs = nowMs - seconds * 1000
     const present = this.#columnAt(nowMs, fromMs)
     const earlier = this.#earlier
-    // What happened before both columns is counted in the earlier one. That is little, unless regions report too seldom.
+    // Traffic from before both columns is attributed to the earlier one. The error is small unless heartbeats are too
+    // infrequent.
     const earlierMs = earlier === undefined ? 0 : Math.max(0, present.startMs - fromMs)
     const presentMs = nowMs - Math.max(present.startMs, fromMs)
     const isKnown = earlierMs + presentMs > 0
@@ -89,7 +92,7 @@ export class KeyHeat {
     this.#rows.count(region, traffic, earlierShare, 1 - earlierShare)
   }
 
-  /** Ends the open columns where they are, and saves everything. Nothing may be noted afterwards. */
+  /** Closes the open columns and persists the history. `record` must not be called afterwards. */
   async close(): Promise<void> {
     const { startMs, endMs } = this.#present ?? { startMs: 0, endMs: 0 }
     this.#endPresent()
@@ -101,11 +104,11 @@ export class KeyHeat {
     await this.#save()
   }
 
-  /** The column for the present time. Ends those before it. @param fromMs when the traffic began that is to be counted */
+  /** Returns the column for the current time, closing older ones. @param fromMs start of the interval being recorded */
   #columnAt(nowMs: number, fromMs: number): OpenColumn {
     const first = this.#earlier ?? this.#present
     if (first !== undefined && nowMs < first.startMs) {
-      // The clock was set back. What is known of the time from now on would be in the way.
+      // The clock stepped backward. Discard the data that would overlap the new columns.
       this.#earlier = undefined
       this.#present = undefined
       this.#rows.clear()
@@ -120,7 +123,7 @@ export class KeyHeat {
     return this.#present
   }
 
-  /** Opens columns after a start or a gap. The first report also tells something about the time before now. */
+  /** Opens columns after startup or a gap. The first heartbeat also covers time before now. */
   #begin(nowMs: number, fromMs: number): OpenColumn {
     this.#history.dropFrom(nowMs)
     const startMs = wholeSecond(Math.max(fromMs, this.#history.columns.at(-1)?.endMs ?? 0))
@@ -129,7 +132,7 @@ export class KeyHeat {
     return openColumn(Math.max(startMs, borderMs), borderMs + this.#columnMs)
   }
 
-  /** The present column becomes the earlier one. */
+  /** The current column becomes the earlier one. */
   #endPresent(): void {
     this.#endEarlier()
     this.#earlier = this.#present
@@ -141,7 +144,7 @@ export class KeyHeat {
     this.#earlier = undefined
     const startKeys = this.#rows.startKeys
     const sums = this.#rows.endColumn()
-    // When nobody has reported, the time stays a gap.
+    // An interval without heartbeats remains a gap.
     if (ended === undefined || !ended.isReported) return
     this.#history.add(ended, startKeys, sums)
     this.#rows.refine()
@@ -150,7 +153,7 @@ export class KeyHeat {
     void this.#save()
   }
 
-  /** When the metadata can be changed no more, those who wait for other commits are told. A history that is not saved is no failure. */
+  /** Failing to save the history is not fatal. Callers of other commits will see the metadata error. */
   async #save(): Promise<void> {
     try {
       await this.#records.save(this.#history)
@@ -160,7 +163,7 @@ export class KeyHeat {
   }
 }
 
-/** Columns begin and end with a second, because those who ask for them count in seconds. */
+/** Columns are aligned to seconds, because the HTTP API uses seconds. */
 function wholeSecond(ms: number): number {
   return Math.floor(ms / 1000) * 1000
 }

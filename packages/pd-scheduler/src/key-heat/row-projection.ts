@@ -1,8 +1,9 @@
 import { compareBytes, equalBytes } from '@stratakv/core'
 
 /**
- * Moves values from rows to other rows. Both lists have the start keys of rows that cover all keys, so each begins with the empty key. A
- * value whose row is divided in `to` goes to the parts in equal shares, because nobody knows where in its row the traffic was. The sum stays.
+ * Projects values from one row layout onto another. Both layouts are lists of start keys that cover the whole key
+ * space, so each begins with the empty key. The value of a row that is subdivided in `to` is split equally, because its
+ * distribution is unknown. The sum is preserved.
  */
 export function projected(
   from: readonly Uint8Array[],
@@ -10,7 +11,7 @@ export function projected(
   to: readonly Uint8Array[],
 ): Float64Array<ArrayBuffer> {
   const moved = new Float64Array(to.length)
-  // The row of `to` that holds the start of the present row of `from`.
+  // The row of `to` that holds the start of the current row of `from`.
   let first = 0
   for (let row = 0; row < from.length; row++) {
     const end = from[row + 1]

@@ -13,9 +13,9 @@ import {
 } from './member-info.ts'
 import type { MemberNode } from './member-node.ts'
 
-/** A new member may vote when it lacks at most this many entries. Otherwise the group could wait for it. */
+/** A learner is promoted once it lags by at most this many entries. Promoting it earlier could stall commits. */
 const maxMissingEntryCount = 100
-/** Keeps the membership within the room that each metadata record reserves for it. */
+/** Keeps the membership within the space that each metadata record reserves for it. */
 const maxMemberCount = 64
 
 export interface GroupChangesDeps {
@@ -25,7 +25,7 @@ export interface GroupChangesDeps {
   readonly isRemoved: (id: MemberId) => boolean
 }
 
-/** Changes the members of a group. Only the leader can do this; on others each call rejects with a PdNotLeaderError. */
+/** Membership changes of the PD Raft group. On a follower, calls reject with PdNotLeaderError. */
 export class GroupChanges {
   readonly #deps: GroupChangesDeps
   #isPromoting = false
@@ -35,15 +35,15 @@ export class GroupChanges {
   }
 
   /**
-   * Adds a member, which gets a copy of everything and votes as soon as it has caught up. For a known member, notes its name and URLs.
-   * Resolves when the group knows the member.
+   * Adds a member as a learner, which is promoted once it has caught up. For an existing member, updates its name and
+   * URLs. Resolves when the change is applied.
    * @throws InvalidArgumentError, PdNotLeaderError, MemberChangeError, PdBusyError
    */
   async add(info: MemberInfo): Promise<void> {
     const { node, members, isRemoved } = this.#deps
     checkArgument('member', info, isMemberInfo)
     if (node.leadingTerm === undefined) throw new PdNotLeaderError(undefined)
-    if (isRemoved(info.id)) throw new MemberChangeError(`the member ${info.id} was removed and cannot come back`)
+    if (isRemoved(info.id)) throw new MemberChangeError(`member ${info.id} was removed and cannot rejoin`)
     const known = members().find(({ id }) => id === info.id)
     if (known !== undefined && isSameInfo(known, info)) return
     if (known === undefined && members().length >= maxMemberCount) {
@@ -56,7 +56,7 @@ export class GroupChanges {
 
   /**
    * @throws MemberNotFoundError
-   * @throws MemberChangeError when too few of the others answer to go on without this member
+   * @throws MemberChangeError if the remaining members would have no active quorum
    * @throws PdNotLeaderError, PdBusyError
    */
   async remove(id: MemberId): Promise<void> {
@@ -66,16 +66,16 @@ export class GroupChanges {
     if (!all.some((member) => member.id === id)) throw new MemberNotFoundError(id)
     const voters = all.filter((member) => member.isVoter && member.id !== id)
     const activeCount = voters.filter((voter) => this.#isActive(voter.id)).length
-    if (voters.length === 0) throw new MemberChangeError('it is the only one')
+    if (voters.length === 0) throw new MemberChangeError('the last voter cannot be removed')
     if (activeCount * 2 <= voters.length) {
-      throw new MemberChangeError(`only ${activeCount} of the ${voters.length} others answer, which is no majority`)
+      throw new MemberChangeError(`only ${activeCount} of the ${voters.length} remaining voters are active, which is not a majority`)
     }
     await node.changeMembers([{ type: 'remove-node', nodeId: id }], dropMember(id))
   }
 
   /**
-   * Gives a vote to a new member that has caught up. If it has the address of an older member, it takes that one's place. To be called from
-   * time to time: so a change that was cut off by a crash or by another leader is brought to its end.
+   * Promotes a learner that has caught up. If it has the address of an older member, it replaces that member. Call this
+   * periodically, so that a change interrupted by a crash or a leader change is completed.
    */
   async promote(): Promise<void> {
     const { node, members } = this.#deps
@@ -101,7 +101,7 @@ export class GroupChanges {
     }
   }
 
-  /** The voter that should lead next: one that answers and has the most of the log. `undefined` when there is none. */
+  /** The best leader transfer target: the active voter with the longest log. `undefined` if there is none. */
   bestSuccessor(): MemberId | undefined {
     const { node, self, members } = this.#deps
     const matchOf = ({ id }: MemberInfo) => node.followers.get(id)?.match ?? 0

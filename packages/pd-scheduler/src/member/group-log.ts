@@ -4,7 +4,7 @@ import { decodeEntry, encodeEntry } from '@stratakv/raft/wire'
 import type { GroupProgress } from './group-records.ts'
 import { MemberLogError } from './member-errors.ts'
 
-/** The log engine of a member has just this one log. */
+/** A member's log engine holds only this one log. */
 const regionId = 1
 const stateKey = new TextEncoder().encode('state')
 
@@ -13,22 +13,22 @@ interface LogPosition {
   readonly term: Term
 }
 
-/** A longer log is cut to half of this. Members that lack older entries get a snapshot. */
+/** A longer log is compacted to half this length. Members that need older entries get a snapshot. */
 const maxEntryCount = 1000
-/** The same limit for the data of the entries, in bytes. They are all in memory. */
+/** The same limit for the total entry size. All entries are kept in memory. */
 const maxEntryBytes = 32 * 1024 * 1024
 
-/** What is stored beside the entries, as JSON. */
+/** Persisted as JSON next to the entries. */
 interface LogState extends HardState {
-  /** The last entry that was dropped from the log. */
+  /** The last entry that was compacted away. */
   readonly base: LogPosition
-  /** Index of the snapshot that is being put in place of the metadata and the log; 0 when none is. */
+  /** Index of the snapshot that is being applied to the metadata and the log; 0 if there is none. */
   readonly restoring: LogIndex
 }
 
 const freshState: LogState = { term: 0, vote: 0, commit: 0, base: { index: 0, term: 0 }, restoring: 0 }
 
-/** The log in memory, as Raft reads it. It has no snapshot of its own: the state machine is the newest one. */
+/** The in-memory log that Raft reads. It stores no snapshot: snapshots are taken from the state machine on demand. */
 class ReadableLog extends MemoryRaftStorage {
   readonly #newest: () => Snapshot
 
@@ -43,11 +43,13 @@ class ReadableLog extends MemoryRaftStorage {
 }
 
 /**
- * The Raft log of a member, in a {@link RaftLogEngine} and in memory. It is short, because entries are dropped soon after they are applied.
+ * A member's Raft log, in a {@link RaftLogEngine} and in memory. It is short, because entries are compacted soon after
+ * they are applied.
  *
- * The metadata file has its own record of how far it is. Both must fit together when a member starts:
- * - An entry is durable here before it is applied there, and it is dropped here only when it is durable there.
- * - A snapshot from the leader replaces both. `restoring` says so first, so that a crash in between can be told from a lost log.
+ * The metadata file records its own applied index. The two must be consistent at startup:
+ * - An entry is durable in the log before it is applied, and is compacted only once it is durable in the metadata.
+ * - A snapshot from the leader replaces both. `restoring` is persisted first, so that a crash in between can be
+ *   distinguished from a lost log.
  */
 export class GroupLog {
   readonly storage: MemoryRaftStorage
@@ -57,7 +59,7 @@ export class GroupLog {
   /** The changes that wait for the write in flight. */
   #queued: { readonly changes: RaftLogChange[]; sync: boolean } | undefined
   #state: LogState
-  /** Size of the entries' data. It counts entries that were replaced until the log is cut. */
+  /** Total size of the entries' data. Overwritten entries are counted until the next compaction. */
   #entryBytes: number
 
   private constructor(engine: RaftLogEngine, state: LogState, storage: MemoryRaftStorage) {
@@ -68,8 +70,8 @@ export class GroupLog {
   }
 
   /**
-   * @param progress what the metadata file has applied
-   * @param newest a snapshot of the state machine as it is at the moment of the call
+   * @param progress the applied state of the metadata file
+   * @param newest returns a snapshot of the current state machine
    * @throws MemberLogError
    */
   static async open(engine: RaftLogEngine, progress: GroupProgress, newest: () => Snapshot): Promise<GroupLog> {
@@ -78,7 +80,7 @@ export class GroupLog {
     const last = engine.lastIndex(regionId) ?? base.index
     if (progress.index < base.index || progress.index > last) {
       throw new MemberLogError(
-        `the log has the entries ${base.index + 1} to ${last}, and the metadata has applied ${progress.index}`,
+        `the log has entries ${base.index + 1} to ${last}, but the applied index of the metadata is ${progress.index}`,
       )
     }
     const storage = new ReadableLog({ ...base, confState: progress.confState, data: new Uint8Array(0) }, newest)
@@ -96,15 +98,18 @@ export class GroupLog {
     return new GroupLog(engine, state, storage)
   }
 
-  /** Begins a log behind `base`, in place of whatever is there. For the first member of a group, which has not voted yet. */
+  /**
+   * Replaces any existing log with an empty one that starts after the given position. For the first member of a group,
+   * which has not voted yet.
+   */
   static async create(engine: RaftLogEngine, { index, term }: LogPosition): Promise<void> {
     const state: LogState = { ...freshState, term, commit: index, base: { index, term } }
     await engine.write([{ type: 'clean', regionId }, putState(state)], { sync: true })
   }
 
   /**
-   * Stores the entries and the hard state of a Ready. The log in memory has them at once. Resolves when they are durable; `undefined` when
-   * nothing has to be.
+   * Writes the entries and hard state of a Ready. The in-memory log is updated immediately. Resolves when they are
+   * durable; returns `undefined` if no sync is needed.
    */
   write({ entries, hardState, mustSync }: NumberedReady): Promise<unknown> | undefined {
     this.storage.append(entries)
@@ -122,8 +127,8 @@ export class GroupLog {
   }
 
   /**
-   * Puts a snapshot in place of the log. Resolves when that is durable.
-   * @param replaceMetadata does the same with the metadata file, durably
+   * Replaces the log with a snapshot. Resolves when that is durable.
+   * @param replaceMetadata durably applies the snapshot to the metadata file
    */
   async restore(
     snapshot: Snapshot,
@@ -136,7 +141,7 @@ export class GroupLog {
     const { commit } = this.#state
     this.#state = { ...this.#state, ...hardState, commit, restoring: index }
     await this.#enqueue([putState(this.#state)], { sync: true })
-    // After a crash here, the member goes on with its old metadata and its old log.
+    // After a crash here, the member restarts with its old metadata and its old log.
     await replaceMetadata()
     // After a crash here, `open` empties the log.
     this.#state = restored(this.#state, { index, term })
@@ -144,7 +149,7 @@ export class GroupLog {
   }
 
   /**
-   * Cuts the log if it is too long. Does nothing otherwise.
+   * Compacts the log if it exceeds the limits.
    * @param applied the last entry that is durable in the metadata file
    */
   async trim(applied: LogIndex): Promise<void> {
@@ -161,7 +166,10 @@ export class GroupLog {
     await this.compact(Math.min(applied, this.storage.lastIndex() - keptCount))
   }
 
-  /** Drops the entries up to `index`, which must be durable in the metadata file. Does nothing when they are gone already. */
+  /**
+   * Drops the entries up to `index`, which must be durable in the metadata file. Does nothing if they are already
+   * compacted.
+   */
   async compact(index: LogIndex): Promise<void> {
     if (index <= this.#state.base.index) return
     const term = this.storage.term(index)
@@ -171,12 +179,12 @@ export class GroupLog {
     await this.#enqueue([{ type: 'compact', regionId, index: index + 1 }, putState(this.#state)], { sync: false })
   }
 
-  /** Frees disk space. Resolves to true when old entries of this log are in the way. */
+  /** Purges log files. Resolves to true if this log must be compacted before more space can be freed. */
   async purge(): Promise<boolean> {
     return (await this.#engine.purge()).length > 0
   }
 
-  /** One write at a time: the engine goes on after a failed write, and the next one would leave a gap in the log. */
+  /** Serializes writes: the engine accepts writes after a failed one, which would leave a gap in the log. */
   #enqueue(changes: readonly RaftLogChange[], { sync }: { readonly sync: boolean }): Promise<unknown> {
     if (this.#queued === undefined) {
       const batch = { changes: [], sync }
@@ -204,11 +212,11 @@ async function readState(engine: RaftLogEngine, progress: GroupProgress): Promis
   const read = engine.get(regionId, stateKey)
   const record = isPromise(read) ? await read : read
   if (record === undefined) {
-    if (progress.index > 0) throw new MemberLogError('there is no log')
+    if (progress.index > 0) throw new MemberLogError('the log is missing')
     return freshState
   }
   const state = JSON.parse(new TextDecoder().decode(record)) as LogState
-  // The member was about to make a group, and nobody has heard of it.
+  // The member crashed while creating a group, before any other member learned of it.
   const isCutOff = progress.index === 0 && state.base.index > 0
   const isRestored = state.restoring > 0 && progress.index >= state.restoring
   if (isCutOff || isRestored) {
@@ -217,7 +225,8 @@ async function readState(engine: RaftLogEngine, progress: GroupProgress): Promis
     return whole
   }
   if (state.restoring === 0) return state
-  // The snapshot did not arrive in the metadata. The mark must go now: once more is applied, it would look as if the snapshot had.
+  // The snapshot never reached the metadata. Clear the marker now: once more entries are applied, it would look as if
+  // it had.
   const old = { ...state, restoring: 0 }
   await engine.write([putState(old)], { sync: true })
   return old

@@ -3,23 +3,23 @@ import type { ConfState, NodeId } from '@stratakv/raft'
 import { encodeJson, isCount, metadataKeys } from '../persisted-values.ts'
 import type { MemberId, MemberInfo } from './member-info.ts'
 
-/** Keys that only a member of a group has in its metadata file. */
+/** Metadata keys that exist only in a multi-member PD. */
 export const groupKeys = {
-  /** How far this member has applied the group's log. */
+  /** This member's applied state. */
   progress: 'group/progress',
   member: (id: MemberId) => `group/member/${id}`,
   memberPrefix: 'group/member/',
-  /** Ids of removed members. They are kept, so that a removed member can be told when it comes back. */
+  /** Ids of removed members, kept so that a removed member can be notified when it reconnects. */
   removed: (id: MemberId) => `group/removed/${id}`,
   removedPrefix: 'group/removed/',
 } as const
 
-/** True for what each member has of its own. Everything else is the same on all members. */
+/** True for member-local keys. All other keys are replicated. */
 export function isOwnKey(key: string): boolean {
   return key === groupKeys.progress || key === metadataKeys.memberId
 }
 
-/** The last entry that is applied, and the membership after it. Saved in the same commit as what the entry has changed. */
+/** The last applied entry and the resulting membership. Persisted in the same commit as the entry's changes. */
 export interface GroupProgress {
   readonly index: LogIndex
   readonly term: Term
@@ -28,11 +28,12 @@ export interface GroupProgress {
 
 const noMembers: ConfState = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
 
-/** The progress of a member that has nothing from its group yet. */
+/** The progress of a member that has not received any state from its group yet. */
 export const noProgress: GroupProgress = { index: 0, term: 0, confState: noMembers }
 
 /**
- * The progress of a member that makes a new group. The log begins behind an entry that nobody has, so all other members get a snapshot first.
+ * The progress of a member that creates a new group. The log starts after an entry that no member has, so all other
+ * members receive a snapshot first.
  */
 export function firstProgress(voters: readonly MemberId[]): GroupProgress {
   return { index: 1, term: 1, confState: { ...noMembers, voters: [...voters].sort((left, right) => left - right) } }
@@ -51,7 +52,7 @@ export function decodeProgress(json: GroupProgress): GroupProgress {
     isCount(term) &&
     lists.every((ids) => Array.isArray(ids) && ids.every((id: NodeId) => isCount(id))) &&
     typeof confState.autoLeave === 'boolean'
-  if (!isSound) throw new TypeError('it does not describe the progress of a member')
+  if (!isSound) throw new TypeError('not a valid member progress record')
   return json
 }
 
@@ -66,6 +67,6 @@ export function decodeMember(json: Omit<MemberInfo, 'id'>, id: string): MemberIn
     typeof json.name === 'string' &&
     Array.isArray(json.clientUrls) &&
     json.clientUrls.every((url) => typeof url === 'string')
-  if (!isSound) throw new TypeError('it does not describe a member')
+  if (!isSound) throw new TypeError('not a valid member record')
   return { id: Number(id), name: json.name, clientUrls: json.clientUrls }
 }

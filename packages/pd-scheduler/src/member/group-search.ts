@@ -3,23 +3,24 @@ import { addressOfMember, isMemberInfo, type MemberInfo } from './member-info.ts
 import { type MemberAnswer, memberMethods } from './member-methods.ts'
 
 export type SearchStep =
-  /** Ask the group at this address to add this member. */
+  /** Send a join request to this address. */
   | { readonly type: 'join'; readonly address: string }
-  /** Make a new group of these members. */
+  /** Create a new group with these members. */
   | { readonly type: 'found'; readonly members: readonly MemberInfo[] }
   /** Another member of the list has data too, and two clusters cannot be merged. */
   | { readonly type: 'conflict'; readonly reason: string }
   | { readonly type: 'wait'; readonly reason: string }
 
 /**
- * Decides what a member does that belongs to no group yet. It joins the group of any member in its list. Only if all of them say that they
- * belong to none either, a new group is made, and only the first in the list may do so. So there are never two.
+ * Decides the next step for a member that has no group yet. It joins the group of any member in its join list. A new
+ * group is created only if all of them report that they have none, and only by the first in the list, so there can
+ * never be two groups.
  *
- * A member that has run standalone cannot join anybody. It makes the group wherever it is in the list, under the same condition: a member that
- * does not respond may have a cluster of its own.
+ * A member that has run standalone cannot join another group. It creates the group regardless of its position in the
+ * list, under the same condition: a member that does not respond may have a cluster of its own.
  *
- * @param join the addresses of all members, sorted, with the member's own
- * @param answers what the others have said, by address; those that did not answer are missing
+ * @param join the sorted addresses of all members, including this one
+ * @param responses the other members' responses by address; unreachable members are missing
  * @param ownCluster the id of the cluster that this member has served standalone, if any
  */
 export function nextSearchStep(
@@ -38,20 +39,20 @@ export function nextSearchStep(
       return { type: 'conflict', reason }
     }
     if (owners.some(([, response]) => response.cluster !== cluster)) {
-      return { type: 'wait', reason: `the list to name only one cluster; ${described}` }
+      return { type: 'wait', reason: `the join list to contain only one cluster; ${described}` }
     }
     return { type: 'join', address: leader === undefined ? address : addressOfMember(leader) }
   }
   const silent = join.filter((address) => address !== own && !answers.has(address))
-  if (silent.length > 0) return { type: 'wait', reason: `${silent.join(', ')} to answer` }
+  if (silent.length > 0) return { type: 'wait', reason: `${silent.join(', ')} to respond` }
   for (const [address, { join: theirs }] of answers) {
     if (theirs?.join() !== join.join()) {
       const list = theirs === undefined ? 'no list' : `the list ${theirs.join(',')}`
-      return { type: 'wait', reason: `${address} to have the list ${join.join(',')}; it was started with ${list}` }
+      return { type: 'wait', reason: `${address} to use the join list ${join.join(',')}; it was started with ${list}` }
     }
   }
   if (ownCluster !== undefined) return { type: 'found', members: [self] }
-  if (own !== join[0]) return { type: 'wait', reason: `${join[0]} to begin the cluster` }
+  if (own !== join[0]) return { type: 'wait', reason: `${join[0]} to create the cluster` }
   return { type: 'found', members: [self, ...[...answers.values()].map((answer) => answer.self)] }
 }
 
@@ -61,28 +62,28 @@ export interface GroupSearchDeps {
   readonly self: MemberInfo
   /**
    * - `none`: this member belongs to no group.
-   * - `outdated`: it belongs to one that knows another name or address of it.
-   * - `known`: nothing is to be done.
+   * - `outdated`: its group has an old name or address for it.
+   * - `known`: its group's record of it is up to date.
    */
   readonly standing: () => 'none' | 'outdated' | 'known'
   readonly leader: () => MemberInfo | undefined
   readonly found: (members: readonly MemberInfo[]) => Promise<void>
-  /** The id of the cluster whose data this member has, decimal. */
+  /** The decimal id of the cluster whose data this member has. */
   readonly cluster: () => string | undefined
   readonly onConflict: (reason: string) => void
   readonly onChange: () => void
 }
 
 export interface GroupSearchOptions {
-  /** Addresses of all members, sorted, with the member's own. */
+  /** The sorted addresses of all members, including this one. */
   readonly join: readonly string[]
   /** Time between two attempts. */
   readonly intervalMs: number
-  /** Longest wait for one answer. */
+  /** Timeout of each request. */
   readonly timeoutMs: number
 }
 
-/** Asks other members until this one belongs to a group that knows its address. */
+/** Polls the other members until this one belongs to a group that has its current address. */
 export class GroupSearch {
   readonly #deps: GroupSearchDeps
   readonly #options: GroupSearchOptions
@@ -95,12 +96,12 @@ export class GroupSearch {
     this.#options = options
   }
 
-  /** What has to happen before this member belongs to a group, for people. */
+  /** Human-readable description of what this member is waiting for before it can join a group. */
   get waitsFor(): string | undefined {
     return this.#waitsFor
   }
 
-  /** Begins, or goes on after the member's standing has changed. */
+  /** Starts discovery, or resumes it after a membership change. */
   async run(): Promise<void> {
     this.#timer?.cancel()
     this.#timer = undefined
@@ -119,7 +120,7 @@ export class GroupSearch {
     this.#timer?.cancel()
   }
 
-  /** Returns what is still to be waited for. */
+  /** Returns what the member is still waiting for. */
   async #search(standing: 'none' | 'outdated'): Promise<string> {
     const { self, leader, found } = this.#deps
     if (standing === 'outdated') {
@@ -141,9 +142,9 @@ export class GroupSearch {
     const { rpc, self } = this.#deps
     try {
       await rpc.unary(address, memberMethods.join, self, { timeoutMs: this.#options.timeoutMs })
-      return `the data of the cluster from ${address}`
+      return `a snapshot from ${address}`
     } catch (error) {
-      return `${address} to take this member in (${(error as Error).message})`
+      return `${address} to accept this member (${(error as Error).message})`
     }
   }
 }
@@ -155,7 +156,7 @@ const isLookResponse = is.having<MemberAnswer>({
   join: is.optional(is.arrayOf(is.string)),
 })
 
-/** Asks all members of a list but the asking one who they are. Those that do not answer in time are missing in the result. */
+/** Queries all other members in the list. Members that time out are missing from the result. */
 async function askMembers(
   { rpc, self }: { readonly rpc: Rpc; readonly self: MemberInfo },
   addresses: readonly string[],
@@ -168,6 +169,6 @@ async function askMembers(
     if (isLookResponse(response) === undefined) answers.set(address, response)
   }
   await Promise.allSettled(others.map(ask))
-  // In the order of the list, so that the decision does not depend on who answers first.
+  // Keep the list order, so that the decision does not depend on the order of the responses.
   return new Map(others.flatMap((address) => (answers.has(address) ? [[address, answers.get(address)!]] : [])))
 }

@@ -1,7 +1,7 @@
 import { JoinListError } from './member-errors.ts'
 import { addressOf, addressOfMember, type MemberId, type MemberInfo } from './member-info.ts'
 
-/** How a member introduces itself to the others. */
+/** The identity that a member advertises to the others. */
 export function selfOf(
   id: MemberId,
   { clientUrls, name }: { readonly clientUrls: readonly string[]; readonly name?: string },
@@ -9,7 +9,7 @@ export function selfOf(
   return { id, name: name ?? `pd-${addressOfMember({ clientUrls })}`, clientUrls: [...clientUrls] }
 }
 
-/** The addresses of all members, the own among them, sorted and without duplicates. @throws JoinListError */
+/** The sorted, deduplicated addresses of all members, including this one. @throws JoinListError */
 export function sortedJoinList({
   clientUrls,
   join,
@@ -18,8 +18,8 @@ export function sortedJoinList({
   readonly join?: readonly string[]
 }): readonly string[] {
   const own = addressOfMember({ clientUrls })
-  if (own === '') throw new JoinListError('the member has no address of its own')
+  if (own === '') throw new JoinListError('this member has no client URL')
   const list = [...new Set((join ?? [own]).map(addressOf))].sort()
-  if (!list.includes(own)) throw new JoinListError(`${list.join(',')} does not have this member's address, ${own}`)
+  if (!list.includes(own)) throw new JoinListError(`${list.join(',')} does not include this member's address, ${own}`)
   return list
 }

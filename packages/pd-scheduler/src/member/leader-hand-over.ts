@@ -8,18 +8,18 @@ export interface LeaderHandOverDeps {
   readonly node: MemberNode
   readonly self: MemberId
   readonly memberOf: (id: MemberId) => GroupMember | undefined
-  /** The member that should lead next; `undefined` when no other can. */
+  /** The best transfer target; `undefined` if there is none. */
   readonly successor: () => MemberId | undefined
-  /** Calls the listener after each change of the leader. Returns a function that ends this. */
+  /** Calls the listener after each leader change. Returns an unsubscribe function. */
   readonly follow: (listener: () => void) => () => void
 }
 
 export interface LeaderHandOverOptions {
-  /** Longest wait for the other member to take over. */
+  /** How long to wait for the target to become the leader. */
   readonly timeoutMs: number
 }
 
-/** Hands the leadership of a group over from this member to another. */
+/** Transfers PD leadership from this member to another. */
 export class LeaderHandOver {
   readonly #deps: LeaderHandOverDeps
   readonly #options: LeaderHandOverOptions
@@ -36,10 +36,10 @@ export class LeaderHandOver {
     const next = memberOf(id)
     if (next === undefined) throw new MemberNotFoundError(id)
     if (id === self) return
-    if (!next.isVoter) throw new MemberChangeError(`${next.name} has not caught up and cannot lead yet`)
+    if (!next.isVoter) throw new MemberChangeError(`${next.name} has not caught up and cannot become the leader yet`)
     node.transferLeader(id)
     await this.#ended()
-    if (node.leader !== id) throw new MemberChangeError(`${next.name} did not take over`)
+    if (node.leader !== id) throw new MemberChangeError(`leader transfer to ${next.name} did not complete`)
   }
 
   /** See `PlacementDriverMember.resign`. */
@@ -47,11 +47,11 @@ export class LeaderHandOver {
     const { node, memberOf, successor } = this.#deps
     if (node.leadingTerm === undefined) throw new PdNotLeaderError(memberOf(node.leader))
     const next = successor()
-    if (next === undefined) throw new MemberChangeError('no other member can lead')
+    if (next === undefined) throw new MemberChangeError('no other member can become the leader')
     await this.to(next)
   }
 
-  /** Offers leadership to another member, if this one leads and is not doing that already. Waits for nothing. */
+  /** Starts a transfer if this member is the leader and none is in progress. Does not wait for the result. */
   offer(): void {
     const { node, successor } = this.#deps
     const next = successor()
@@ -59,7 +59,7 @@ export class LeaderHandOver {
     node.transferLeader(next)
   }
 
-  /** Resolves when another member leads, or after the timeout. */
+  /** Resolves when another member is the leader, or after the timeout. */
   #ended(): Promise<void> {
     const { clock, node, self, follow } = this.#deps
     return new Promise((resolve) => {

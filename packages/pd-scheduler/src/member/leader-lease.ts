@@ -1,7 +1,7 @@
 import type { Clock, Instant, Term } from '@stratakv/core'
 import { Lease } from '@stratakv/raft'
 
-/** Questions without an answer that are remembered. Older ones are forgotten; each newer answer is worth more. */
+/** Maximum number of unconfirmed renewals. The oldest are dropped, because a newer confirmation supersedes them. */
 const maxQuestionCount = 64
 
 interface Question {
@@ -11,11 +11,12 @@ interface Question {
 }
 
 /**
- * Until when this leader may give out timestamps. Raft asks a majority again and again whether it still leads, and each answer extends the
- * lease from the moment of the question: see {@link Lease}.
+ * The lease under which this leader may issue timestamps. The leader periodically confirms its leadership with a
+ * ReadIndex request, and each confirmation extends the lease from the time of the request: see {@link Lease}.
  *
- * The monotonic clock can stand still while a machine sleeps or a virtual one is moved. The wall clock is set right after that. So the lease
- * also ends when more time than its length has passed on the wall clock. If somebody merely sets that clock, the next answer renews the lease.
+ * The monotonic clock can stop while a machine is suspended or a VM is migrated, whereas the wall clock is corrected
+ * afterwards. So the lease also expires when its duration has passed on the wall clock. After a mere clock adjustment,
+ * the next confirmation renews the lease.
  */
 export class LeaderLease {
   readonly #clock: Clock
@@ -31,7 +32,7 @@ export class LeaderLease {
     this.#lease = new Lease(lengthMs)
   }
 
-  /** The context for a new question to Raft. */
+  /** Returns the context for a new ReadIndex request. */
   ask(): Uint8Array {
     const number = ++this.#lastNumber
     this.#questions.push({ number, askedAt: this.#clock.now(), askedAtUnixMs: this.#clock.unixMs() })
@@ -41,7 +42,7 @@ export class LeaderLease {
     return context
   }
 
-  /** A majority has answered the question with this context while this member led in `term`. */
+  /** Called when a quorum has confirmed the request with this context while this member was the leader in `term`. */
   answered(context: Uint8Array, term: Term): void {
     const number = new DataView(context.buffer, context.byteOffset).getFloat64(0)
     const question = this.#questions.find((each) => each.number === number)
@@ -51,7 +52,7 @@ export class LeaderLease {
     this.#confirmedAtUnixMs = question.askedAtUnixMs
   }
 
-  /** Leadership was offered to another member. The term has no lease any more. */
+  /** Called on leader transfer: the lease cannot be renewed in this term. */
   forfeit(term: Term): void {
     this.#lease.forfeit(term)
   }

@@ -18,20 +18,22 @@ import {
 } from './group-records.ts'
 import type { GroupMember, MemberId, MemberInfo } from './member-info.ts'
 
-/** The metadata file of a member, open, with the lock on its directory. */
+/** A member's open metadata file and the lock on its directory. */
 export interface MemberDirectory {
   readonly store: MetadataStore
   readonly lock: FileLock
   readonly id: MemberId
   /**
-   * - `new`: the directory was made just now.
-   * - `alone`: it belongs to a placement driver that had no other members.
-   * - `member`: it belongs to a member, of a group or still of none.
+   * - `new`: the directory was just created.
+   * - `alone`: it belongs to a standalone PD.
+   * - `member`: it belongs to a member, which may not have joined a group yet.
    */
   readonly kind: 'new' | 'alone' | 'member'
 }
 
-/** True when the directory belongs to one member of a placement driver with several, or of one that was begun. Takes no lock. */
+/**
+ * True if the metadata belongs to a member of a multi-member PD, including one that has not joined yet. Takes no lock.
+ */
 export function isMemberStore(store: Pick<MetadataStore, 'get'>): boolean {
   return store.get(groupKeys.progress) !== undefined
 }
@@ -59,7 +61,7 @@ export async function openMemberDirectory(
     if (kind === 'alone') {
       values.required(metadataKeys.clusterId, values.decimal(metadataKeys.clusterId))
       const id = values.required(metadataKeys.memberId, values.decimal(metadataKeys.memberId))
-      // Earlier versions made ids of 64 bits, which are too long for the id of a Raft node.
+      // Earlier versions generated 64-bit ids, which are too large for a Raft node id.
       if (id > BigInt(Number.MAX_SAFE_INTEGER)) {
         await store.commit([{ key: metadataKeys.memberId, value: encodeDecimal(createMemberId(random)) }])
       }
@@ -73,15 +75,15 @@ export async function openMemberDirectory(
 }
 
 export function progressOf(store: Pick<MetadataStore, 'get' | 'entries' | 'path'>): GroupProgress {
-  // A standalone directory has no progress until it becomes the first of a group.
+  // A standalone directory has no progress until it creates a group.
   return decodeProgress(new PersistedValues(store).json<GroupProgress>(groupKeys.progress) ?? noProgress)
 }
 
 /**
- * Makes the directory the first of a new group. What it has becomes the group's first state, and a directory without a cluster gets one. The other
- * voters are told when they answer.
+ * Creates a new group from this directory. Its contents become the group's initial state, and a cluster id is generated
+ * if there is none. The other voters learn of the group through Raft.
  *
- * After a crash between the two writes, the directory is as before: a log without progress in the metadata does not count.
+ * A crash between the two writes leaves the directory as it was: a log without progress in the metadata is discarded.
  */
 export async function beginGroup(
   {
@@ -109,7 +111,7 @@ export async function beginGroup(
   ])
 }
 
-/** The members that a membership names, as far as the metadata knows them. */
+/** The members in `confState` that have a record in the metadata. */
 export function membersOf(store: EntrySource, confState: ConfState): GroupMember[] {
   const values = new PersistedValues(store)
   const { voters, learners, votersOutgoing } = confState

@@ -1,19 +1,19 @@
 import { type Check, is } from '@stratakv/core'
 
-/** Id of one member of the placement driver: the id of its Raft node, and PD's `member_id`. Random, made once for each data directory. */
+/** The id of a PD member: its Raft node id and PD's `member_id`. Generated randomly, once per data directory. */
 export type MemberId = number
 
-/** One process of a placement driver that several processes form together. */
+/** One member of a multi-member PD. */
 export interface MemberInfo {
   readonly id: MemberId
   readonly name: string
-  /** URLs with scheme, the first one for everybody: stores, clients and the other members. */
+  /** URLs with scheme. Stores, clients and other members all use the first. */
   readonly clientUrls: readonly string[]
 }
 
-/** A member as the group knows it. */
+/** A member with its role in the group. */
 export interface GroupMember extends MemberInfo {
-  /** False while the member catches up. It does not count for majorities then. */
+  /** False while the member is a learner that is catching up and does not count toward the quorum. */
   readonly isVoter: boolean
 }
 

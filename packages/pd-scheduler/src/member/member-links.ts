@@ -9,22 +9,20 @@ export interface MemberLinksDeps {
   /** The header for a packet to a member; `undefined` while this member has no cluster. */
   readonly headerTo: (id: MemberId) => PacketHeader | undefined
   readonly infoOf: (id: MemberId) => MemberInfo | undefined
-  /** Messages to this member may be lost. */
+  /** Called when messages to a member may have been lost. */
   readonly onUnreachable: (id: MemberId) => void
-  /** A member says that the group has removed this one. */
+  /** Called when another member reports that this one was removed. */
   readonly onRemoved: () => void
 }
 
 export interface MemberLinksOptions {
-  /** A packet that is not answered for so long is given up. Raft repeats what was in it. */
+  /** Timeout per packet. Raft retransmits lost messages. */
   readonly timeoutMs: number
 }
 
-/**
- * Packets to one member that may be under way at once. A packet whose answer does not come must not hold up the next heartbeats.
- */
+/** Maximum packets in flight per member. A packet without a response must not block the next heartbeats. */
 const maxPacketCount = 8
-/** Messages that may wait for a free packet. Further ones are dropped; Raft repeats them. */
+/** Maximum queued messages per member. Further messages are dropped; Raft retransmits them. */
 const maxWaitingCount = 1024
 
 interface Link {
@@ -32,7 +30,7 @@ interface Link {
   underWayCount: number
 }
 
-/** Sends Raft messages to the other members. Those for one member that come in the same turn share a packet. */
+/** Sends Raft messages to the other members. Messages to one member between two flushes are batched into one packet. */
 export class MemberLinks {
   readonly #deps: MemberLinksDeps
   readonly #options: MemberLinksOptions
@@ -59,7 +57,7 @@ export class MemberLinks {
     for (const [id, link] of this.#links) this.#flush(id, link)
   }
 
-  /** Ends all traffic. Answers that still come are ignored. */
+  /** Stops sending. Late responses are ignored. */
   close(): void {
     this.#isClosed = true
     this.#links.clear()
@@ -87,7 +85,8 @@ export class MemberLinks {
       const answer: PacketAnswer = isPromise(call) ? await call : call
       if (answer.isRemoved && !this.#isClosed) onRemoved()
     } catch {
-      // Any program may be listening at that address, so a malformed response is no bug here. Raft retransmits what matters.
+      // Any process may be listening at that address, so a malformed response is not a bug here. Raft retransmits what
+      // matters.
       if (!this.#isClosed) onUnreachable(id)
     }
   }

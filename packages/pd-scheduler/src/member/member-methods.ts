@@ -1,12 +1,12 @@
 import type { FieldBudget, MessageCodec, MethodDefinition } from '@stratakv/core'
 import type { MemberId, MemberInfo } from './member-info.ts'
 
-/** Says which member sends a packet, and to whom. */
+/** Identifies a packet's sender and receiver. Sent between members as JSON. */
 export interface PacketHeader {
   /** The cluster's id, decimal. */
   readonly cluster: string
   readonly from: MemberInfo
-  /** The member that the packet is for. Another one may have its address now. */
+  /** The intended receiver. Another member may have taken over its address. */
   readonly to: MemberId
 }
 
@@ -17,7 +17,7 @@ export interface RaftPacket extends PacketHeader {
 
 /** One part of a snapshot. */
 export interface SnapshotPacket extends PacketHeader {
-  /** Tells this transfer from earlier ones of the same sender. */
+  /** Distinguishes this transfer from earlier ones by the same sender. */
   readonly transfer: number
   /** Number of this part, from 0. */
   readonly part: number
@@ -32,20 +32,20 @@ export interface PacketAnswer {
   readonly isRemoved: boolean
 }
 
-/** What a member says about itself to one that looks for its group. */
+/** A member's description of itself, used for group discovery. */
 export interface MemberAnswer {
   readonly self: MemberInfo
   /** The id of its cluster, decimal; `undefined` when it has none yet. */
   readonly cluster: string | undefined
   readonly leader: MemberInfo | undefined
-  /** The addresses that it was told to join, in order; `undefined` when it was told none. */
+  /** Its sorted join list; `undefined` if it has none. */
   readonly join: readonly string[] | undefined
 }
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
-/** `JSON.parse` cannot be stopped halfway, so the text counts as the most values that it can hold: one in two bytes. */
+/** `JSON.parse` cannot be interrupted, so the budget is charged for the worst case: one value per two bytes. */
 function jsonText(bytes: Uint8Array | undefined, budget: FieldBudget | undefined): string {
   budget?.take((bytes?.length ?? 0) >>> 1)
   return decoder.decode(bytes)
@@ -59,8 +59,8 @@ function jsonCodec<T>(): MessageCodec<T> {
 }
 
 /**
- * Text, then byte strings. Each has its length in front, as a little-endian number of 32 bits.
- * @throws RangeError from `decode` when bytes are missing
+ * A string followed by byte arrays, each prefixed with its length as a little-endian uint32.
+ * @throws RangeError from `decode` if the input is truncated
  */
 const framesCodec: MessageCodec<{ readonly text: string; readonly frames: readonly Uint8Array[] }> = {
   encode({ text, frames }) {
@@ -80,7 +80,7 @@ const framesCodec: MessageCodec<{ readonly text: string; readonly frames: readon
     const frames: Uint8Array[] = []
     for (let at = 0; at < bytes.length; ) {
       const end = at + 4 + view.getUint32(at, true)
-      if (end > bytes.length) throw new RangeError(`a packet of ${bytes.length} bytes has a part that ends at ${end}`)
+      if (end > bytes.length) throw new RangeError(`truncated packet: it has ${bytes.length} bytes, but a frame ends at byte ${end}`)
       budget?.take(1)
       frames.push(bytes.subarray(at + 4, end))
       at = end
@@ -117,12 +117,12 @@ function method<Req, Res>(
   return { path: `/stratakv.PdMember/${name}`, kind: 'unary', request, response }
 }
 
-/** How members of one placement driver talk to each other, on the address that clients use, too. */
+/** Internal RPCs between PD members, served on the client address. */
 export const memberMethods = {
   step: method('Step', raftPacketCodec, jsonCodec<PacketAnswer>()),
   snapshot: method('Snapshot', snapshotPacketCodec, jsonCodec<PacketAnswer>()),
-  /** Asks a member who it is. */
+  /** Returns the member's identity, cluster and leader. Its wire name is `Look`. */
   look: method('Look', jsonCodec<Record<string, never>>(), jsonCodec<MemberAnswer>()),
-  /** Asks the leader to add the sender to the group, or to note its new name and URLs. */
+  /** Requests that the leader add the sender to the group, or update its name and URLs. */
   join: method('Join', jsonCodec<MemberInfo>(), jsonCodec<Record<string, never>>()),
 } as const

@@ -30,40 +30,40 @@ import { WriteWatch } from './write-watch.ts'
 export interface MemberNodeDeps {
   readonly clock: Clock
   readonly random: Random
-  /** The state machine. The file has the member's progress beside what it has applied. */
+  /** The state machine. The file stores the applied index with the applied data. */
   readonly store: MetadataStore
   readonly log: GroupLog
   readonly progress: GroupProgress
   readonly send: (message: Message) => void
-  /** Called at the end of each turn, when all its messages were passed to `send`. */
+  /** Called at the end of each poll round, after all its messages were passed to `send`. */
   readonly flush: () => void
   /** The role, the leader, the lease or the members may have changed. */
   readonly onChange: () => void
-  /** The disk has failed. The node has stopped, and will do nothing any more. */
+  /** Called when a disk write has failed. The node has stopped permanently. */
   readonly onFailed: (error: Error) => void
 }
 
 export interface MemberNodeOptions {
   readonly id: MemberId
-  /** Ticks without a sign of a leader before a member campaigns: this many, up to twice as many. */
+  /** The election timeout is randomized between this many ticks and twice as many. */
   readonly electionTicks: number
-  /** Must be shorter than `electionTicks - 1` ticks, by more than clocks may differ in speed. */
+  /** Must be shorter than `electionTicks - 1` ticks, by more than the maximum clock drift. */
   readonly leaseMs: number
   /**
-   * - `new`: this member has not heard from a leader before.
-   * - `founder`: it has just made the group, so nobody else can lead yet.
-   * - `restored`: it may have heard from a leader before this process began.
+   * - `new`: this member has never had a leader.
+   * - `founder`: it has just created the group, so there can be no other leader yet.
+   * - `restored`: it may have had a leader before this process started.
    */
   readonly past: 'new' | 'founder' | 'restored'
 }
 
-/** Changes that may wait for a majority. Further ones are refused. */
+/** Maximum number of pending proposals. Further ones are rejected. */
 const maxProposalCount = 10_000
-/** Data of entries that may wait for a majority, in bytes. */
+/** Maximum total size of uncommitted entries. */
 const maxUncommittedBytes = 64 * 1024 * 1024
 /**
- * Committed entries that are being applied, in bytes. An entry has at least 16, so that there are fewer of them than the metadata store lets
- * wait.
+ * Maximum total size of entries being applied. An entry has at least 16 bytes, so they cannot overflow the metadata
+ * store's commit queue.
  */
 const maxApplyingBytes = 1024 * 1024
 const heartbeatTicks = 8
@@ -74,10 +74,10 @@ interface Work {
 }
 
 /**
- * The Raft node of one member with its log, and the metadata as its state machine. Each entry of the log is one commit of the metadata.
+ * One member's Raft node, with the metadata as its state machine. Each log entry is one metadata commit.
  *
- * Nothing here waits: messages, ticks and proposals go in, and a turn soon after gives the log and the metadata what is to be written. The
- * node goes on meanwhile. So a slow disk delays entries, but no heartbeats.
+ * All I/O is asynchronous: messages, ticks and proposals schedule a poll round, which starts the writes to the log and
+ * the metadata. The node keeps running meanwhile, so a slow disk delays entries but not heartbeats.
  */
 export class MemberNode {
   readonly #deps: MemberNodeDeps
@@ -86,17 +86,17 @@ export class MemberNode {
   readonly #lease: LeaderLease
   readonly #embargo: VoteEmbargo
   readonly #proposals = new Proposals()
-  /** Readies that are not durable yet, or wait for an earlier one. In order. */
+  /** Readies that are not yet durable or that wait for an earlier one, in order. */
   readonly #underWay: Work[] = []
-  /** After the last entry that is applied durably. */
+  /** As of the last durably applied entry. */
   #progress: GroupProgress
-  /** After the last entry that was given to the metadata store. */
+  /** As of the last entry submitted to the metadata store. */
   #confState: GroupProgress['confState']
   #applyingCount = 0
   readonly #writes: WriteWatch
   #received: { readonly index: LogIndex; readonly entries: MetadataEntries } | undefined
   #isRestoring = false
-  /** The last term in which this member has told another one to take over. */
+  /** The last term in which this member sent MsgTimeoutNow. */
   #offeredTerm: Term = 0
   #isTurnDue = false
   #isStopped = false
@@ -136,7 +136,7 @@ export class MemberNode {
     return this.#node.status
   }
 
-  /** What Raft knows of the other members, while this one leads. */
+  /** Replication progress of the other members, while this one is the leader. */
   get followers(): ReadyNumbersNode['progress'] {
     return this.#node.progress
   }
@@ -151,20 +151,20 @@ export class MemberNode {
   }
 
   /**
-   * The term in which this member leads and has applied everything that was committed before; `undefined` otherwise. Only
-   * {@link MemberNode.holds} tells whether nobody else leads by now.
+   * The term in which this member is the leader and has applied all earlier committed entries; otherwise `undefined`.
+   * Only {@link MemberNode.holdsLease} rules out a newer leader.
    */
   get leadingTerm(): Term | undefined {
     const { role, term } = this.#node
     return !this.#isStopped && role === 'leader' && this.#progress.term === term ? term : undefined
   }
 
-  /** True when this member leads in `term`, and no other one can have been elected. */
+  /** True if this member is the leader in `term` and no other member can have been elected. */
   holds(term: Term): boolean {
     return this.leadingTerm === term && this.#lease.isValid(term)
   }
 
-  /** How long the oldest write that is under way has taken so far, in ms. */
+  /** Age of the oldest write in flight. */
   get stalledMs(): number {
     return this.#writes.oldestMs
   }
@@ -174,7 +174,7 @@ export class MemberNode {
     this.#embargo.tick()
     this.#node.tick()
     const { role, term } = this.#node
-    // The other member has not taken over. Its offer may still arrive, so there is no lease in this term any more.
+    // The transfer was aborted, but its MsgTimeoutNow may still arrive, so this term can never have a lease again.
     const isOfferOver = role === 'leader' && this.#offeredTerm === term && this.#node.status.transferee === 0
     if (isOfferOver) this.#node.stepDown()
     this.#askForLease()
@@ -190,17 +190,17 @@ export class MemberNode {
     if (isInTheWay && !this.#isStopped && !this.#isRestoring) await this.#deps.log.compact(this.#progress.index)
   }
 
-  /** @param entries with a snapshot: the metadata that it stands for */
+  /** @param entries the snapshot data, if the message is a snapshot */
   step(message: Message, entries?: MetadataEntries): void {
-    // Only a leader proposes here. Another member's proposal could overwrite what a later leader has saved.
+    // Forwarded proposals are dropped: they could overwrite what a later leader has written.
     if (this.#isStopped || message.type === 'propose' || !this.#embargo.lets(message)) return
-    // The metadata of a snapshot comes apart from it. Without that it is of no use.
+    // Snapshot data is sent separately from the message, which is useless without it.
     if (message.type === 'snapshot' && entries === undefined) return
     const isPending = this.#node.pendingSnapshot?.index === message.snapshot?.index
     try {
       this.#node.step(message)
     } catch (error) {
-      // The two members have not applied the same changes of the group yet.
+      // The two members have not yet applied the same membership changes.
       if (!(error instanceof RaftPeerNotFoundError)) throw error
     }
     const pending = this.#node.pendingSnapshot
@@ -223,7 +223,7 @@ export class MemberNode {
   }
 
   /**
-   * Proposes changes of the metadata. Resolves when a majority has them and this member has applied them, durably.
+   * Proposes metadata changes. Resolves when they are committed and durably applied on this member.
    * @throws PdNotLeaderError, PdBusyError, PdLimitError, InvalidMetadataError
    */
   propose(changes: readonly MetadataChange[]): Promise<void> {
@@ -231,7 +231,7 @@ export class MemberNode {
   }
 
   /**
-   * Proposes other members, and changes of the metadata that take effect with them.
+   * Proposes a membership change, with metadata changes that are applied atomically with it.
    * @throws PdNotLeaderError, PdBusyError, MemberChangeError
    */
   changeMembers(changes: readonly ConfChangeSingle[], metadata: readonly MetadataChange[]): Promise<void> {
@@ -240,19 +240,19 @@ export class MemberNode {
     })
   }
 
-  /** Offers leadership to a voter, as soon as it has the whole log. */
+  /** Transfers leadership to a voter once its log has caught up. */
   transferLeader(to: MemberId): void {
     if (this.#isStopped) return
     this.#node.transferLeader(to)
     this.#schedule()
   }
 
-  /** True when this member has nothing from a group and is not about to get it. */
+  /** True if this member has no group state and is not receiving a snapshot. */
   get isFresh(): boolean {
     return this.#progress.index === 0 && !this.#isRestoring && this.#node.pendingSnapshot === undefined
   }
 
-  /** The node does nothing from this call on. Writes that are under way may still end. */
+  /** Stops the node. Writes in flight may still complete. */
   stop(): void {
     this.#halt(new PdNotLeaderError(undefined))
   }
@@ -266,7 +266,7 @@ export class MemberNode {
   #propose(type: Entry['type'], changes: readonly MetadataChange[], give: (record: Uint8Array) => void): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.#isStopped || this.#node.role !== 'leader') throw new PdNotLeaderError(undefined)
-      if (this.#proposals.count >= maxProposalCount) throw new PdBusyError('changes of the metadata', maxProposalCount)
+      if (this.#proposals.count >= maxProposalCount) throw new PdBusyError('metadata changes', maxProposalCount)
       validateChanges(changes)
       try {
         give(encodeRecord(0n, changes))
@@ -288,7 +288,7 @@ export class MemberNode {
   #schedule(): void {
     if (this.#isTurnDue || this.#isStopped) return
     this.#isTurnDue = true
-    // What comes in the same moment is handled together.
+    // Batch everything that arrives before the microtask runs.
     queueMicrotask(() => {
       this.#isTurnDue = false
       this.#turn()
@@ -297,7 +297,7 @@ export class MemberNode {
 
   #turn(): void {
     while (!this.#isStopped && !this.#isRestoring && this.#node.hasReady) {
-      // A snapshot replaces everything, so nothing else may be under way.
+      // A snapshot replaces all state, so no other write may be in flight.
       const isIdle = this.#underWay.length === 0 && this.#applyingCount === 0
       if (this.#node.pendingSnapshot !== undefined && !isIdle) break
       this.#handle(this.#node.ready())
@@ -335,7 +335,7 @@ export class MemberNode {
   #send(messages: readonly Message[]): void {
     for (const message of messages) {
       if (message.type === 'timeout-now') {
-        // The receiver campaigns at once, and the others may vote for it although they hear from this leader.
+        // The receiver campaigns immediately, and the others may vote for it despite this leader's lease.
         this.#lease.forfeit(message.term)
         this.#offeredTerm = message.term
         this.#deps.onChange()
@@ -344,7 +344,7 @@ export class MemberNode {
     }
   }
 
-  /** Promises are sent in order: only when all earlier work is durable, too. */
+  /** Messages that require persistence are sent in order, only after all earlier Readies are durable too. */
   #durable(work: Work): void {
     work.isDurable = true
     if (this.#isStopped) return
@@ -380,7 +380,7 @@ export class MemberNode {
     try {
       this.#confState = this.#node.applyConfChange(change)
     } catch (error) {
-      // The change is no longer possible. All members refuse it in the same way.
+      // The change is no longer possible. All members reject it in the same way.
       if (error instanceof RaftMembershipError) return []
       throw error
     }
@@ -390,14 +390,14 @@ export class MemberNode {
   async #restore(ready: NumberedReady, snapshot: Snapshot): Promise<void> {
     const { index, term, confState } = snapshot
     const { store, log } = this.#deps
-    assert(this.#received?.index === index, 'the metadata of a snapshot comes before it')
+    assert(this.#received?.index === index, 'snapshot data arrives before the snapshot is applied')
     const state = new Map(this.#received.entries)
     this.#received = undefined
     const progress: GroupProgress = { index, term, confState }
     state.set(metadataKeys.memberId, encodeDecimal(this.#options.id))
     state.set(groupKeys.progress, encodeProgress(progress))
     await log.restore(snapshot, ready.hardState, () => store.replace(state))
-    // Entries behind the snapshot may have come with it.
+    // The Ready may also contain entries after the snapshot.
     await log.write(ready)
     if (this.#isStopped) return
     this.#progress = progress
@@ -409,7 +409,7 @@ export class MemberNode {
     this.#schedule()
   }
 
-  /** A member that cannot write may not go on: it could promise what it does not have. */
+  /** A member that cannot write must stop: it could acknowledge data that it has not persisted. */
   #failed(error: Error): void {
     if (this.#isStopped) return
     this.#halt(error)
@@ -417,8 +417,8 @@ export class MemberNode {
   }
 }
 
-/** Values are copied, so that they do not keep the whole packet in memory in which they came. */
+/** Values are copied so that they do not retain the whole packet in memory. */
 function changesIn(record: Uint8Array): readonly MetadataChange[] {
   if (record.length === 0) return []
-  return decodeRecord('an entry of the Raft log', record).map(({ key, value }) => ({ key, value: value?.slice() }))
+  return decodeRecord('a Raft log entry', record).map(({ key, value }) => ({ key, value: value?.slice() }))
 }

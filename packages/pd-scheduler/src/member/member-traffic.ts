@@ -16,32 +16,31 @@ export interface MemberTrafficDeps {
   readonly self: MemberInfo
   readonly store: MetadataStore
   readonly node: () => MemberNode
-  /** A member of the group, as the metadata has it. */
+  /** Looks up a member in the metadata. */
   readonly memberOf: (id: MemberId) => MemberInfo | undefined
-  /** Another member says that the group has removed this one. */
+  /** Called when another member reports that this one was removed. */
   readonly onRemoved: () => void
 }
 
 export interface MemberTrafficOptions {
-  /** Longest wait for the answer to one packet. */
+  /** Timeout per packet. */
   readonly timeoutMs: number
 }
 
-/** Senders that are remembered. */
 const maxHeardCount = 16
 
-/** What the Raft nodes of a group say to each other: messages in packets, and snapshots in parts. */
+/** The Raft transport between PD members: batched messages, and snapshots in parts. */
 export class MemberTraffic {
   readonly #deps: MemberTrafficDeps
   readonly #options: MemberTrafficOptions
   readonly #links: MemberLinks
   readonly #incoming = new IncomingSnapshots()
   /**
-   * What other members have said about themselves. This is newer than the metadata: a member may have started again at another address, and a
-   * new one hears from its leader before it has any metadata.
+   * Member info from recent packet headers. It is newer than the metadata: a member may have restarted at another
+   * address, and a new member receives messages from its leader before it has any metadata.
    */
   readonly #heard = new Map<MemberId, MemberInfo>()
-  /** The newest snapshot, while somebody may need it. */
+  /** The latest snapshot, kept until all transfers have finished. */
   #captured: { readonly index: number; readonly entries: MetadataEntries } | undefined
   #transferCount = 0
   #runningCount = 0
@@ -70,7 +69,8 @@ export class MemberTraffic {
         let isRefused = false
         for (const record of packet.messages) {
           const message = decoded(record)
-          // A leader that has removed itself leads on until another one takes over. But a removed member may not campaign.
+          // A leader that has removed itself stays the leader until another takes over, but a removed member may not
+          // campaign.
           if (isOfRemoved && (message.type === 'vote' || message.type === 'pre-vote')) isRefused = true
           else this.#deps.node().step(message)
         }
@@ -85,7 +85,7 @@ export class MemberTraffic {
     ]
   }
 
-  /** A snapshot of the metadata as it is now. Its entries are kept until they are sent. */
+  /** Takes a snapshot of the current metadata. Its entries are kept until they are sent. */
   capture(): Snapshot {
     const { store } = this.#deps
     const { index, term, confState } = progressOf(store)
@@ -107,7 +107,7 @@ export class MemberTraffic {
     this.#links.close()
   }
 
-  /** Never rejects: Raft is told how the transfer ends, and tries again. */
+  /** Never rejects: the outcome is reported to Raft, which retries. */
   async #sendSnapshot(message: Message): Promise<void> {
     const { rpc, node } = this.#deps
     const { to } = message
@@ -123,14 +123,14 @@ export class MemberTraffic {
         isTaken = true
       }
     } catch {
-      // The receiver is away, is busy with another snapshot, or does not need this one any more.
+      // The receiver is unreachable, is busy with another snapshot, or no longer needs this one.
     }
     if (--this.#runningCount === 0) this.#captured = undefined
     if (!this.#isClosed) node().snapshotSent(to, isTaken)
   }
 
   #headerTo(to: MemberId): PacketHeader | undefined {
-    // A new member answers its leader before it knows the cluster.
+    // A new member responds to its leader before it knows the cluster id.
     const cluster = this.#cluster ?? ''
     return { cluster, from: this.#deps.self, to }
   }
@@ -144,7 +144,7 @@ export class MemberTraffic {
   }
 
   /**
-   * Checks who a packet is from and for. Returns true when the group has removed the sender.
+   * Validates a packet's sender and receiver. Returns true if the sender was removed from the group.
    * @throws RpcStatusError
    */
   #isOfRemoved({ cluster, from, to }: PacketHeader): boolean {
@@ -154,14 +154,14 @@ export class MemberTraffic {
     if (invalid !== undefined)
       throw new RpcStatusError(rpcStatus.invalidArgument, `from${invalid.path} ${invalid.reason}`)
     if (to !== self.id) {
-      throw new RpcStatusError(rpcStatus.notFound, `the member ${to} is not at this address; ${self.id} is`)
+      throw new RpcStatusError(rpcStatus.notFound, `the packet is for member ${to}, but this is member ${self.id}`)
     }
     if (own !== undefined && cluster !== '' && cluster !== own) {
       throw new RpcStatusError(rpcStatus.failedPrecondition, `mismatch cluster id, need ${own} but got ${cluster}`)
     }
-    // An old standalone copy of a member's directory has its ids, but has forgotten its votes and its log.
+    // An old standalone copy of a member's directory has its ids, but lacks its votes and its log.
     if (!isMemberStore(store))
-      throw new RpcStatusError(rpcStatus.failedPrecondition, 'this node belongs to no group yet')
+      throw new RpcStatusError(rpcStatus.failedPrecondition, 'this node has not joined a PD group yet')
     if (store.get(groupKeys.removed(from.id)) !== undefined) return true
     this.#heard.delete(from.id)
     this.#heard.set(from.id, from)

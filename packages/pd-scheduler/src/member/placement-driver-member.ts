@@ -60,7 +60,7 @@ const isMemberOptions = is.object<PlacementDriverMemberOptions>({
 })
 
 export interface PlacementDriverMemberDeps extends PlacementDriverDeps {
-  /** Reaches the other members. Owned by the caller. */
+  /** Transport to the other members. Owned by the caller. */
   readonly rpc: Rpc
   /** Stores the member's Raft log, and nothing else. Owned by the caller, who closes it after the member. */
   readonly logEngine: RaftLogEngine
@@ -68,38 +68,45 @@ export interface PlacementDriverMemberDeps extends PlacementDriverDeps {
 
 export interface PlacementDriverMemberOptions extends PlacementDriverOptions {
   /**
-   * Addresses (`host:port`) of all members of a new cluster, the member's own among them, in any order. All of them get the same list. A
-   * member that belongs to a cluster already ignores it. Default: the own address alone.
+   * Addresses (`host:port`) of all members of a new cluster, including this one, in any order. All members must get the
+   * same list. Ignored once the member belongs to a cluster. Default: only this member's address.
    */
   readonly join?: readonly string[]
-  /** Length of a tick. A member campaigns after 40 to 80 ticks without a leader. Default 25 ms. */
+  /** Raft tick interval. The election timeout is 40 to 80 ticks. Default: 25 ms. */
   readonly tickMs?: number
 }
 
 const tickMsDefault = 25
 /**
- * Two members that campaign in the same tick split the votes, and nobody leads for another timeout. Ticks are short so that this is rare: with
- * ticks of 100 ms, one election in eight took more than two seconds.
+ * Two members that campaign in the same tick split the vote, which costs another election timeout. Short ticks make
+ * this rare: with 100 ms ticks, one election in eight took more than two seconds.
  */
 const electionTicks = 40
-/** Less than the election timeout: by one tick because ticks are counted, and by more for clocks that differ in speed by up to an eighth. */
+/**
+ * Shorter than the election timeout: by one tick for tick granularity, and by the rest to tolerate a clock drift of up
+ * to one eighth.
+ */
 const leaseTicks = 32
 const searchTicks = 12
-/** When a leader's disk has done nothing for so long, another member should lead. Everybody waits for that disk until then. */
+/** A leader whose disk stalls for this long transfers leadership, because all writes wait for that disk. */
 const maxStalledTicks = 80
-/** The log engine frees disk space this often. */
+/** Interval between log engine purges. */
 const purgeTicks = 400
 
 /**
- * One of several processes that form a placement driver together. A majority of them has every change before it is answered, so any
- * minority may fail. One member leads: it has the placement driver as {@link PlacementDriverMember.current}. The others know who it is.
+ * One member of a Raft-replicated PD. Every change is durable on a majority before it is acknowledged, so any minority
+ * may fail. The leader exposes the PD instance as {@link PlacementDriverMember.current}; followers only know who the
+ * leader is.
  *
- * Regions' leaders, store reports and operators are not replicated. A new leader learns them from heartbeats, as a placement driver
- * does that was started again.
+ * Region leaders, store stats and operators are not replicated. A new leader rebuilds its view from heartbeats, as a
+ * restarted PD does.
  */
 export class PlacementDriverMember {
   readonly self: MemberInfo
-  /** Resolves when this member cannot go on: its disk has failed, the group has removed it, or the join list has another cluster. */
+  /**
+   * Resolves when this member has stopped permanently: its disk failed, it was removed from the group, or the join list
+   * contains another cluster.
+   */
   readonly failed: Promise<Error>
   readonly #deps: PlacementDriverMemberDeps
   readonly #options: PlacementDriverMemberOptions
@@ -166,13 +173,13 @@ export class PlacementDriverMember {
   }
 
   /**
-   * Opens the member in `options.directory`. Resolves before there is a leader: the other members have to reach this one first, so serve
-   * {@link PlacementDriverMember.methods} at once.
+   * Opens the member in `options.directory`. Resolves before there is a leader: the other members must reach this one
+   * first, so serve {@link PlacementDriverMember.methods} immediately.
    *
-   * - A new folder: see `options.join`.
-   * - A directory of a placement driver that was alone becomes the first member of a group, with all that it has, once all the others have
-   *   confirmed that they are empty. They then join it. If one is not empty, `failed` resolves with a JoinListError.
-   * - A directory of a member: it goes on as that member, whatever `options.join` says.
+   * - A new directory: see `options.join`.
+   * - A standalone PD's directory: it creates the group with its existing data once all other members have confirmed
+   *   that they are empty, and they then join it. If one is not empty, `failed` resolves with a JoinListError.
+   * - A member's directory: it resumes as that member, and `options.join` is ignored.
    *
    * @throws JoinListError, MemberLogError, FileLockedError
    * @throws MetadataCorruptionError, MetadataValueError, MetadataVersionError when the metadata file cannot be trusted
@@ -201,8 +208,8 @@ export class PlacementDriverMember {
   }
 
   /**
-   * The placement driver, while this member leads and nobody else can. Ask for it again for each call: it is another object after each
-   * change of the leader, and an old one refuses to give out timestamps.
+   * The PD instance, while this member is the leader and holds its lease. Do not cache it: each leader term has a new
+   * instance, and an old one no longer issues timestamps.
    */
   get current(): EmbeddedPlacementDriver | undefined {
     const tenure = this.#tenure
@@ -214,22 +221,25 @@ export class PlacementDriverMember {
     return new PersistedValues(this.#directory.store).decimal(metadataKeys.clusterId)
   }
 
-  /** All members, as far as this one knows. Empty until it belongs to a cluster. */
+  /** All members known to this one. Empty until it has joined a cluster. */
   get members(): readonly GroupMember[] {
     return this.#members
   }
 
-  /** The member that leads, as far as this one knows. It may not be ready yet, or may be deposed already. */
+  /** The last known leader. It may not be serving yet, or may already have stepped down. */
   get leader(): GroupMember | undefined {
     return this.#memberOf(this.#node.leader)
   }
 
-  /** What has to happen before this member belongs to a cluster, for people; `undefined` when it does. */
+  /**
+   * Human-readable description of what this member is waiting for before it can join a cluster; `undefined` once it has
+   * joined.
+   */
   get waitsFor(): string | undefined {
     return this.#search.waitsFor
   }
 
-  /** The methods by which the members talk to each other. To be served at the first of `clientUrls`. */
+  /** The internal member-to-member RPCs. Serve them at the first of `clientUrls`. */
   get methods(): MethodBinding[] {
     return [
       ...this.#traffic.methods,
@@ -251,8 +261,8 @@ export class PlacementDriverMember {
   }
 
   /**
-   * Calls `listener` after each change of the members, the leader, `current` or `waitsFor`.
-   * @returns a function that ends this
+   * Calls `listener` after each change of the members, the leader, `current` or `waitingFor`.
+   * @returns an unsubscribe function
    */
   follow(listener: () => void): () => void {
     checkArgument('listener', listener, is.function)
@@ -261,8 +271,8 @@ export class PlacementDriverMember {
   }
 
   /**
-   * Adds a member, which gets a copy of everything and votes as soon as it has caught up. If it has the address of an older member, it then
-   * takes that one's place. For a known member, notes its name and URLs. Resolves when the group knows the member.
+   * Adds a member as a learner, which is promoted once it has caught up. If it has the address of an older member, it
+   * then replaces that member. For an existing member, updates its name and URLs. Resolves when the change is applied.
    * @throws PdNotLeaderError, MemberChangeError, PdBusyError
    */
   addMember(info: MemberInfo): Promise<void> {
@@ -270,9 +280,10 @@ export class PlacementDriverMember {
   }
 
   /**
-   * Removes a member. Resolves when a majority knows it. The leader can remove itself, and another one then takes over.
+   * Removes a member. Resolves when the change is committed. The leader can remove itself, and another member then
+   * takes over.
    * @throws MemberNotFoundError
-   * @throws MemberChangeError when too few of the others answer to go on without this member
+   * @throws MemberChangeError if the remaining members would have no active quorum
    * @throws PdNotLeaderError, PdBusyError
    */
   async removeMember(id: MemberId): Promise<void> {
@@ -281,9 +292,9 @@ export class PlacementDriverMember {
   }
 
   /**
-   * Hands leadership over to another member. Resolves when it leads.
+   * Transfers leadership to another member. Resolves when that member is the leader.
    * @throws MemberNotFoundError, PdNotLeaderError
-   * @throws MemberChangeError when the member has no vote yet, or does not take over within two election timeouts
+   * @throws MemberChangeError if the member is still a learner, or does not take over within two election timeouts
    */
   async transferLeader(id: MemberId): Promise<void> {
     checkArgument('id', id, isId)
@@ -291,14 +302,18 @@ export class PlacementDriverMember {
   }
 
   /**
-   * Hands leadership over to the member that has the most of the log. To be called before the process ends: so nobody waits for an election.
-   * @throws PdNotLeaderError, MemberChangeError when no other member can lead
+   * Transfers leadership to the member with the longest log. Call it before shutdown, so that clients need not wait for
+   * an election.
+   * @throws PdNotLeaderError, MemberChangeError if no other member can become the leader
    */
   resign(): Promise<void> {
     return this.#handOver.toAnyone()
   }
 
-  /** Saves pending changes if this member leads, and stops. Calls that are under way end first. Does not hand over: see `resign`. */
+  /**
+   * Waits for calls in flight, persists pending changes if this member is the leader, and stops. Does not transfer
+   * leadership: see `resign`.
+   */
   close(): Promise<void> {
     this.#closing ??= this.#close()
     return this.#closing
@@ -306,7 +321,7 @@ export class PlacementDriverMember {
 
   async #close(): Promise<void> {
     this.#search.close()
-    // Ticks go on meanwhile: without a majority, the node notices with them that it does not lead any more, and nobody waits for ever.
+    // Keep ticking meanwhile: without a quorum, ticks make the node step down, so pending commits cannot hang forever.
     await this.#endTenure()
     this.#halt()
     await this.#directory.store.close()
@@ -368,7 +383,7 @@ export class PlacementDriverMember {
     this.#refresh()
   }
 
-  /** Makes a new group, if this member still belongs to none. */
+  /** Creates a new group, if this member still belongs to none. */
   async #found(members: readonly MemberInfo[]): Promise<void> {
     const { clock, random, logEngine } = this.#deps
     if (!this.#node.isFresh || this.#isOver) return
@@ -400,20 +415,21 @@ export class PlacementDriverMember {
       if (this.#isOver) return
       this.#tick()
       this.#node.tick()
-      // A removed leader hands over with a tick, and not at once: the others cannot take over before they have applied the removal.
+      // A removed leader transfers on a tick rather than immediately: the others cannot take over until they have
+      // applied the removal.
       if (this.#isRemoved || this.#node.stalledMs > maxStalledTicks * this.#tickMs) this.#handOver.offer()
-      // What fails now is tried again with the next tick.
+      // Failures are retried on the next tick.
       this.#changes.promote().catch(unlessExpected)
       if (++this.#tickCount % purgeTicks === 0) this.#node.purge().catch((error: Error) => this.#purgeFailed(error))
     })
   }
 
   #purgeFailed(error: Error): void {
-    // A purge needs some space itself. On a full disk it fails, and is tried again later.
+    // A purge needs some space itself. On a full disk it fails, and is retried later.
     if (!(error instanceof NoSpaceError)) this.#fail(error)
   }
 
-  /** Not at once: the node may be in the middle of a turn. */
+  /** Deferred, because the node may be in the middle of a poll round. */
   #scheduleRefresh(): void {
     if (this.#isRefreshDue) return
     this.#isRefreshDue = true

@@ -9,7 +9,7 @@ interface Proposal {
   reject(error: Error): void
 }
 
-/** Changes that this member has proposed as the leader and that are not applied yet, by the index of their entry. */
+/** This leader's proposals that are not yet applied, by log index. */
 export class Proposals {
   readonly #waiting = new Map<LogIndex, Proposal>()
 
@@ -23,18 +23,18 @@ export class Proposals {
     this.#waiting.set(index, proposal)
   }
 
-  /** The entry is applied, durably on this member. */
+  /** Called when the entry is durably applied on this member. */
   applied({ index, term, type }: Entry): void {
     const proposal = this.#waiting.get(index)
     if (proposal === undefined) return
     this.#waiting.delete(index)
     if (proposal.term !== term) proposal.reject(new PdNotLeaderError(undefined))
-    // Raft puts an empty entry in place of a membership change that is not possible now.
-    else if (proposal.type !== type) proposal.reject(new MemberChangeError('another change is under way'))
+    // Raft replaces a membership change that it cannot accept now with an empty entry.
+    else if (proposal.type !== type) proposal.reject(new MemberChangeError('another change is in progress'))
     else proposal.resolve()
   }
 
-  /** Nobody waits any longer. The changes may still take effect. */
+  /** Rejects all pending proposals. They may still take effect. */
   failAll(error: Error): void {
     for (const proposal of this.#waiting.values()) proposal.reject(error)
     this.#waiting.clear()

@@ -12,8 +12,9 @@ export interface ReplicatedMetadataDeps {
 }
 
 /**
- * The metadata of a group, for the member that leads in one term. Commits are durable on a majority of the members. When the term is over,
- * nothing can be changed through this object any more, even if the same member leads again: what its user has read may be outdated.
+ * The group's metadata, as used by the leader of one term. Commits are durable on a majority of the members. After the
+ * term ends, this object rejects all commits, even if the same member is re-elected, because what its user has read may
+ * be stale.
  */
 export class ReplicatedMetadata implements Metadata {
   readonly path: string

@@ -12,9 +12,9 @@ const partBytes = 1024 * 1024
 export type MetadataEntries = ReadonlyMap<string, Uint8Array>
 
 /**
- * Sends the whole metadata to another member, part by part. The last part brings the Raft message. So the receiver has everything when its
- * Raft node takes the snapshot.
- * @throws RpcStatusError when the receiver cannot be reached or refuses
+ * Sends all metadata to another member in parts. The last part carries the Raft message, so the receiver has all data
+ * when its Raft node accepts the snapshot.
+ * @throws RpcStatusError if the receiver is unreachable or rejects a part
  */
 export async function sendSnapshot(
   rpc: Rpc,
@@ -59,7 +59,7 @@ interface IncomingSnapshot {
   readonly entries: Map<string, Uint8Array>
 }
 
-/** Puts snapshots together from their parts. Each sender can have one under way; a new one replaces it. */
+/** Reassembles snapshots from their parts. Each sender can have one transfer in progress; a new one replaces it. */
 export class IncomingSnapshots {
   readonly #incoming = new Map<MemberId, IncomingSnapshot>()
 
@@ -71,10 +71,10 @@ export class IncomingSnapshots {
     if (part === 0) this.#incoming.set(from.id, { transfer, nextPart: 0, entries: new Map() })
     const incoming = this.#incoming.get(from.id)
     if (incoming?.transfer !== transfer || incoming.nextPart !== part) {
-      throw new RpcStatusError(rpcStatus.aborted, `part ${part} of a snapshot came without the parts before it`)
+      throw new RpcStatusError(rpcStatus.aborted, `snapshot part ${part} arrived out of order`)
     }
     incoming.nextPart++
-    for (const { key, value } of decodeRecord('a snapshot of another member', record)) {
+    for (const { key, value } of decodeRecord('a snapshot from another member', record)) {
       if (value !== undefined) incoming.entries.set(key, value)
     }
     if (message === undefined) return undefined

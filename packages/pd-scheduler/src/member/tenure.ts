@@ -2,7 +2,7 @@ import { AssertionError, StrataError, type Term } from '@stratakv/core'
 import type { Metadata } from '../metadata.ts'
 import { EmbeddedPlacementDriver, type PlacementDriverDeps, type PlacementDriverOptions } from '../placement-driver.ts'
 
-/** The placement driver, as long as one member leads in one term. */
+/** Owns the PD instance for one leader term. */
 export class Tenure {
   readonly term: Term
   readonly driver: EmbeddedPlacementDriver
@@ -11,17 +11,17 @@ export class Tenure {
   constructor(deps: PlacementDriverDeps, options: PlacementDriverOptions, metadata: Metadata, term: Term) {
     this.term = term
     this.driver = new EmbeddedPlacementDriver(deps, options, metadata, async () => {})
-    // So that the first caller need not wait for a window. If this fails, that caller gets the error.
+    // Persist the first TSO window ahead of the first request. If this fails, that request gets the error.
     this.driver.timestamps(1).catch(unlessExpected)
   }
 
-  /** Never rejects: a deposed leader cannot save anything, and need not. */
+  /** Expected errors are ignored: a deposed leader cannot persist anything, and does not need to. */
   async end(): Promise<void> {
     await this.driver.close().catch(unlessExpected)
   }
 }
 
-/** For the errors of work that is tried again, or that nobody waits for. A bug must not get lost. */
+/** Error handler for background or retried work: ignores expected errors and rethrows bugs. */
 export function unlessExpected(error: unknown): void {
   if (!(error instanceof StrataError) || error instanceof AssertionError) throw error
 }

@@ -1,19 +1,19 @@
 import type { Clock, Instant } from '@stratakv/core'
 
-/** The writes of a member that are under way. */
+/** Tracks a member's writes in flight, to detect a stalled disk. */
 export class WriteWatch {
   readonly #clock: Clock
   /** Oldest first. */
   readonly #underWay = new Set<{ readonly since: Instant }>()
   readonly #onFailed: (error: Error) => void
 
-  /** @param onFailed gets the error of each write that fails */
+  /** @param onFailed called with the error of each failed write */
   constructor(clock: Clock, onFailed: (error: Error) => void) {
     this.#clock = clock
     this.#onFailed = onFailed
   }
 
-  /** How long the oldest write has taken so far, in ms; 0 when there is none. */
+  /** Age of the oldest write in flight; 0 if there is none. */
   get oldestMs(): number {
     const [oldest] = this.#underWay
     return oldest === undefined ? 0 : this.#clock.now() - oldest.since

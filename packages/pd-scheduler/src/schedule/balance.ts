@@ -9,14 +9,15 @@ import { isSettled, placesOf } from './region-health.ts'
 import { mayTakeReplica } from './replica-move.ts'
 import { leaderCandidates } from './store-choice.ts'
 
-/** Most regions of one store that are examined to find one that can move. */
+/** Maximum number of regions sampled per list to find one that can move. */
 const maxLooks = 64
 const automaticTolerance = 0.02
 
 /**
- * Plans to move one replica from a store with many to a store with fewer. `undefined` when the stores are about even. Changes that
- * running operators will make count as made. A store with the weight 2 gets twice as many as others. After the move, the source must still have
- * no less than the target, so that moves come to an end and none is ever reversed. Only the choice of the region is random.
+ * Plans to move one replica from a store with many replicas to one with fewer. Returns `undefined` if the stores are
+ * balanced. The influence of running operators is included, and a store with weight 2 gets twice as many replicas.
+ * After the move, the source's score must still be at least the target's, so balancing converges and no move is
+ * reversed. Only the choice of region is random.
  */
 export function balanceRegions(view: ClusterView, random: Random): OperatorPlan | undefined {
   const countOf = ({ id, load }: StoreView) => load.regionCount + view.influence(id).regionCount
@@ -54,7 +55,7 @@ function moveReplica(
   return { reason: 'balance-region', kind: 'region', state, ...places, leaders }
 }
 
-/** The difference in scores from which on a move is worth it. It is larger when there are many regions. */
+/** The minimum score difference that justifies a move. It grows with the number of regions. */
 function toleranceOf(scores: readonly number[], { config }: ClusterView): number {
   const mean = scores.reduce((sum, score) => sum + score, 0) / Math.max(1, scores.length)
   return Math.ceil(mean * (config.tolerantSizeRatio || automaticTolerance))
@@ -64,7 +65,7 @@ function weightOf({ weights }: StoreView): number {
   return Math.max(minWeight, weights.region)
 }
 
-/** The first plan that can be made for a region of `list`. */
+/** The first plan that `plan` returns for a sample of the regions in `list`. */
 function firstOf(
   list: RegionList,
   view: ClusterView,
@@ -73,7 +74,7 @@ function firstOf(
 ): OperatorPlan | undefined {
   for (const state of drawRegions(list, view, random, maxLooks)) {
     if (view.hasOperator(state.region.id) || !view.isHeard(state)) continue
-    // Another scheduler spreads the regions with much traffic. The two would move them back and forth.
+    // Hot regions are left to the hot region scheduler. Otherwise the two would move them back and forth.
     if (view.flows.isHot(state.region.id, view.config.hotRegionCacheHitsThreshold)) continue
     const found = plan(state)
     if (found !== undefined) return found

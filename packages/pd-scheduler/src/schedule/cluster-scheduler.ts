@@ -2,51 +2,57 @@ import type { Instant, Random, StoreId } from '@stratakv/core'
 import type { ClusterView } from './cluster-view.ts'
 import type { OperatorKind, OperatorPlan } from './operator-plan.ts'
 
-/** Settings of a scheduler, in the form in which PD's tools send and show them. */
+/** A scheduler's settings, in the JSON format of PD's API. They are persisted in this form. */
 export type SchedulerSettings = Readonly<Record<string, unknown>>
 
-/** What a scheduler may do now. */
+/** The input to one run of a scheduler. */
 export interface SchedulerTurn {
   readonly now: Instant
-  /** Most operators that may start: what the limit of the scheduler's kind leaves. At least 1. */
+  /** How many more operators the schedule limit of the scheduler's kind allows. At least 1. */
   readonly roomCount: number
-  /** Operators of the kind that run already. Absent: none. */
+  /** Running operators of this kind. Default: 0. */
   readonly runningCount?: number
   readonly random: Random
-  /** The operator of the scheduler's kind whose end has led to this turn. Absent: the time has come. */
+  /** The operator whose completion triggered this run. Omitted if a timer triggered it. */
   readonly ended?: EndedOperator
 }
 
-/** An operator that has just ended. */
+/** An operator that has just finished. */
 export interface EndedOperator {
   readonly isSuccess: boolean
   readonly tookMs: number
 }
 
-/** What a scheduler has decided. */
+/** The result of one run of a scheduler. */
 export interface SchedulerVerdict {
-  /** At most `roomCount` plans, each for another region. They are started in this order, as far as the limits of the stores allow. */
+  /**
+   * At most `freeSlots` plans, each for a different region. They are started in order, as far as the store limits
+   * allow.
+   */
   readonly plans: readonly OperatorPlan[]
-  /** Moves that are still needed, those of `plans` included. Absent: not known. */
+  /** Moves that are still needed, including `plans`. Omitted if unknown. */
   readonly wantedCount?: number
-  /** What held the scheduler back, or that nothing has to move: one sentence for operators. Absent: all that is needed was planned. */
+  /**
+   * One sentence for users on what blocked the scheduler, or why nothing needs to move. Omitted if all needed moves
+   * were planned.
+   */
   readonly held?: string
-  /** The settings of the scheduler, which it has changed itself. They are saved, so that they still hold after a restart. */
+  /** Set if the scheduler has changed its own settings, which are then persisted. */
   readonly settings?: SchedulerSettings
   /**
-   * Time until the next turn, in ms. 0: at once, and then the plans of this turn count as influence. If an operator of the scheduler's kind
-   * ends before, the turn comes sooner.
+   * Delay until the next run. 0 runs it again immediately, with the influence of these plans. The next run comes
+   * earlier if an operator of the scheduler's kind finishes.
    */
   readonly nextMs: number
-  /** True when the next turn must not come before `nextMs` have passed since the beginning of this one, whatever ends meanwhile. */
+  /** True if finishing operators must not trigger a run before `nextRunMs` has passed since the start of this one. */
   readonly isPaced?: boolean
-  /** False when the plans were made in an earlier turn, so that this one has cost nearly nothing. Default true. */
+  /** False if the plans were computed in an earlier run, so that this run was nearly free. Default: true. */
   readonly hasLooked?: boolean
 }
 
 /**
- * Looks at the whole cluster and plans moves: to balance it, or to keep leaders away from a store. It does no I/O and reads no clock, so the
- * same view, turn and history lead to the same plans.
+ * A scheduler in PD's sense: inspects the whole cluster and plans moves, for example to balance it or to evict leaders.
+ * It does no I/O and reads no clock, so the same view, context and history produce the same plans.
  */
 export interface ClusterScheduler {
   /** PD's name, such as `balance-leader-scheduler`. */
@@ -55,36 +61,41 @@ export interface ClusterScheduler {
   readonly kind: OperatorKind
   readonly settings: SchedulerSettings
   /**
-   * Most operators that the scheduler may have running while nobody has set the limit of its kind. Absent: PD's default for the kind binds.
+   * Limit on running operators, used unless the schedule limit of this kind was set explicitly. Default: PD's default
+   * for the kind.
    */
   readonly maxRunning?: number
   /**
-   * Stores whose leaders only this scheduler moves, such as stores that must have none. All others neither bring leaders there nor take any
-   * away. Absent: none.
+   * Stores whose leaders only this scheduler may move, such as evicted stores. Other schedulers transfer no leaders to
+   * or from them.
    */
   readonly pausedStores?: readonly StoreId[]
   plan(view: ClusterView, turn: SchedulerTurn): SchedulerVerdict
 }
 
-/** A kind of scheduler that can be added. */
+/** A type of scheduler that can be added. */
 export interface SchedulerType {
-  /** PD's name, such as `evict-leader-scheduler`. If there can be several of the kind, their names begin with this one and `-`. */
+  /**
+   * PD's name, such as `evict-leader-scheduler`. If the type allows several instances, their names start with this name
+   * and `-`.
+   */
   readonly name: string
   /** True when a new cluster has one. */
   readonly isDefault: boolean
   /**
-   * @param settings as saved, or as {@link SchedulerType.change} has made them; absent fields have their defaults
+   * @param settings as persisted, or as returned by {@link SchedulerType.change}; omitted fields have their defaults
    * @throws InvalidSchedulerError
    */
   create(settings: SchedulerSettings): ClusterScheduler
   /**
-   * The settings after a request of a tool, which has a form of its own. `present` is empty when the scheduler is about to be added. Absent:
-   * the fields of the request replace those of the settings.
+   * Applies an API request, whose format may differ from that of the settings. `current` is empty when the scheduler is
+   * being added. Default: the request's fields overwrite those of the settings.
    * @throws InvalidSchedulerError, StoreNotFoundError
    */
   change?(present: SchedulerSettings, request: SchedulerSettings, view: ClusterView): SchedulerSettings
   /**
-   * The settings without one store. `undefined`: it was the last one, and the scheduler is removed. Absent: the settings name no stores.
+   * Removes a store from the settings. Returns `undefined` if it was the last one, which removes the scheduler. Omitted
+   * if the settings list no stores.
    * @throws SchedulerStoreNotFoundError
    */
   withoutStore?(present: SchedulerSettings, id: StoreId): SchedulerSettings | undefined

@@ -7,12 +7,14 @@ import type { RegionLabels } from './placement/region-label.ts'
 import type { RuleIndex } from './placement/rule-set.ts'
 import type { PlacementConfig } from './placement-config.ts'
 
-/** A store as checkers and balancers see it. */
+/** A store as seen by checkers and schedulers. */
 export interface StoreView {
   readonly id: StoreId
   readonly labels: readonly StoreLabel[]
   readonly state: StoreStateName
-  /** False until the store has sent its first report to this placement driver. The figures below say nothing before that. */
+  /**
+   * False until this PD instance has received a heartbeat from the store. The stats below are meaningless until then.
+   */
   readonly hasReported: boolean
   readonly isBusy: boolean
   readonly capacityBytes: number
@@ -20,19 +22,19 @@ export interface StoreView {
   /** The largest of three numbers: snapshots that the store is sending, receiving and applying. */
   readonly snapshotCount: number
   readonly weights: StoreWeights
-  /** False when the store has been coming and going. Balancers bring no leaders there until it has been up for a while. */
+  /** False if the store has been flapping. Balancers transfer no leaders to it until it has stayed up for a while. */
   readonly isSteady: boolean
-  /** True when a label of the store has the property `reject-leader`: it should lead no region. */
+  /** True when a label of the store has the property `reject-leader`: it should have no leaders. */
   readonly isLeaderRejected: boolean
-  /** True when one scheduler alone decides about the leaders of this store, e.g. evict-leader. No other moves leaders there or away. */
+  /** True if one scheduler, such as evict-leader, has exclusive control of this store's leaders. */
   readonly isLeaderTransferPaused: boolean
-  /** When the store last reported, Unix ms; 0: not since the placement driver has started. */
+  /** Time of the last store heartbeat, Unix ms; 0 if there was none since PD started. */
   readonly reportedAtMs: number
   /** 1 (fast) to 100. */
   readonly slowScore: number
-  /** As in core's `StoreStats`: how long writes wait there, ms. `undefined`: not known. */
+  /** Write wait time, as in core's `StoreStats`; `undefined` if unknown. */
   readonly proposeWaitMs: number | undefined
-  /** As in core's `StoreStats`: how late the store's event loop is, ms. `undefined`: not known. */
+  /** Event loop delay, as in core's `StoreStats`; `undefined` if unknown. */
   readonly loopDelayMs: number | undefined
   readonly load: StoreLoad
 }
@@ -43,13 +45,13 @@ export interface StoreInfluence {
   readonly regionSizeMiB: number
   readonly leaderCount: number
   readonly leaderSizeMiB: number
-  /** Leaders that are on their way to the store or away from it. */
+  /** Leader transfers in flight to or from the store. */
   readonly leaderTransferCount: number
-  /** Replicas that the store will still get. */
+  /** Replicas that running operators will still add to the store. */
   readonly arrivingCount: number
 }
 
-/** The cluster at one moment. Checkers and balancers know nothing else. */
+/** A point-in-time view of the cluster, and the only input of checkers and schedulers. */
 export interface ClusterView {
   readonly config: PlacementConfig
   /** In order of their ids, without tombstones. */
@@ -57,7 +59,7 @@ export interface ClusterView {
   readonly regions: RegionDirectory
   /** The placement rules for each key. */
   readonly rules: RuleIndex
-  /** The labels of regions, which are not those of stores. */
+  /** Region labels, as opposed to store labels. */
   readonly labels: RegionLabels
   /** The traffic of regions and stores. */
   readonly flows: FlowDirectory
@@ -65,11 +67,11 @@ export interface ClusterView {
   influence(id: StoreId): StoreInfluence
   /** True when the region has an operator. Nothing else is planned for it then. */
   hasOperator(id: RegionId): boolean
-  /** True when the store of the region's leader listens to orders. */
+  /** True if the store of the region's leader has a heartbeat stream, so that it can receive operator steps. */
   isHeard(state: RegionState): boolean
-  /** True when the store's limit lets a replica of this size be added or removed now. */
+  /** True when the store limit lets a replica of this size be added or removed now. */
   hasRoom(id: StoreId, flow: 'add-peer' | 'remove-peer', sizeMiB: number): boolean
-  /** True when the region was split not long ago. */
+  /** True when the region was split within `split-merge-interval`. */
   isFreshlySplit(id: RegionId): boolean
 }
 

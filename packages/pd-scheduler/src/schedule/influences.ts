@@ -5,19 +5,19 @@ import type { Operator } from './operator.ts'
 type Influence = { -readonly [K in keyof StoreInfluence]: StoreInfluence[K] }
 
 /**
- * What running operators will still change, summed up for each store. Each operator's part is kept, so that a report of one region costs the
- * same whether ten operators run or ten thousand.
+ * The influence of running operators, summed per store. Each operator's contribution is stored, so the cost of a region
+ * heartbeat does not depend on the number of operators.
  */
 export class Influences {
   readonly #sums = new Map<StoreId, Influence>()
   readonly #parts = new Map<Operator, ReadonlyMap<StoreId, StoreInfluence>>()
 
-  /** The sum for one store. It changes with the operators: do not keep it. */
+  /** The sum for one store. The object is updated in place, so do not retain it. */
   of(id: StoreId): StoreInfluence {
     return this.#sums.get(id) ?? noInfluence
   }
 
-  /** Adds an operator, or replaces its part after it has gone on. */
+  /** Adds an operator, or updates its contribution after it has advanced. */
   put(operator: Operator): void {
     this.delete(operator)
     const part = partOf(operator)

@@ -8,7 +8,7 @@ export interface KeyRangeJson {
 
 export const allKeysJson: KeyRangeJson = { 'start-key': '', 'end-key': '' }
 
-/** Reads the ranges of a scheduler's settings. @returns undefined when `value` is no list of ranges */
+/** Reads the ranges of a scheduler's settings. @returns undefined when `value` is not a list of ranges */
 export function keyRangesOf(value: unknown): KeyRange[] | undefined {
   if (!Array.isArray(value)) return undefined
   const ranges = value.map((range: Partial<KeyRangeJson> | null): KeyRange | undefined => {

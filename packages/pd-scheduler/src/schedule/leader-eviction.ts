@@ -11,38 +11,38 @@ import { drawRegions } from './region-draw.ts'
 import { placesOf, storeIds } from './region-health.ts'
 import { canLead, leaderCount } from './store-choice.ts'
 
-/** A store that should lead no region in these ranges. */
+/** A store that should have no leaders in these ranges. */
 export interface LeaderlessStore {
   readonly id: StoreId
   readonly ranges: readonly KeyRange[]
 }
 
 /**
- * Transfers of leaders that all schedulers of this kind together have running. A transfer takes about 20 ms, so this empties a store of
- * thousands of leaders within seconds, and the two stores that take over do not stand still.
+ * Limit on concurrent leader transfers, shared by all schedulers of this kind. A transfer takes about 20 ms, so this
+ * drains thousands of leaders within seconds without stalling the two stores that take over.
  */
 export const maxEvictionsRunning = 64
 
-/** Time until a store without leaders is looked at again. A new leader there is noticed at once, by its report. */
+/** Poll interval for a drained store. A new leader there is detected immediately from its heartbeat. */
 const idleMs = 500
 
-/** Why a leader stays where it is. */
+/** Why a leader cannot be evicted. */
 type Obstacle = 'no-replica' | 'no-store' | 'operator' | 'unheard' | 'denied'
 
 const obstacleTexts: Readonly<Record<Obstacle, readonly [one: string, many: string]>> = {
   'no-replica': ['region has no other replica that has caught up', 'regions have no other replica that has caught up'],
   'no-store': [
-    'region has its other replicas on stores that may not lead it now',
-    'regions have their other replicas on stores that may not lead them now',
+    'region has no follower on a store that can accept leaders',
+    'regions have no follower on a store that can accept leaders',
   ],
-  operator: ['region has an operator that has to end first', 'regions have an operator that has to end first'],
-  denied: ['region must not be scheduled, by its labels', 'regions must not be scheduled, by their labels'],
-  unheard: ['region has a leader that takes no orders', 'regions have a leader that takes no orders'],
+  operator: ['region already has a running operator', 'regions already have a running operator'],
+  denied: ['region has the label schedule=deny', 'regions have the label schedule=deny'],
+  unheard: ['region has a leader without a heartbeat stream', 'regions have a leader without a heartbeat stream'],
 }
 
 /**
- * Plans to move the leaders of these stores to replicas that have caught up. The other stores get about the same number of them.
- * @param reason PD's name for why, such as `evict-leader`
+ * Plans to transfer the leaders of these stores to caught-up replicas, spreading them evenly over the other stores.
+ * @param reason PD's operator description, such as `evict-leader`
  */
 export function evictLeaders(
   view: ClusterView,
@@ -73,7 +73,7 @@ export function evictLeaders(
     }
   }
   if (plans.length === roomCount) return { plans, wantedCount: Math.max(leftCount, plans.length), nextMs: 0 }
-  // Every leader was looked at. Those that are leaving have an operator too, but it is no obstacle.
+  // All leaders were checked. Those already being transferred have an operator too, but are not blocked.
   const busyCount = Math.max(0, (obstacles.get('operator') ?? 0) - leavingCount)
   obstacles.set('operator', busyCount)
   const heldCount = [...obstacles.values()].reduce((sum, count) => sum + count, 0)
@@ -98,14 +98,14 @@ function newLeader(view: ClusterView, state: RegionState, gained: ReadonlyMap<St
   if (ready.length === 0) return 'no-replica'
   const countOf = (id: StoreId) => leaderCount(view, id) + (gained.get(id) ?? 0)
   const allowed = ready.filter((id) => canLead(view.store(id)) && rulesAllowLeader(state, id, view))
-  // The leader has to leave, so a store that comes and goes is better than none.
+  // The leader has to leave, so a store that is flapping is better than none.
   const steady = allowed.filter((id) => view.store(id)!.isSteady)
   const [first, ...others] = steady.length > 0 ? steady : allowed
   if (first === undefined) return 'no-store'
   return others.reduce((best, id) => (countOf(id) < countOf(best) ? id : best), first)
 }
 
-/** Stores of the voters that have all data and that the leader hears from, without the leader itself. */
+/** The stores of the follower voters that are neither down nor pending. */
 export function followersThatCaughtUp({ region, leader, downPeers, pendingPeers }: RegionState): StoreId[] {
   const isBehind = (id: number) =>
     pendingPeers.some((pending) => pending.id === id) || downPeers.some(({ peer }) => peer.id === id)
@@ -120,7 +120,7 @@ function explain(obstacles: ReadonlyMap<Obstacle, number>): string {
 }
 
 function onTheirWay(count: number): string {
-  return count === 1 ? 'the last leader is on its way' : `the last ${count} leaders are on their way`
+  return count === 1 ? 'the last leader is being transferred' : `the last ${count} leaders are being transferred`
 }
 
 function nothingLeft(stores: readonly LeaderlessStore[]): string {

@@ -2,12 +2,12 @@ import type { StoreId } from '@stratakv/core'
 import type { RegionState } from '../region-state.ts'
 import type { ClusterView, StoreView } from './cluster-view.ts'
 
-/** A weight is never taken for less than this (pd v6.1.0, server/core/store.go). */
+/** Lower bound for store weights (pd v6.1.0, server/core/store.go). */
 export const minWeight = 1e-6
 
 /**
- * The leaders of each store while moves are planned: their number, or with `leader-schedule-policy = "size"` the MiB in their regions.
- * Transfers that are under way count as made, and so do those that the caller has planned and added.
+ * Each store's leader load during planning: the leader count, or the leader size in MiB if
+ * `leader-schedule-policy = "size"`. It includes transfers in flight and the moves that the caller has added.
  */
 export class LeaderLoads {
   readonly #view: ClusterView
@@ -25,7 +25,7 @@ export class LeaderLoads {
     return now + (this.#planned.get(id) ?? 0)
   }
 
-  /** What balance makes even: the load for each unit of the store's weight. */
+  /** The leader score: load divided by the store's weight. */
   score(store: StoreView): number {
     return this.of(store) / weightOf(store)
   }
@@ -43,14 +43,14 @@ export class LeaderLoads {
   }
 
   /**
-   * True when the source still has at least the target's score after the move. Each such move makes the loads more even, so moves come to an
-   * end, and no move is the reverse of an earlier one.
+   * True if the source's score is still at least the target's after the move. Each such move improves the balance, so
+   * balancing converges and no move reverses an earlier one.
    */
   evens(source: StoreView, target: StoreView, cost: number): boolean {
     return (this.of(source) - cost) / weightOf(source) >= (this.of(target) + cost) / weightOf(target)
   }
 
-  /** Counts a planned move as made. */
+  /** Adds a planned move to the loads. */
   move(source: StoreId, target: StoreId, cost: number): void {
     this.#planned.set(source, (this.#planned.get(source) ?? 0) - cost)
     this.#planned.set(target, (this.#planned.get(target) ?? 0) + cost)

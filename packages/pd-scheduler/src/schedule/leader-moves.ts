@@ -10,23 +10,26 @@ import { drawRegions } from './region-draw.ts'
 import { isSettled } from './region-health.ts'
 import { mayLead } from './store-choice.ts'
 
-/** One leader that should go to a follower of its region. */
+/** A planned leader transfer to a follower of the region. */
 export interface LeaderMove {
   readonly regionId: RegionId
   readonly source: StoreId
   readonly target: StoreId
 }
 
-/** Most regions that one call of {@link planLeaderMoves} looks at. A store of 100,000 leaders is searched in several calls. */
+/**
+ * Maximum number of regions that one call of {@link planLeaderMoves} examines. A store with 100,000 leaders takes
+ * several calls.
+ */
 const maxLooks = 8192
-/** Stores may differ by this share of their mean load before anything moves. */
+/** Stores may differ by this fraction of their mean load before anything moves. */
 const automaticTolerance = 0.02
 
 /**
- * Number of leaders that have to move until all stores have their share. 0 while no two stores differ by more than
- * `tolerant-size-ratio`, or 2%, of the mean: so small differences, which come and go, move nothing.
+ * The number of leader transfers needed to balance the stores. It is 0 while no two stores differ by more than
+ * `tolerant-size-ratio` (default 2%) of the mean, so that small fluctuations cause no transfers.
  *
- * @param isBegun true when leaders are being moved already; then the stores are made completely even
+ * @param isBalancing true if balancing is already in progress; the tolerance is then ignored
  */
 export function leadersToMove(view: ClusterView, isBegun: boolean): number {
   const loads = new LeaderLoads(view)
@@ -49,9 +52,9 @@ export function leadersToMove(view: ClusterView, isBegun: boolean): number {
 }
 
 /**
- * Plans up to `maxCount` moves that make the loads of the stores even. Leaders go from stores above the mean to stores below it, so each move
- * is needed. If no region allows that, a move between any two stores will do that makes them more even: later moves can lead further.
- * Only the choice of the regions is random.
+ * Plans up to `maxCount` transfers from stores above the mean to stores below it, so that every transfer is necessary.
+ * If no region allows that, it falls back to one transfer between any two stores that improves their balance, which may
+ * enable further ones. Only the choice of regions is random.
  */
 export function planLeaderMoves(
   view: ClusterView,
@@ -79,9 +82,9 @@ interface Search {
   readonly loads: LeaderLoads
   readonly maxCount: number
   readonly ranges: readonly KeyRange[]
-  /** Whether a store may give a leader away, as the loads are now. */
+  /** Whether the store can be a source, given the current loads. */
   isAbove(store: StoreView): boolean
-  /** Whether a store may get a leader, as the loads are now. */
+  /** Whether the store can be a target, given the current loads. */
   isBelow(store: StoreView): boolean
 }
 
@@ -91,7 +94,7 @@ function search(view: ClusterView, random: Random, of: Search): LeaderMove[] {
   const targets = new Map(of.targets.filter(of.isBelow).map((store) => [store.id, store]))
   const moves: LeaderMove[] = []
   const planned = new Set<RegionId>()
-  // The side with fewer stores is searched: most regions there fit. From the other side, only some of the regions would.
+  // Search the side with fewer stores, where a larger fraction of the regions is suitable.
   const isFromSources = sources.size <= targets.size
   const byScore = [...(isFromSources ? sources : targets).values()].sort((left, right) =>
     isFromSources ? loads.score(right) - loads.score(left) : loads.score(left) - loads.score(right),
@@ -124,9 +127,9 @@ function search(view: ClusterView, random: Random, of: Search): LeaderMove[] {
 }
 
 /**
- * The operator for a move that was planned some time ago. `undefined` when the move is not possible or not needed any more.
+ * Revalidates an earlier planned move and returns its plan; `undefined` if the move is no longer possible or needed.
  *
- * @param loads with the moves that were taken since the view was made
+ * @param loads includes the moves accepted since the view was created
  */
 export function planOf(
   { regionId, source, target }: LeaderMove,
@@ -142,7 +145,7 @@ export function planOf(
   return transferPlan(state, target, 'balance-leader')
 }
 
-/** True when the region's replicas have all data, nothing else is planned for it, and its leader gets the order. Hot regions stay. */
+/** True if the region is healthy, is not hot, has no operator, and its leader has a heartbeat stream. */
 export function canMove(state: RegionState, view: ClusterView, ranges: readonly KeyRange[]): boolean {
   return (
     !view.hasOperator(state.region.id) &&
@@ -153,7 +156,7 @@ export function canMove(state: RegionState, view: ClusterView, ranges: readonly 
   )
 }
 
-/** True when leaders may be moved away from the store. Leaders of a store that is being removed go too. */
+/** True if leaders may be transferred away from the store. This includes offline stores. */
 export function mayGive({ state, isLeaderTransferPaused }: StoreView): boolean {
   return (state === 'Up' || state === 'Offline') && !isLeaderTransferPaused
 }

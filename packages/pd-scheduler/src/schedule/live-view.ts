@@ -16,7 +16,7 @@ import type { PlacementSettings } from './placement-settings.ts'
 import type { StoreFlow, StoreLimits } from './store-limit.ts'
 import type { StoreSteadiness } from './store-steadiness.ts'
 
-/** Gives {@link LiveView} the stores. */
+/** The store lookups that {@link LiveView} needs. */
 export interface StoreDirectory {
   /** In order of their ids, without tombstones. */
   all(): readonly StoreRecord[]
@@ -35,14 +35,17 @@ export interface LiveViewDeps {
   readonly streams: OrderStreams
   readonly flows: FlowDirectory
   readonly steadiness: StoreSteadiness
-  /** True when a scheduler decides alone about the leaders of the store. {@link LiveView.refresh} is called when that changes. */
+  /**
+   * True when one scheduler has exclusive control of the store's leaders. {@link LiveView.refresh} is called when that
+   * changes.
+   */
   isLeaderTransferPaused(id: StoreId): boolean
 }
 
-/** Most regions whose split is remembered. The oldest is forgotten first. */
+/** Maximum number of recent splits tracked. The oldest is evicted first. */
 const maxSplits = 100_000
 
-/** The {@link ClusterView} of the real cluster. Parts that are expensive to make are kept until {@link LiveView.refresh}. */
+/** The {@link ClusterView} of the real cluster. Expensive parts are cached until {@link LiveView.refresh}. */
 export class LiveView implements ClusterView {
   readonly #deps: LiveViewDeps
   readonly #settings: PlacementSettings
@@ -50,7 +53,7 @@ export class LiveView implements ClusterView {
   readonly #reserved = new Map<RegionId, OperatorKind>()
   readonly #splitAt = new Map<RegionId, Instant>()
   #stores: readonly StoreView[] | undefined
-  /** The views that were made since the last {@link LiveView.refresh}. */
+  /** Store views cached since the last {@link LiveView.refresh}. */
   readonly #views = new Map<StoreId, StoreView>()
 
   constructor(deps: LiveViewDeps, settings: PlacementSettings) {
@@ -83,7 +86,7 @@ export class LiveView implements ClusterView {
     return this.#stores
   }
 
-  /** To be called when something has changed. */
+  /** Invalidates the cached store views. Call it after any change. */
   refresh(): void {
     this.#stores = undefined
     this.#views.clear()
@@ -151,8 +154,8 @@ export class LiveView implements ClusterView {
   #viewOf(record: StoreRecord): StoreView {
     const { meta, weights, report, lastHeartbeatMs } = record
     const state = this.#deps.stores.stateName(record)
-    // The store's heartbeats were closed, but it has not been silent long enough to count as
-    // disconnected. It gets nothing until it is heard of again.
+    // The store has closed its heartbeat stream, but has not yet reached the disconnect timeout. Treat it as
+    // disconnected until its next heartbeat.
     const isGone = state === 'Up' && this.#deps.streams.fellSilentAfter(meta.id, lastHeartbeatMs)
     const isLeaderRejected = this.config.rejectLeaderLabels.some(
       ({ key, value }) => labelValue(meta.labels, key) === value,

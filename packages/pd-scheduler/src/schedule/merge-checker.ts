@@ -9,13 +9,13 @@ import { leaderCandidates } from './store-choice.ts'
 /** Largest region into which another one is merged, in MiB. A larger one would have to be split again. */
 const maxTargetSizeMiB = 500
 
-/** The two operators of a merge. They begin and end together. */
+/** The two operators of a merge. They start and finish together. */
 export interface MergePlan {
   readonly source: OperatorPlan
   readonly target: OperatorPlan
 }
 
-/** Plans to merge a small region into a neighbour (pd v6.1.0, server/schedule/checker/merge_checker.go). */
+/** Plans to merge a small region into a neighbor (pd v6.1.0, server/schedule/checker/merge_checker.go). */
 export function checkMerge(state: RegionState, view: ClusterView): MergePlan | undefined {
   const { config } = view
   if (state.approximateSizeMiB === 0 || state.approximateSizeMiB > config.maxMergeRegionSizeMiB) return undefined
@@ -55,7 +55,7 @@ function mayMerge(state: RegionState, view: ClusterView): boolean {
   return isFree && isSettled(state, view) && !isMergeDenied(region, view.labels)
 }
 
-/** True when rules or labels differ between two neighbours. Merged, they would have to be split again. */
+/** True if a rule or label boundary separates two adjacent regions. If merged, they would have to be split again. */
 function hasBorder({ region: left }: RegionState, { region: right }: RegionState, view: ClusterView): boolean {
   const isFirst = left.endKey.length > 0 && compareBytes(left.endKey, right.startKey) === 0
   const both = { startKey: (isFirst ? left : right).startKey, endKey: (isFirst ? right : left).endKey }

@@ -6,19 +6,19 @@ import type { OperatorKind } from './operator-plan.ts'
 import { stepTargets } from './operator-step.ts'
 
 /**
- * An ended operator can be looked up for `recordsKeptMs`. If there are more than `maxRecords`, the oldest `forgottenCount` are forgotten
- * together: to find the oldest entry of a map, V8 passes by all that were deleted before it.
+ * Finished operators are kept for `recordRetentionMs`. Above `maxRecords`, the oldest are evicted in a batch, because
+ * V8 skips over all deleted entries each time it finds the oldest entry of a Map.
  */
 const recordsKeptMs = 600_000
 const maxRecords = 10_000
 const forgottenCount = 1000
 
-/** All running operators, at most one per region, and those that ended lately. It does no I/O. */
+/** Tracks the running operators, at most one per region, and the recently finished ones. It does no I/O. */
 export class OperatorBook {
   /** The changes that all running operators will still make. */
   readonly influences = new Influences()
   readonly #running = new Map<RegionId, Operator>()
-  /** In the order in which they ended. Only the newest of each region is kept. */
+  /** In order of completion. Only the latest per region is kept. */
   readonly #ended = new Map<RegionId, OperatorRecord>()
   readonly #counts = new Map<OperatorKind, number>()
   readonly #events: Counter
@@ -28,17 +28,17 @@ export class OperatorBook {
   constructor(telemetry: Telemetry) {
     this.#events = telemetry.counter({
       name: 'pd_schedule_operators_count',
-      help: 'Operators by reason and what became of them.',
+      help: 'Operator events by operator type.',
       labels: ['type', 'event'],
     })
     this.#durations = telemetry.histogram({
       name: 'pd_schedule_finish_operators_duration_seconds',
-      help: 'From start to success.',
+      help: 'Duration of successful operators.',
       labels: ['type'],
     })
     this.#stepDurations = telemetry.histogram({
       name: 'pd_schedule_finish_operator_steps_duration_seconds',
-      help: 'Of one step.',
+      help: 'Duration of finished operator steps.',
       labels: ['type'],
     })
   }
@@ -51,7 +51,7 @@ export class OperatorBook {
     return this.#running.get(id)
   }
 
-  /** Running operators first, then ended ones, the newest first. */
+  /** Running operators, then finished ones, newest first. */
   records(now: Instant): OperatorRecord[] {
     this.#forgetOld(now)
     return [...this.runningRecords(), ...[...this.#ended.values()].reverse()]
@@ -61,7 +61,7 @@ export class OperatorBook {
     return [...this.#running.values()].map((operator) => operator.record())
   }
 
-  /** The operator that runs on the region, or the last one if it ended within ten minutes. */
+  /** The region's running operator, or its last one if that finished within ten minutes. */
   record(id: RegionId, now: Instant): OperatorRecord | undefined {
     this.#forgetOld(now)
     return this.#running.get(id)?.record() ?? this.#ended.get(id)
@@ -79,7 +79,10 @@ export class OperatorBook {
     this.#note(operator, 'start')
   }
 
-  /** Handles a report of a region. @returns the region's operator, running or just ended; `undefined` when it has none */
+  /**
+   * Advances the region's operator on a heartbeat. @returns the operator, running or just finished; `undefined` if
+   * there is none
+   */
   report(state: RegionState, now: Instant): Operator | undefined {
     const operator = this.#running.get(state.region.id)
     if (operator === undefined) return undefined
@@ -92,7 +95,7 @@ export class OperatorBook {
     return operator
   }
 
-  /** Ends the operator of a region that does not exist any more. Region `by` now covers its keys. */
+  /** Finishes the operator of a region that no longer exists because region `by` now covers its keys. */
   gone(id: RegionId, by: RegionId, now: Instant): void {
     const operator = this.#running.get(id)
     if (operator === undefined) return
@@ -100,28 +103,25 @@ export class OperatorBook {
     if (step?.type === 'merge-into' && step.target.id === by) {
       operator.finish('success', '', now)
       this.#over(operator, now)
-    } else this.cancel(operator, `region ${by} took its place`, now)
+    } else this.cancel(operator, `replaced by region ${by}`, now)
   }
 
   cancel(operator: Operator, why: string, now: Instant, status: 'cancelled' | 'timeout' = 'cancelled'): void {
     if (!operator.isRunning) return
     operator.finish(status, why, now)
     this.#over(operator, now)
-    if (operator.partner !== undefined) this.cancel(operator.partner, `the other half: ${why}`, now)
+    if (operator.partner !== undefined) this.cancel(operator.partner, `the paired merge operator failed: ${why}`, now)
   }
 
-  /**
-   * Cancels operators that take too long or have lost a store that they need. Returns the orders that have to be sent again.
-   * @param isThere tells whether a store can still be used
-   */
+  /** Cancels operators that have timed out or whose target store is unavailable. Returns the steps to resend. */
   poll(now: Instant, isThere: (id: StoreId) => boolean): RegionOperator[] {
     const again: RegionOperator[] = []
     for (const operator of [...this.#running.values()]) {
       const { step } = operator
       if (!operator.isRunning || step === undefined) continue
       const lost = stepTargets(step).find((id) => !isThere(id))
-      if (lost !== undefined) this.cancel(operator, `store ${lost} is gone`, now)
-      else if (operator.isOverdue(now)) this.cancel(operator, `${step.type} took too long`, now, 'timeout')
+      if (lost !== undefined) this.cancel(operator, `store ${lost} is unavailable`, now)
+      else if (operator.isOverdue(now)) this.cancel(operator, `${step.type} timed out`, now, 'timeout')
       else if (operator.isDueAgain(now)) {
         const order = operator.order(now)
         if (order !== undefined) again.push(order)

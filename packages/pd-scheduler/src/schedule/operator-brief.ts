@@ -9,7 +9,7 @@ export interface OperatorMove {
   readonly to: StoreId
 }
 
-/** The moves that a plan makes. Replicas that are only added or removed are none. */
+/** The moves that a plan makes. Adding or removing a replica alone is not a move. */
 export function operatorMoves({ state, voters, learners = [], leader }: OperatorPlan): OperatorMove[] {
   const held = storeIds(state.region.peers)
   const wanted = [...voters, ...learners]
@@ -23,7 +23,7 @@ export function operatorMoves({ state, voters, learners = [], leader }: Operator
   return moves
 }
 
-/** What a plan changes, in a few words, as `pd-ctl operator show` has it. */
+/** A short description of a plan, as in `pd-ctl operator show`. */
 export function operatorBrief({ state, voters, learners = [], leader, last }: OperatorPlan): string {
   const { region } = state
   if (last?.type === 'merge-into') return `merge: region ${region.id} to ${last.target.id}`

@@ -2,24 +2,30 @@ import { assert, type PeerId, type Region, type StoreId } from '@stratakv/core'
 import type { RegionState } from '../region-state.ts'
 import { isJoint, isVoter, type OperatorStep, peerOn, type StepPeer } from './operator-step.ts'
 
-/** The kind of an operator, in PD's words. PD's limits are set per kind. */
+/** PD's operator kinds. Schedule limits are set per kind. */
 export type OperatorKind = 'admin' | 'merge' | 'range' | 'replica' | 'split' | 'hot-region' | 'region' | 'leader'
 
-/** What a region should become, and why. Checkers and balancers make plans, and `buildSteps` finds the steps. */
+/**
+ * The target placement of a region. Checkers and schedulers create plans, and `buildSteps` turns them into operator
+ * steps.
+ */
 export interface OperatorPlan {
-  /** PD's name for the reason, e.g. `add-rule-peer`. */
+  /** PD's operator description, e.g. `add-rule-peer`. */
   readonly reason: string
   readonly kind: OperatorKind
   readonly state: RegionState
-  /** Stores that have a voter in the end. */
+  /** Target stores of the voters. */
   readonly voters: readonly StoreId[]
-  /** Stores that have a learner in the end. Peers that are neither here nor on `voters` are removed. Absent: none. */
+  /** Target stores of the learners. Peers that are in neither list are removed. Default: none. */
   readonly learners?: readonly StoreId[]
-  /** Store of the leader in the end. Absent: the present leader if it stays, otherwise the first of `leaders` that is a voter already. */
+  /**
+   * Target store of the leader. Default: the current leader if it stays, otherwise the first of `leaders` that is
+   * already a voter.
+   */
   readonly leader?: StoreId
-  /** Stores for a new leader if the present one has to go, best first. */
+  /** Candidate stores for a new leader if the current one is removed, best first. */
   readonly leaders: readonly StoreId[]
-  /** The last step. It comes when the peers are as wanted. */
+  /** A final step that runs once the peers are in place. */
   readonly last?: OperatorStep
 }
 
@@ -29,10 +35,11 @@ export function storesToFill({ state, voters, learners = [] }: OperatorPlan): St
 }
 
 /**
- * The steps from the region's present peers to the wanted ones. New voters get their data before old ones are removed.
+ * Builds the steps from the region's current peers to the target placement. New voters catch up before old ones are
+ * removed.
  *
- * @param newIds one for each of {@link storesToFill}, in that order
- * @param joint true when stores can make several changes at once (TiKV 5.0)
+ * @param newIds one for each of {@link storesNeedingPeers}, in that order
+ * @param joint true if the stores support joint consensus (TiKV 5.0)
  */
 export function buildSteps(plan: OperatorPlan, newIds: readonly PeerId[], joint: boolean): OperatorStep[] {
   const { state, voters, learners = [] } = plan

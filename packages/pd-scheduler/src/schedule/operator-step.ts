@@ -16,7 +16,10 @@ export interface StepPeer {
   readonly storeId: StoreId
 }
 
-/** One step of an operator: an order, and a way to tell that it was carried out (pd v6.1.0, server/schedule/operator/step.go). */
+/**
+ * One step of an operator: a command for the leader, and a condition for its completion (pd v6.1.0,
+ * server/schedule/operator/step.go).
+ */
 export type OperatorStep =
   | { readonly type: 'add-peer'; readonly peer: StepPeer }
   | { readonly type: 'add-learner'; readonly peer: StepPeer }
@@ -31,9 +34,9 @@ export type OperatorStep =
       readonly policy: 'scan' | 'approximate' | 'use-keys'
       readonly keys: readonly Uint8Array[]
     }
-  /** The region is merged into `target`. The step is done when the region is gone, which no report of its own can say. */
+  /** The source side of a merge. The step finishes when the region disappears, which its own heartbeats cannot show. */
   | { readonly type: 'merge-into'; readonly target: Region }
-  /** The other half of a merge: the region takes over `source`. No order is sent. */
+  /** The target side of a merge: the region absorbs `source`. No command is sent. */
   | { readonly type: 'merge-from'; readonly source: Region; readonly from: Region }
 
 export function peerOn(region: Region, storeId: StoreId): Peer | undefined {
@@ -64,7 +67,7 @@ export function stepIsDone(step: OperatorStep, state: RegionState): boolean {
     case 'add-peer':
       return roleOf(region, step.peer) === 'voter' && !isPending(state, step.peer.storeId)
     case 'add-learner':
-      // The learner needs all the data first. Without it, it would hold up commits as a voter.
+      // The learner must catch up first. Otherwise it would delay commits once it is promoted.
       return roleOf(region, step.peer) !== undefined && !isPending(state, step.peer.storeId)
     case 'promote-learner':
       return roleOf(region, step.peer) === 'voter'
@@ -88,7 +91,7 @@ export function stepIsDone(step: OperatorStep, state: RegionState): boolean {
   }
 }
 
-/** The reason why the region's present state makes the step impossible; `undefined`: it is possible. */
+/** Returns why the step cannot run in the region's current state, or `undefined` if it can. */
 export function stepProblem(step: OperatorStep, state: RegionState): string | undefined {
   const { region, leader } = state
   const missing = (peers: readonly StepPeer[]) => peers.find((peer) => roleOf(region, peer) === undefined)
@@ -101,32 +104,32 @@ export function stepProblem(step: OperatorStep, state: RegionState): string | un
         : `store ${step.peer.storeId} already has peer ${present.id}`
     }
     case 'promote-learner':
-      return missing([step.peer]) && `peer ${step.peer.id} is gone`
+      return missing([step.peer]) && `peer ${step.peer.id} no longer exists`
     case 'remove-peer':
-      return leader?.storeId === step.peer.storeId ? `the peer on store ${step.peer.storeId} leads` : undefined
+      return leader?.storeId === step.peer.storeId ? `the peer on store ${step.peer.storeId} is the leader` : undefined
     case 'transfer-leader': {
       const target = peerOn(region, step.to)
       if (target === undefined) return `store ${step.to} has no peer`
-      return isVoter(target) ? undefined : `the peer on store ${step.to} does not vote`
+      return isVoter(target) ? undefined : `the peer on store ${step.to} is not a voter`
     }
     case 'enter-joint': {
       const gone = missing([...step.promote, ...step.demote])
-      return gone && `peer ${gone.id} is gone`
+      return gone && `peer ${gone.id} no longer exists`
     }
     case 'leave-joint':
-      return peerOn(region, leader?.storeId ?? 0)?.role === 'demoting-voter' ? 'the leader is leaving' : undefined
+      return peerOn(region, leader?.storeId ?? 0)?.role === 'demoting-voter' ? 'the leader is being demoted' : undefined
     case 'split-region':
       return undefined
     case 'merge-into':
-      return sameRange(region, step.target) ? 'the region became its target' : undefined
+      return sameRange(region, step.target) ? 'the region has the same range as its merge target' : undefined
     case 'merge-from':
       return sameRange(region, step.from) && region.epoch.version === step.from.epoch.version
         ? undefined
-        : 'the target has changed'
+        : 'the merge target has changed'
   }
 }
 
-/** By how much `conf_ver` grows with the step. */
+/** How much the step increases `conf_ver`. */
 export function stepConfVerDelta(step: OperatorStep): number {
   switch (step.type) {
     case 'transfer-leader':
@@ -137,12 +140,12 @@ export function stepConfVerDelta(step: OperatorStep): number {
     case 'leave-joint':
       return step.promote.length + step.demote.length
     default:
-      // A merge counts too, because preparing the source is one change.
+      // PrepareMerge also increments the source's conf_ver.
       return 1
   }
 }
 
-/** The order for a step. `undefined`: nothing is sent, as for the target of a merge. */
+/** The command that is sent for a step; `undefined` if there is none, as for the target of a merge. */
 export function stepOrder(step: OperatorStep, { region }: RegionState): RegionOrder | undefined {
   switch (step.type) {
     case 'add-peer':
@@ -215,7 +218,7 @@ export function stepTimeoutMs(step: OperatorStep, sizeMiB: number): number {
   }
 }
 
-/** The step in PD's words, as PD's tools print it. */
+/** Formats a step as PD's tools print it. */
 export function formatStep(step: OperatorStep, regionId: RegionId): string {
   const list = (peers: readonly StepPeer[]) => peers.map(({ id, storeId }) => `${id} on store ${storeId}`).join(', ')
   switch (step.type) {

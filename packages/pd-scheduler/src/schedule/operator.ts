@@ -14,33 +14,36 @@ import {
 
 export type OperatorStatus = 'running' | 'success' | 'timeout' | 'cancelled' | 'replaced'
 
-/** An operator as users see it: running, or ended not long ago. */
+/** A snapshot of a running or recently finished operator, for display. */
 export interface OperatorRecord {
   readonly regionId: RegionId
   readonly reason: string
-  /** What the operator changes, in a few words. */
+  /** A short description of the change. */
   readonly brief: string
   readonly moves: readonly OperatorMove[]
   readonly kind: OperatorKind
   readonly status: OperatorStatus
-  /** The reason why it failed; empty while it runs and after a success. */
+  /** Empty while the operator is running and after it has succeeded. */
   readonly why: string
   readonly epoch: RegionEpoch
   readonly sizeMiB: number
-  /** The steps in PD's words. */
+  /** The steps, formatted as in PD. */
   readonly steps: readonly string[]
-  /** Index of the current step in `steps`; their number when all are done. */
+  /** Index of the current step in `steps`; `steps.length` when all are done. */
   readonly stepIndex: number
   readonly startedAt: Instant
   readonly startedUnixMs: number
   readonly finishedAt: Instant | undefined
 }
 
-/** Time after which an order is sent again. Orders that move no data are sent again sooner. */
+/** Resend intervals of unfinished steps. Steps that move no data are resent sooner. */
 const quickResendMs = 2000
 const slowResendMs = 5000
 
-/** Leads one region to the state that a plan wants. It does no I/O: it gets reports and the time, and returns the orders to send. */
+/**
+ * Drives one region to the placement in a plan. It does no I/O: it takes heartbeats and the time, and returns the
+ * commands to send.
+ */
 export class Operator {
   readonly plan: OperatorPlan
   readonly steps: readonly OperatorStep[]
@@ -83,7 +86,7 @@ export class Operator {
     return this.#finishedAt
   }
 
-  /** From start to end, ms; 0 while it runs. */
+  /** Total duration; 0 while the operator is running. */
   get tookMs(): number {
     return (this.#finishedAt ?? this.startedAt) - this.startedAt
   }
@@ -103,8 +106,8 @@ export class Operator {
   }
 
   /**
-   * Handles a report of the region, and goes on to the next step that is not done.
-   * @returns the duration of each step that is now done, in ms
+   * Advances to the first unfinished step after a region heartbeat.
+   * @returns the duration in ms of each step that has just finished
    */
   advance(state: RegionState, now: Instant): number[] {
     this.#state = state
@@ -119,17 +122,17 @@ export class Operator {
     return tookMs
   }
 
-  /** The reason why the operator must end, by the region's last report; `undefined`: it can go on. */
+  /** Returns why the operator must be canceled given the last heartbeat, or `undefined` if it can continue. */
   problem(): string | undefined {
     const { step } = this
     if (step === undefined) return undefined
     const origin = this.plan.state.region.epoch
     const explained = this.steps.slice(0, this.#stepIndex + 1).reduce((sum, each) => sum + stepConfVerDelta(each), 0)
-    if (this.#state.region.epoch.confVer - origin.confVer > explained) return 'the membership changed otherwise'
+    if (this.#state.region.epoch.confVer - origin.confVer > explained) return 'conf_ver changed unexpectedly'
     const isMerge = this.plan.last?.type === 'merge-into' || this.plan.last?.type === 'merge-from'
     // Preparing the merge raises the source's version by one.
     const mayRise = step.type === 'merge-into' ? 1 : 0
-    if (isMerge && this.#state.region.epoch.version > origin.version + mayRise) return 'the range changed otherwise'
+    if (isMerge && this.#state.region.epoch.version > origin.version + mayRise) return 'the region version changed unexpectedly'
     return stepProblem(step, this.#state)
   }
 
@@ -144,11 +147,11 @@ export class Operator {
     return this.#sentAt === undefined || now - this.#sentAt >= waitMs
   }
 
-  /** The order to send to the leader now, if there is one. */
+  /** The command to send to the leader now, if there is one. */
   order(now: Instant): RegionOperator | undefined {
     const { step } = this
     const { region, leader } = this.#state
-    // The last step of a merge waits until the other region has taken all its other steps.
+    // The merge step waits until the target region has finished all its other steps.
     if (step === undefined || leader === undefined || (step.type === 'merge-into' && !this.#partnerIsReady()))
       return undefined
     const order = stepOrder(step, this.#state)

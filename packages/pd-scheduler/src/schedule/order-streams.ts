@@ -7,19 +7,22 @@ import {
   type StoreId,
 } from '@stratakv/core'
 
-/** Most orders that may wait for a store. Further ones are dropped, and sent again when they are due. */
+/** Maximum number of queued operator steps per store. Further ones are dropped and resent later. */
 export const maxWaitingOrders = 1024
 
-/** The stream over which a store gets its orders. */
+/** The stream on which a store receives operator steps. */
 export interface OrderStream {
   readonly storeId: StoreId
-  /** The store gets no more orders. Idempotent. */
+  /** Unbinds the stream. Idempotent. */
   close(): void
-  /** True when the stream gets no more orders, because a newer one of the same store has replaced it or it was closed. */
+  /** True once the stream was closed or replaced by a newer stream of the same store. */
   readonly isReplaced: boolean
 }
 
-/** Sends each order to the store of the region's leader, if that store listens. A store has at most one stream, the newest. */
+/**
+ * Sends each operator step to the store of the region's leader, if that store has a heartbeat stream. Only a store's
+ * newest stream is used.
+ */
 export class OrderStreams {
   readonly #streams = new Map<StoreId, { readonly deliver: (operator: RegionOperator) => boolean }>()
   /** When the stream of a store was closed, in Unix ms. Only for stores that have no open stream. */
@@ -46,7 +49,7 @@ export class OrderStreams {
     return (this.#closedAtMs.get(id) ?? Number.NEGATIVE_INFINITY) > unixMs
   }
 
-  /** @param deliver returns false when it can take no more; the order is then dropped */
+  /** @param deliver returns false if its queue is full; the step is then dropped */
   open(id: StoreId, deliver: (operator: RegionOperator) => boolean): OrderStream {
     const stream = { deliver }
     const streams = this.#streams
@@ -67,7 +70,7 @@ export class OrderStreams {
     }
   }
 
-  /** @returns false when the store does not listen or can take no more */
+  /** @returns false if the store has no stream or its queue is full */
   send(operator: RegionOperator): boolean {
     return this.#streams.get(operator.targetPeer.storeId)?.deliver(operator) ?? false
   }
@@ -78,7 +81,7 @@ export class OrderStreams {
   }
 }
 
-/** The heartbeats of a store in this process. Orders are handed over in order, and never within the call that causes them. */
+/** A heartbeat stream for an in-process store. Operator steps are delivered in order and always asynchronously. */
 export function localHeartbeats(
   streams: OrderStreams,
   storeId: StoreId,

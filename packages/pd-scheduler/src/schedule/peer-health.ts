@@ -2,7 +2,7 @@ import type { Peer } from '@stratakv/core'
 import type { RegionState } from '../region-state.ts'
 import type { ClusterView } from './cluster-view.ts'
 
-/** The reason why a peer has to be replaced; `undefined`: it may stay. */
+/** Returns why a peer must be replaced, or `undefined` if it may stay. */
 export function peerTrouble({ downPeers }: RegionState, peer: Peer, view: ClusterView): 'down' | 'offline' | undefined {
   const store = view.store(peer.storeId)
   if (store === undefined || store.state === 'Offline' || store.state === 'Tombstone') return 'offline'
@@ -10,7 +10,7 @@ export function peerTrouble({ downPeers }: RegionState, peer: Peer, view: Cluste
   return isSilent && store.state === 'Down' ? 'down' : undefined
 }
 
-/** True when the leader hears from the peer and the peer has all the data. It then counts for a majority. */
+/** True if the peer is neither down nor pending and its store is up or offline, so that it counts toward a quorum. */
 export function isHealthy({ downPeers, pendingPeers }: RegionState, peer: Peer, view: ClusterView): boolean {
   if (downPeers.some((down) => down.peer.id === peer.id)) return false
   if (pendingPeers.some((pending) => pending.id === peer.id)) return false

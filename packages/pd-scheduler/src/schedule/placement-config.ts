@@ -16,85 +16,85 @@ import {
 } from './placement-option.ts'
 
 /**
- * The options of the placement driver, with PD's names and defaults. This table is the only place that describes them: the configuration
- * file, the HTTP paths, `PlacementConfig` and the documentation follow from it.
+ * PD's config options, with PD's names and defaults. This table is the single source for the configuration file, the
+ * HTTP API, `PlacementConfig` and the documentation.
  */
 export const placementOptions = {
   maxReplicas: count(
     'replication.max-replicas',
     defaultMaxPeerCount,
-    'Number of replicas of each region. With fewer stores there is one replica on each.',
+    'Number of replicas per region. If there are fewer stores, each store gets one replica.',
     { min: 1, max: 1000 },
   ),
   locationLabels: names(
     'replication.location-labels',
-    'Names of store labels that say where a store is, from the largest place to the smallest, such as ["zone", "host"]. The replicas of a region are kept in different places.',
+    'Store label keys that describe the topology, from the highest level to the lowest, such as ["zone", "host"]. The replicas of a region are spread over different locations.',
   ),
   isolationLevel: text(
     'replication.isolation-level',
     '',
-    'One of the location-labels. No two replicas of a region are placed in the same place of this size, even if one is missing then. "" = there is no such limit.',
+    'One of location-labels. Two replicas of a region are never placed in the same location at this level, even if the region then lacks a replica. "" = no constraint.',
   ),
   strictlyMatchLabel: flag(
     'replication.strictly-match-label',
     false,
-    'Refuses stores that lack one of the location-labels, or have a label that is none of them.',
+    'Rejects stores that lack one of location-labels, or have a label that is not among them.',
   ),
   enablePlacementRules: flag(
     'replication.enable-placement-rules',
     true,
-    'Places replicas by the placement rules. Without them, only max-replicas, location-labels and isolation-level count.',
+    'Places replicas according to the placement rules. If disabled, only max-replicas, location-labels and isolation-level apply.',
   ),
   enablePlacementRulesCache: idle(
-    flag('replication.enable-placement-rules-cache', false, 'There is no cache that could be switched off.'),
+    flag('replication.enable-placement-rules-cache', false, 'There is no placement rule cache.'),
   ),
 
   leaderScheduleLimit: count(
     'schedule.leader-schedule-limit',
     4,
-    'Largest number of leaders that are moved at the same time to balance the stores. 0 = leaders are not balanced.',
+    'Maximum number of concurrent leader transfers for balancing. 0 = leaders are not balanced.',
   ),
   leaderBalance: choice(
     'schedule.leader-balance',
     'adaptive',
     ['adaptive', 'tikv-6.1'],
-    'How leaders are balanced. "adaptive" = as many transfers at a time as the stores can take without slowing down their clients; a leader-schedule-limit that was set still holds. "tikv-6.1" = in batches, as PD 6.1 does.',
+    'The leader balancing algorithm. "adaptive" = as many concurrent transfers as the stores can handle without raising client latency; an explicitly set leader-schedule-limit still applies. "tikv-6.1" = fixed batches, as in PD 6.1.',
   ),
   leaderSchedulePolicy: choice(
     'schedule.leader-schedule-policy',
     'count',
     ['count', 'size'],
-    'Whether leaders are balanced by their number or by the size of their regions.',
+    'Whether leaders are balanced by count or by region size.',
   ),
   regionScheduleLimit: count(
     'schedule.region-schedule-limit',
     2048,
-    'Largest number of replicas that are moved at the same time to balance the stores. 0 = replicas are not balanced.',
+    'Maximum number of concurrent replica moves for balancing. 0 = replicas are not balanced.',
   ),
   replicaScheduleLimit: count(
     'schedule.replica-schedule-limit',
     64,
-    'Largest number of repairs that run at the same time: adding, replacing and removing replicas. 0 = no repairs.',
+    'Maximum number of concurrent repair operators, which add, replace or remove replicas. 0 = no repairs.',
   ),
   mergeScheduleLimit: count(
     'schedule.merge-schedule-limit',
     8,
-    'Largest number of merge operators that run at the same time. Each merge has two. 0 = no merges.',
+    'Maximum number of concurrent merge operators. Each merge uses two. 0 = no merges.',
   ),
   hotRegionScheduleLimit: count(
     'schedule.hot-region-schedule-limit',
     4,
-    'Largest number of regions with much traffic that are moved at the same time. 0 = none are moved.',
+    'Maximum number of concurrent hot region moves. 0 = hot regions are not moved.',
   ),
   hotRegionCacheHitsThreshold: count(
     'schedule.hot-region-cache-hits-threshold',
     3,
-    'A region counts as hot when it had much traffic in this many reports one after the other.',
+    'A region counts as hot after its traffic has been high in this many consecutive measurements.',
   ),
   schedulerMaxWaitingOperator: count(
     'schedule.scheduler-max-waiting-operator',
     5,
-    'Largest number of moves that one scheduler may have waiting.',
+    'Maximum number of waiting operators per scheduler.',
   ),
   maxSnapshotCount: count(
     'schedule.max-snapshot-count',
@@ -104,23 +104,23 @@ export const placementOptions = {
   maxPendingPeerCount: count(
     'schedule.max-pending-peer-count',
     64,
-    'A store with this many replicas that wait for data gets no new replica. 0 = no limit.',
+    'A store with this many pending peers gets no new replica. 0 = no limit.',
   ),
   maxMergeRegionSizeMiB: count(
     'schedule.max-merge-region-size',
     20,
-    'Largest size, in MiB, of a region that is merged into its neighbour. 0 = no merges.',
+    'Maximum size, in MiB, of a region that is merged into an adjacent region. 0 = no merges.',
   ),
   maxMergeRegionKeys: count(
     'schedule.max-merge-region-keys',
     200_000,
-    'Largest number of keys of a region that is merged into its neighbour.',
+    'Maximum number of keys in a region that is merged into an adjacent region.',
   ),
   splitMergeIntervalMs: duration(
     'schedule.split-merge-interval',
     '1h',
     '0s',
-    'Regions are not merged for this long after a split, and after a start of the placement driver.',
+    'Regions are not merged for this long after a split or after PD starts.',
   ),
   enableOneWayMerge: flag(
     'schedule.enable-one-way-merge',
@@ -128,45 +128,45 @@ export const placementOptions = {
     'Merges regions only into the next region, never into the previous one.',
   ),
   enableCrossTableMerge: idle(
-    flag('schedule.enable-cross-table-merge', true, 'Regions of different TiDB tables are merged in any case.'),
+    flag('schedule.enable-cross-table-merge', true, 'Regions of different TiDB tables can always be merged.'),
   ),
   maxStoreDownTimeMs: duration(
     'schedule.max-store-down-time',
     '30m',
     '1s',
-    'When a store has not been heard from for this long, its replicas are made again on other stores.',
+    'When a store has sent no heartbeat for this long, its replicas are recreated on other stores.',
   ),
   maxStorePreparingTimeMs: idle(
-    duration('schedule.max-store-preparing-time', '48h', '0s', 'A new store takes part in everything at once.'),
+    duration('schedule.max-store-preparing-time', '48h', '0s', 'A new store starts serving immediately.'),
   ),
   patrolRegionIntervalMs: idle(
-    duration('schedule.patrol-region-interval', '10ms', '10ms', 'Regions are checked when they report.'),
+    duration('schedule.patrol-region-interval', '10ms', '10ms', 'Regions are checked on each heartbeat.'),
   ),
   lowSpaceRatio: share(
     'schedule.low-space-ratio',
     0.8,
-    'A store gets no new replica when more than this share of its disk is in use.',
+    'A store gets no new replica when more than this fraction of its disk is in use.',
   ),
   highSpaceRatio: share(
     'schedule.high-space-ratio',
     0.7,
-    'Only for the formula v1: up to this share of a disk in use, only the size of the regions counts. It must be below low-space-ratio.',
+    'Only for formula v1: while disk usage is below this fraction, the score depends only on region size. Must be below low-space-ratio.',
   ),
   regionScoreFormulaVersion: choice(
     'schedule.region-score-formula-version',
     'v2',
     ['v1', 'v2'],
-    'The formula that tells how full a store is, to balance replicas. "v2" takes free space into account from the start, "v1" only when little is left.',
+    'The region score formula used to balance replicas. "v2" always takes free space into account, "v1" only when little is left.',
   ),
   tolerantSizeRatio: ratio(
     'schedule.tolerant-size-ratio',
     0,
-    'Stores are balanced only when they differ by more than this share of their mean load. 0 = 2%.',
+    'Stores are balanced only when they differ by more than this fraction of their mean load. 0 = 2%.',
   ),
   enableJointConsensus: flag(
     'schedule.enable-joint-consensus',
     true,
-    'Replaces a replica in one change of membership instead of two.',
+    'Uses joint consensus to replace a replica in one membership change instead of two.',
   ),
   enableRemoveDownReplica: flag(
     'schedule.enable-remove-down-replica',
@@ -176,7 +176,7 @@ export const placementOptions = {
   enableReplaceOfflineReplica: flag(
     'schedule.enable-replace-offline-replica',
     true,
-    'Moves replicas away from a store that is being removed.',
+    'Moves replicas off offline stores.',
   ),
   enableMakeUpReplica: flag('schedule.enable-make-up-replica', true, 'Adds missing replicas.'),
   enableRemoveExtraReplica: flag(
@@ -187,15 +187,15 @@ export const placementOptions = {
   enableLocationReplacement: flag(
     'schedule.enable-location-replacement',
     true,
-    'Moves replicas when other stores would keep them further apart, according to location-labels.',
+    'Moves replicas to other stores if that improves their isolation according to location-labels.',
   ),
-  enableDebugMetrics: idle(flag('schedule.enable-debug-metrics', false, 'There are no further metrics to show.')),
+  enableDebugMetrics: idle(flag('schedule.enable-debug-metrics', false, 'There are no debug metrics.')),
   storeLimitMode: idle(
     choice(
       'schedule.store-limit-mode',
       'manual',
       ['manual', 'auto'],
-      'Store limits change only when somebody sets them.',
+      'Store limits change only when they are set explicitly.',
     ),
   ),
   hotRegionsWriteIntervalMs: idle(
@@ -206,12 +206,12 @@ export const placementOptions = {
   addPeerPerMinute: ratio(
     'schedule.store-limit.add-peer',
     15,
-    'Large replicas that may be added to a store per minute, unless the store has a limit of its own.',
+    'Large replicas that may be added to a store per minute, unless the store has its own limit.',
   ),
   removePeerPerMinute: ratio(
     'schedule.store-limit.remove-peer',
     15,
-    'Large replicas that may be removed from a store per minute, unless the store has a limit of its own. A store that is taken out of service has no limit.',
+    'Large replicas that may be removed from a store per minute, unless the store has its own limit. Offline stores are not limited.',
   ),
 
   rejectLeaderLabels: labels(
@@ -223,30 +223,30 @@ export const placementOptions = {
     'pd-server.key-type',
     'table',
     ['table', 'raw', 'txn'],
-    'Form of the keys in placement rules. "raw" = any bytes; otherwise they must be encoded as transactional keys are.',
+    'Key encoding in placement rules. "raw" = any bytes; otherwise keys must be memcomparable-encoded, like transactional keys.',
   ),
   dashboardAddress: url(
     'pd-server.dashboard-address',
     'auto',
     ['auto', 'none'],
-    'Where tools find the pages of the cluster. "auto" = at the placement driver. "none" = no node serves them. Another URL is only told to tools.',
+    'The dashboard address. "auto" = served by PD. "none" = disabled on all nodes. Any other URL is only advertised to tools.',
   ),
   maxResetTsGapMs: duration(
     'pd-server.max-gap-reset-ts',
     '24h',
     '0s',
-    'Timestamps can be moved forward by at most this much when somebody asks for it (pd-ctl cannot, but tools that restore backups do).',
+    'Maximum amount by which a reset-ts request may advance the TSO. Backup restore tools send such requests; pd-ctl does not.',
   ),
   useRegionStorage: idle(flag('pd-server.use-region-storage', true, 'Regions are saved with all other metadata.')),
   flowRoundByDigit: idle(
-    count('pd-server.flow-round-by-digit', 3, 'The traffic of regions is shown as the stores report it.', { max: 127 }),
+    count('pd-server.flow-round-by-digit', 3, 'Region traffic is shown as reported, without rounding.', { max: 127 }),
   ),
   minResolvedTsPersistenceIntervalMs: idle(
     duration(
       'pd-server.min-resolved-ts-persistence-interval',
       '0s',
       '0s',
-      'The resolved timestamp of the cluster is not saved. After a restart the stores report it again.',
+      'The minimum resolved timestamp is not persisted. After a restart, the stores report it again.',
     ),
   ),
 } as const
@@ -269,7 +269,7 @@ export const defaultPlacementConfig = Object.fromEntries(
   placementOptionNames.map((name) => [name, placementOptions[name].default]),
 ) as unknown as PlacementConfig
 
-/** An option of the placement driver has a value that it does not take. */
+/** A PD option has an invalid value. */
 export class InvalidPlacementConfigError extends StrataError {
   readonly code = 'PD_INVALID_PLACEMENT_CONFIG'
   /** PD's name of the option, with its section. */
@@ -277,7 +277,7 @@ export class InvalidPlacementConfigError extends StrataError {
   readonly value: unknown
   constructor(option: string, value: unknown, takes: string) {
     super(
-      `${option} takes ${takes}, got ${JSON.stringify(value, (_key, each) => (typeof each === 'bigint' ? `${each}n` : each))}`,
+      `${option} must be ${takes}, got ${JSON.stringify(value, (_key, each) => (typeof each === 'bigint' ? `${each}n` : each))}`,
     )
     this.option = option
     this.value = value
@@ -298,7 +298,7 @@ export function placementConfig(given: Partial<PlacementConfig> = {}): Placement
 export function checkRelatedOptions(config: PlacementConfig): void {
   const { lowSpaceRatio, highSpaceRatio, isolationLevel, locationLabels } = config
   if (lowSpaceRatio <= highSpaceRatio) {
-    const takes = `more than high-space-ratio, which is ${highSpaceRatio}`
+    const takes = `greater than high-space-ratio, which is ${highSpaceRatio}`
     throw new InvalidPlacementConfigError(placementOptions.lowSpaceRatio.key, lowSpaceRatio, takes)
   }
   if (isolationLevel !== '' && !locationLabels.includes(isolationLevel)) {

@@ -2,28 +2,28 @@ import type { StoreLabel } from '@stratakv/core'
 import { goDuration, parseGoDuration } from '../go-duration.ts'
 import { isLabelKey, isLabelValue } from '../stores.ts'
 
-/** One option of the placement driver: its name, its default, its meaning, and how its values are checked and shown. */
+/** One PD option: its name, default and description, and how its values are validated and formatted. */
 export interface PlacementOption<T, Key extends string = string> {
   /** PD's name with its section, as in the configuration file: `schedule.leader-schedule-limit`. */
   readonly key: Key
   readonly default: T
-  /** Describes the option to operators, mostly in one sentence. */
+  /** The user-facing description, usually one sentence. */
   readonly doc: string
-  /** What kind of value it is. Durations are in milliseconds. */
+  /** The value type. Durations are in milliseconds. */
   readonly type: 'number' | 'flag' | 'duration' | 'names' | 'labels' | 'text'
-  /** The allowed values in words, for errors. */
+  /** Describes the allowed values, for error messages. */
   readonly takes: string
-  /** True when the option is only kept and shown, for tools that read or set it. It changes nothing here. */
+  /** True if the option has no effect, and is only stored and returned for compatibility with tools. */
   readonly isIdle: boolean
-  /** Reads a value from the configuration file or from PD's JSON. `undefined`: it is not allowed. */
+  /** Parses a value from the configuration file or PD's JSON. Returns `undefined` if it is invalid. */
   read(value: unknown): T | undefined
-  /** True when a program may set this value. */
+  /** Validates an already parsed value. */
   allows(value: T): boolean
-  /** The value in PD's JSON: flags and durations are text, and names are one text with commas. */
+  /** Formats the value for PD's JSON: booleans and durations are strings, and name lists are comma-separated. */
   show(value: T): string | number | readonly { readonly key: string; readonly value: string }[]
 }
 
-/** Largest value of a count for which nothing smaller makes sense. */
+/** Default upper bound for counts. */
 const maxCount = 1_000_000_000
 
 export function count<Key extends string>(
@@ -34,7 +34,7 @@ export function count<Key extends string>(
 ): PlacementOption<number, Key> {
   return {
     ...{ key, default: defaultValue, doc, type: 'number', isIdle: false },
-    takes: `a whole number from ${min} to ${max}`,
+    takes: `an integer from ${min} to ${max}`,
     ...checked((value: unknown) => Number.isInteger(value) && within(value, min, max)),
     show: (value) => value,
   }
@@ -43,13 +43,13 @@ export function count<Key extends string>(
 export function ratio<Key extends string>(key: Key, defaultValue: number, doc: string): PlacementOption<number, Key> {
   return {
     ...{ key, default: defaultValue, doc, type: 'number', isIdle: false },
-    takes: 'a number of 0 or more',
+    takes: 'a non-negative number',
     ...checked((value: unknown) => within(value, 0, Number.MAX_VALUE)),
     show: (value) => value,
   }
 }
 
-/** A part of a whole, from 0 to 1. */
+/** A number from 0 to 1. */
 export function share<Key extends string>(key: Key, defaultValue: number, doc: string): PlacementOption<number, Key> {
   return {
     ...ratio(key, defaultValue, doc),
@@ -71,7 +71,7 @@ export function flag<Key extends string>(key: Key, defaultValue: boolean, doc: s
   }
 }
 
-/** @param min the shortest duration, as text */
+/** @param min the minimum, as a duration string */
 export function duration<Key extends string>(
   key: Key,
   defaultText: string,
@@ -136,13 +136,13 @@ export function choice<Key extends string, T extends string>(
 export function text<Key extends string>(key: Key, defaultValue: string, doc: string): PlacementOption<string, Key> {
   return {
     ...{ key, default: defaultValue, doc, type: 'text', isIdle: false },
-    takes: 'a text',
+    takes: 'a string',
     ...checked((value: unknown) => typeof value === 'string'),
     show: (value) => value,
   }
 }
 
-/** The URL of a server, or one of a few words. */
+/** A server URL, or one of the keywords in `words`. */
 export function url<Key extends string>(
   key: Key,
   defaultValue: string,
@@ -157,12 +157,12 @@ export function url<Key extends string>(
   }
 }
 
-/** The same option, but it changes nothing here. */
+/** Marks an option as accepted but without effect. */
 export function idle<T, Key extends string>(option: PlacementOption<T, Key>): PlacementOption<T, Key> {
   return { ...option, isIdle: true }
 }
 
-/** For values that look the same everywhere. */
+/** For values that need no parsing. */
 function checked<T>(allows: (value: unknown) => boolean): Pick<PlacementOption<T>, 'read' | 'allows'> {
   return { allows, read: (value) => (allows(value) ? (value as T) : undefined) }
 }

@@ -21,21 +21,21 @@ export interface PlacementSettingsDeps {
   readonly clock: Clock
 }
 
-/** An option that goes back to its usual value by itself. */
+/** An option value with a TTL. Persisted as JSON. */
 export interface TemporaryOption {
   readonly value: unknown
   /** Unix ms. */
   readonly untilMs: number
 }
 
-/** An option with two values, of which the one that was set at run time holds. Both are in the form of PD's JSON. */
+/** An option whose startup value is overridden by a run-time change. Both values are in PD's JSON format. */
 export interface OverriddenOption {
   readonly key: string
   readonly given: unknown
   readonly changed: unknown
 }
 
-/** The saved form. Options have PD's names, so that they can be renamed here. */
+/** The persisted JSON. Options are keyed by PD's names, so that their names in the code can change. */
 interface SavedSettings {
   readonly changed: Readonly<Record<string, unknown>>
   readonly temporary: Readonly<Record<string, TemporaryOption>>
@@ -44,26 +44,26 @@ interface SavedSettings {
 type TemporaryOptions = ReadonlyMap<PlacementOptionName, TemporaryOption>
 
 /**
- * The options of scheduling while the placement driver runs. Options that were changed at run time are kept across restarts, and win over
- * those that the placement driver was opened with, as in PD. Temporary values win over both until their time has passed.
+ * The effective scheduling options. As in PD, run-time changes are persisted and override the startup options. Values
+ * with a TTL override both until they expire.
  */
 export class PlacementSettings {
   readonly #deps: PlacementSettingsDeps
-  /** Options that the placement driver was opened with, mostly from the configuration file. */
+  /** The startup options, usually from the configuration file. */
   readonly given: Partial<PlacementConfig>
   #changed: Partial<PlacementConfig>
   #temporary: TemporaryOptions
   #current: PlacementConfig
-  /** When the first temporary value ends, Unix ms. */
+  /** When the first temporary value expires, Unix ms. */
   #currentUntilMs = 0
 
-  /** @param given options that the placement driver was opened with @throws InvalidPlacementConfigError */
+  /** @param given the startup options @throws InvalidPlacementConfigError */
   constructor(deps: PlacementSettingsDeps, given: Partial<PlacementConfig>) {
     this.#deps = deps
     this.given = given
     placementConfig(given)
     const saved = deps.values.json<Partial<SavedSettings>>(metadataKeys.config)
-    // A version of this program that knows other options, or other limits, may have saved them. Such options are as if they were not set.
+    // Another StrataKV version may have persisted unknown options or out-of-range values. Those are ignored.
     const known = (name: PlacementOptionName, value: unknown) =>
       value !== undefined && (placementOptions[name].allows as (value: unknown) => boolean)(value)
     this.#changed = Object.fromEntries(
@@ -80,7 +80,7 @@ export class PlacementSettings {
     this.#current = this.#compose()
   }
 
-  /** The present options. Do not keep this object: a change makes a new one. */
+  /** The current options. Do not retain this object: each change creates a new one. */
   get current(): PlacementConfig {
     if (this.#deps.clock.unixMs() >= this.#currentUntilMs) this.#current = this.#compose()
     return this.#current
@@ -91,12 +91,12 @@ export class PlacementSettings {
     return this.#changed
   }
 
-  /** True when somebody has chosen the present value, in the configuration file or at run time, be it the default or not. */
+  /** True if the option was set explicitly, in the configuration file or at run time, even if to its default value. */
   isSet(name: PlacementOptionName): boolean {
     return this.given[name] !== undefined || this.#changed[name] !== undefined || this.isTemporary(name)
   }
 
-  /** Options that were changed at run time, so that what the placement driver was opened with has no effect. */
+  /** Startup options that have no effect because they were changed at run time. */
   get overridden(): readonly OverriddenOption[] {
     const names = (Object.keys(this.#changed) as PlacementOptionName[]).filter((name) => this.given[name] !== undefined)
     const shown = names.map((name) => {
@@ -111,7 +111,7 @@ export class PlacementSettings {
     return (this.#temporary.get(name)?.untilMs ?? 0) > this.#deps.clock.unixMs()
   }
 
-  /** Checks the changes, saves them, and puts them into effect. All or none. @throws InvalidPlacementConfigError */
+  /** Validates, persists and applies the changes atomically. @throws InvalidPlacementConfigError */
   async change(changes: Partial<PlacementConfig>): Promise<void> {
     checkArgument('changes', changes, hasPlacementOptionNames)
     return this.#deps.queue.run(async () => {
@@ -122,8 +122,8 @@ export class PlacementSettings {
   }
 
   /**
-   * Puts other values into effect for some time. They survive a restart, too.
-   * @param durationMs from now on; 0 ends the temporary values of these options
+   * Sets values with a TTL. They also survive a restart.
+   * @param durationMs the TTL; 0 clears the temporary values of these options
    * @throws InvalidPlacementConfigError
    */
   async changeFor(changes: Partial<PlacementConfig>, durationMs: number): Promise<void> {

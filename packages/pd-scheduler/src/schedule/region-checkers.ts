@@ -15,14 +15,17 @@ const checkerNames: readonly CheckerName[] = ['joint-state', 'split', 'rule', 'r
 
 export type CheckerName = 'joint-state' | 'split' | 'rule' | 'replica' | 'learner' | 'merge'
 
-/** What a checker wants to do. */
+/** The operators that a checker proposes. */
 export interface CheckerFinding {
   readonly checker: CheckerName
   /** One plan, or the two of a merge. */
   readonly plans: readonly OperatorPlan[]
 }
 
-/** Looks at single regions, and plans what each needs: repairs, splits at the borders of rules, merges. An operator can pause each checker. */
+/**
+ * Runs the checkers, which inspect individual regions and plan repairs, splits at rule boundaries, and merges. Each
+ * checker can be paused.
+ */
 export class RegionCheckers {
   readonly #clock: Clock
   readonly #pausedUntil = new Map<CheckerName, Instant>()
@@ -44,8 +47,8 @@ export class RegionCheckers {
   }
 
   /**
-   * The most urgent thing that a region needs, in PD's order (v6.1.0, server/schedule/checker/checker_controller.go).
-   * @param mayMerge false: no merge can begin now, so none is looked for
+   * Returns the most urgent action for a region, in PD's order (v6.1.0, server/schedule/checker/checker_controller.go).
+   * @param mayMerge false skips the merge checker, because no merge can start now
    */
   check(state: RegionState, view: ClusterView, mayMerge: boolean): CheckerFinding | undefined {
     if (state.leader === undefined) return undefined
@@ -71,14 +74,14 @@ function checkerNamed(name: string): CheckerName {
   return found
 }
 
-/** An operator that ended early has left the region in a joint configuration. */
+/** Handles a region that an interrupted operator has left in a joint configuration. */
 function leaveJointState(state: RegionState, view: ClusterView): OperatorPlan {
   const places = placesOf(state)
   const leaders = leaderCandidates(view, places.voters, state.region)
   return { reason: 'leave-joint-state', kind: 'replica', state, ...places, leaders }
 }
 
-/** Rules and labels apply to whole regions, so a region that crosses one of their borders is split there. */
+/** Rules and labels apply to whole regions, so a region that crosses one of their boundaries is split there. */
 function splitAtBorders(state: RegionState, view: ClusterView): OperatorPlan | undefined {
   const { region } = state
   const byLabels = view.labels.borders(region)

@@ -4,8 +4,8 @@ import type { RegionState } from '../region-state.ts'
 import type { ClusterView } from './cluster-view.ts'
 
 /**
- * The regions of a list, each once. The first one is drawn by lot, so that regions that cannot move do not hide the others for ever.
- * @param maxCount most regions to look at
+ * Yields each region of a list once, starting at a random position so that immovable regions cannot starve the others.
+ * @param maxCount maximum number of regions to visit
  */
 export function* drawRegions(
   list: RegionList,

@@ -6,14 +6,14 @@ import { allowsStore, hasRole } from './placement/placement-rule.ts'
 import { fitRegion, isFulfilled } from './placement/region-fit.ts'
 import { isSchedulingDenied } from './placement/region-label.ts'
 
-/** True when the leader hears from every peer and all have the data. */
+/** True if the region has no down or pending peers. */
 export function isWhole({ downPeers, pendingPeers }: RegionState): boolean {
   return downPeers.length === 0 && pendingPeers.length === 0
 }
 
 /**
- * True when the region has the peers that its placement rules ask for, no others, and all of them are healthy. Only such a region is moved for
- * balance or merged. A region that must not be scheduled by its labels never is.
+ * True if the region has exactly the peers that its placement rules require, all healthy, and is not labeled
+ * `schedule=deny`. Only such regions are balanced or merged.
  */
 export function isSettled(state: RegionState, view: ClusterView): boolean {
   const { region, leader } = state
@@ -35,7 +35,7 @@ export function storeIds(peers: readonly Peer[]): StoreId[] {
   return peers.map(({ storeId }) => storeId)
 }
 
-/** The stores of a region's voters and learners, as a plan that moves no peer has them. */
+/** The current stores of a region's voters and learners, in the form used by plans. */
 export function placesOf({ region }: RegionState): { readonly voters: StoreId[]; readonly learners: StoreId[] } {
   const { peers } = region
   return { voters: storeIds(peers.filter(isVoter)), learners: storeIds(peers.filter((peer) => !isVoter(peer))) }

@@ -2,14 +2,17 @@ import type { Clock, Instant } from '@stratakv/core'
 import type { RegionState } from '../region-state.ts'
 import type { RegionDirectory } from '../reported-regions.ts'
 
-/** Regions of one round. A million take about eight minutes. Every report also has its region checked. */
+/** At this rate, a million regions take about eight minutes. Regions are also checked on each heartbeat. */
 const roundCount = 1024
-/** Shortest time from the start of one pass to that of the next. A small cluster would otherwise be checked twice a second for nothing. */
+/**
+ * Minimum interval between the starts of two passes. Otherwise a small cluster would be scanned needlessly twice a
+ * second.
+ */
 const minPassMs = 5000
 
 const firstKey = new Uint8Array(0)
 
-/** Goes through all regions again and again, and names those that are to be checked in each round. */
+/** Cycles through all regions and returns a batch to check in each round. */
 export class RegionPatrol {
   readonly #clock: Clock
   #from: Uint8Array = firstKey
@@ -34,12 +37,12 @@ export class RegionPatrol {
     return states
   }
 
-  /** Lets the next pass begin at once: a region needs something for which there may have been no room. */
+  /** Lets the next pass start immediately, because a region needs an operator that a limit may have blocked. */
   workFound(): void {
     this.#isWorkLeft = true
   }
 
-  /** Goes on from this key, for example because other rules apply there now. */
+  /** Continues the pass from this key, for example because its rules have changed. */
   goTo(key: Uint8Array): void {
     this.#from = key
     this.#isWorkLeft = true

@@ -6,8 +6,8 @@ import { isSettled, placesOf, storeIds } from './region-health.ts'
 import { leaderCandidates, unfitFor } from './store-choice.ts'
 
 /**
- * Stores that may take over the replica on `source` now, as far as their state and the placement rules go. None when the region is not healthy,
- * has an operator, or its leader takes no orders.
+ * Stores whose state and the placement rules allow them to take over the replica on `source`. Empty if the region is
+ * unhealthy, has an operator, or its leader has no heartbeat stream.
  */
 export function replicaTargets(view: ClusterView, state: RegionState, source: StoreView): StoreView[] {
   const { region, approximateSizeMiB: sizeMiB } = state
@@ -16,7 +16,7 @@ export function replicaTargets(view: ClusterView, state: RegionState, source: St
   return view.stores.filter((store) => mayTakeReplica(view, state, source, store))
 }
 
-/** True when `target` may take over the replica on `source` now, as far as its state and the placement rules go. */
+/** True if its state and the placement rules allow `target` to take over the replica on `source`. */
 export function mayTakeReplica(view: ClusterView, state: RegionState, source: StoreView, target: StoreView): boolean {
   return (
     !storeIds(state.region.peers).includes(target.id) &&
@@ -25,7 +25,10 @@ export function mayTakeReplica(view: ClusterView, state: RegionState, source: St
   )
 }
 
-/** Moves one replica to a store of {@link replicaTargets}. If it is the leader, the new replica leads where that is possible. */
+/**
+ * Plans to move one replica to one of {@link replicaTargets}. If it is the leader, leadership follows it where
+ * possible.
+ */
 export function replicaMove(
   view: ClusterView,
   state: RegionState,

@@ -2,20 +2,20 @@ import type { RegionDirectory } from '../reported-regions.ts'
 import type { StoreRecord } from '../stores.ts'
 import type { RuleIndex } from './placement/rule-set.ts'
 
-/** How many regions have all their replicas. */
+/** How many regions are fully replicated. */
 export interface ReplicationProgress {
   readonly regionCount: number
-  /** Regions with enough voters that have the data and are on stores that stay. */
+  /** Regions with enough caught-up voters on stores that are not being removed. */
   readonly wholeCount: number
   /** Voters that a region should have: `replication.max-replicas`, or one per store when there are fewer stores. */
   readonly voterCount: number
-  /** Stores that are being taken out of service, with the number of replicas that they still have. */
+  /** Offline stores, with their remaining replica counts. */
   readonly draining: readonly { readonly storeId: number; readonly replicaCount: number }[]
 }
 
 const everyKey = new Uint8Array(0)
 
-/** Looks at every region. */
+/** Computes the replication progress by scanning every region. */
 export function replicationProgress(
   regions: RegionDirectory,
   stores: readonly StoreRecord[],

@@ -10,18 +10,19 @@ import { isSettled, placesOf, storeIds } from './region-health.ts'
 import { bestStore, isolation, leaderCandidates, storesOf } from './store-choice.ts'
 
 /**
- * Plans the repair of a region that does not have the peers that its placement rules ask for. Only the most urgent repair is planned, in the
- * order of PD (v6.1.0, server/schedule/checker/rule_checker.go): peers that no rule needs, missing peers, peers on stores that are down, then on
- * stores that are taken out of service, wrong roles, better places. Each repair makes the region's fit better, so repairs come to an end.
+ * The rule checker: plans a repair for a region that does not satisfy its placement rules. Only the most urgent repair
+ * is planned, in PD's order (v6.1.0, server/schedule/checker/rule_checker.go): orphan peers, missing peers, peers on
+ * down stores, peers on offline stores, wrong roles, better locations. Each repair improves the region's fit, so
+ * repairs converge.
  *
- * @param rules those that apply to the region
+ * @param rules the rules that apply to the region
  */
 export function checkRules(
   state: RegionState,
   rules: readonly PlacementRule[],
   view: ClusterView,
 ): OperatorPlan | undefined {
-  // Nearly all regions are as they should be, and only a better place could be found for their peers.
+  // Fast path: without location labels, a healthy and fully replicated region needs nothing.
   if (rules.every(({ locationLabels }) => locationLabels.length === 0) && isSettled(state, view)) return undefined
   const check = new RuleCheck(state, fitRegion(state, rules, view), view)
   return (
@@ -33,7 +34,7 @@ export function checkRules(
 interface NewPeer {
   readonly storeId: StoreId
   readonly votes: boolean
-  /** How far the store is from the other peers of the rule. */
+  /** Isolation score of the store relative to the rule's other peers. */
   readonly isolation: number
 }
 
@@ -42,7 +43,7 @@ interface PeerChanges {
   readonly remove?: Peer
   readonly promote?: Peer
   readonly demote?: Peer
-  /** The store that should lead. Absent: the present leader stays if it can. */
+  /** Target store of the leader. Default: the current leader, if it can stay. */
   readonly leader?: StoreId
 }
 
@@ -84,7 +85,7 @@ class RuleCheck {
     return undefined
   }
 
-  /** Replaces a peer whose store is down for good or is taken out of service. */
+  /** Replaces a peer whose store is down or offline. */
   lost(trouble: 'down' | 'offline'): OperatorPlan | undefined {
     const { enableRemoveDownReplica, enableReplaceOfflineReplica } = this.#view.config
     if (!(trouble === 'down' ? enableRemoveDownReplica : enableReplaceOfflineReplica)) return undefined
@@ -98,10 +99,10 @@ class RuleCheck {
     return undefined
   }
 
-  /** Gives a peer the role that its rule asks for. */
+  /** Gives a peer the role that its rule requires. */
   role(): OperatorPlan | undefined {
     for (const { rule, misfits } of this.#fit.fits) {
-      // A learner that lacks data would hold up commits as a voter, and could not lead.
+      // A learner that has not caught up would delay commits as a voter, and could not become the leader.
       for (const peer of misfits.filter((each) => this.#isWell(each))) {
         const plan = this.#roleOf(peer, rule)
         if (plan !== undefined) return plan
@@ -110,7 +111,7 @@ class RuleCheck {
     return undefined
   }
 
-  /** Moves the peer that is closest to the others of its rule, if another store would be further apart. */
+  /** Moves the least isolated peer of a rule if another store has a better isolation score. */
   place(): OperatorPlan | undefined {
     const { fits } = this.#fit
     if (!this.#view.config.enableLocationReplacement || !fits.every(hasItsPeers)) return undefined
@@ -157,8 +158,8 @@ class RuleCheck {
   }
 
   /**
-   * For a rule whose stores all have peers of other rules: a store for such another rule. The peer that it has already can then count for this
-   * one.
+   * Handles a rule whose eligible stores all hold peers of other rules: finds a new store for one of those rules, so
+   * that its existing peer can count for this rule.
    */
   #exchangeFor(rule: PlacementRule): NewPeer | undefined {
     for (const { rule: other, peers } of this.#fit.fits) {

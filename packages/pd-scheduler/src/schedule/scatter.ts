@@ -6,7 +6,7 @@ import { mayMovePeer, mayTakeLead } from './placement/permitted-moves.ts'
 import { isSettled, placesOf, storeIds } from './region-health.ts'
 import { leaderCandidates, unfitFor } from './store-choice.ts'
 
-/** Most groups whose counts are kept. The one that was used longest ago is forgotten. */
+/** Maximum number of groups tracked. The least recently used is evicted. */
 const maxGroups = 1000
 
 interface GroupCounts {
@@ -17,13 +17,16 @@ interface GroupCounts {
 export type ScatterVerdict = OperatorPlan | 'unfit' | 'in-place'
 
 /**
- * Spreads regions that belong together (such as the parts of one table) evenly over the stores. Other regions on the stores do not count.
- * It remembers how many peers and leaders of a group each store has got.
+ * Spreads a group of regions (such as those of one table) evenly over the stores, ignoring all other regions. It tracks
+ * how many peers and leaders of each group it has assigned to each store.
  */
 export class Scatter {
   readonly #groups = new Map<string, GroupCounts>()
 
-  /** `unfit`: the region is not healthy, has another operator, or its leader gets no orders. `in-place`: nothing has to move. */
+  /**
+   * `unfit`: the region is unhealthy, has an operator, or its leader has no heartbeat stream. `in-place`: nothing needs
+   * to move.
+   */
   plan(state: RegionState, group: string, view: ClusterView): ScatterVerdict {
     if (!isSettled(state, view) || view.hasOperator(state.region.id)) return 'unfit'
     if (!view.isHeard(state)) return 'unfit'
@@ -59,7 +62,9 @@ export class Scatter {
   }
 }
 
-/** The store for the peer on `storeId`: the one that has got the fewest peers of the group, which may be the same. */
+/**
+ * The target for the peer on `storeId`: the store with the fewest peers of the group, which may be `storeId` itself.
+ */
 function targetFor(storeId: StoreId, state: RegionState, counts: GroupCounts, view: ClusterView): StoreId {
   const held = storeIds(state.region.peers)
   const fits = (store: StoreView) =>

@@ -20,26 +20,26 @@ export interface SchedulerSetDeps extends SchedulerTurnsDeps {
   readonly values: PersistedValues
   /** Runs one change at a time. */
   readonly queue: SerialQueue
-  /** Called when other stores than before have their leaders decided by one scheduler alone. */
+  /** Called when the set of stores that are paused for leader transfer may have changed. */
   onPausedStores(): void
 }
 
-/** What is saved of a scheduler. */
+/** The persisted JSON of a scheduler. */
 interface SavedScheduler {
-  /** A default scheduler that was removed stays so. */
+  /** Keeps a removed default scheduler from being recreated at startup. */
   readonly isRemoved: boolean
   readonly settings: SchedulerSettings
 }
 
-/** Schedulers of PD 6.1 that do not exist here. */
+/** Schedulers of PD 6.1 that are not implemented. */
 const missing = ['random-merge-scheduler', 'split-bucket-scheduler']
 
-/** The schedulers that are in use: adds, removes, pauses, configures and saves them, and gives each its turns. */
+/** The active schedulers: adds, removes, pauses, configures, persists and runs them. */
 export class SchedulerSet {
   readonly #deps: SchedulerSetDeps
   readonly #turns = new Map<string, SchedulerTurns>()
   readonly #problems: string[] = []
-  /** Stores whose leaders one scheduler alone decides about. */
+  /** Stores whose leaders one scheduler controls exclusively. */
   #pausedStores: ReadonlySet<StoreId> = new Set()
 
   constructor(deps: SchedulerSetDeps) {
@@ -53,8 +53,8 @@ export class SchedulerSet {
   }
 
   /**
-   * What was wrong with saved schedulers at the start, one sentence each. A default scheduler then has its default settings, and others are
-   * left out. The saved settings stay until somebody changes them.
+   * Errors in the persisted schedulers found at startup, one sentence each. An affected default scheduler runs with its
+   * default settings; others are skipped. The persisted settings are kept until a user changes them.
    */
   get problems(): readonly string[] {
     return this.#problems
@@ -75,14 +75,14 @@ export class SchedulerSet {
     return schedulerTypes.filter(({ name, isDefault }) => isDefault && !this.#turns.has(name)).map(({ name }) => name)
   }
 
-  /** True when one scheduler alone decides about the leaders of the store. */
+  /** True if one scheduler has exclusive control of the store's leaders. */
   isLeaderTransferPaused(id: StoreId): boolean {
     return this.#pausedStores.has(id)
   }
 
   /**
-   * Adds a scheduler, as a tool asks for it. For evict-leader and grant-leader, which have one scheduler for several stores, the request adds
-   * a store to the one that is there. Resolves to the scheduler's name when that is saved.
+   * Adds a scheduler from an API request. For evict-leader and grant-leader, which have one scheduler for several
+   * stores, the request adds a store to the existing scheduler. Resolves to the scheduler's name when that is saved.
    * @throws UnknownSchedulerTypeError, InvalidSchedulerError, SchedulerExistsError, StoreNotFoundError
    */
   async add(typeName: string, request: SchedulerSettings): Promise<string> {
@@ -90,7 +90,7 @@ export class SchedulerSet {
     checkArgument('request', request, is.record)
     return this.#deps.queue.run(async () => {
       const type = schedulerTypes.find(({ name }) => name === typeName)
-      if (missing.includes(typeName)) throw new InvalidSchedulerError(typeName, `StrataKV has no ${typeName}`)
+      if (missing.includes(typeName)) throw new InvalidSchedulerError(typeName, `StrataKV does not support ${typeName}`)
       if (type === undefined) throw new UnknownSchedulerTypeError(typeName)
       const present = this.#turns.get(typeName)?.scheduler
       const scheduler = this.#changed(type, present?.settings ?? {}, request)
@@ -102,7 +102,7 @@ export class SchedulerSet {
   }
 
   /**
-   * Changes the settings of a scheduler that is there. Resolves when that is saved, to false when nothing has changed.
+   * Changes the settings of an existing scheduler. Resolves when the change is durable, to false if nothing changed.
    * @throws SchedulerNotFoundError, InvalidSchedulerError, StoreNotFoundError
    */
   async configure(name: string, request: SchedulerSettings): Promise<boolean> {
@@ -118,8 +118,9 @@ export class SchedulerSet {
   }
 
   /**
-   * Takes one store out of the settings of a scheduler. If it was the last one, the scheduler is removed. Resolves when that is saved.
-   * @returns the number of stores that are left, as `last` or `more`
+   * Removes one store from a scheduler's settings. If it was the last one, the scheduler is removed. Resolves when that
+   * is saved.
+   * @returns `last` if it was the last store, otherwise `more`
    * @throws SchedulerNotFoundError, SchedulerStoreNotFoundError
    */
   async removeStore(name: string, id: StoreId): Promise<'last' | 'more'> {
@@ -145,7 +146,11 @@ export class SchedulerSet {
     })
   }
 
-  /** Stops a scheduler for a while; 0 resumes it. A pause is not saved. @param name `all` means every one @throws SchedulerNotFoundError */
+  /**
+   * Pauses a scheduler; a duration of 0 resumes it. Pauses are not persisted.
+   * @param name a scheduler name, or `all`
+   * @throws SchedulerNotFoundError
+   */
   pause(name: string, durationMs: number): void {
     checkArgument('name', name, is.string)
     checkArgument('durationMs', durationMs, is.number(0))
@@ -153,15 +158,15 @@ export class SchedulerSet {
     for (const each of turns) each.pause(durationMs)
   }
 
-  /** Time until the next scheduler has its turn, in ms. */
+  /** Time until the next scheduler is due. */
   dueInMs(): number {
     const now = this.#deps.clock.now()
     return Math.max(0, Math.min(...[...this.#turns.values()].map(({ dueAt }) => dueAt - now)))
   }
 
   /**
-   * Gives a turn to each scheduler that is due. With `ended`, an operator that has just ended, only those of its kind have a turn: if many
-   * operators end together, those that are due should see all of their room.
+   * Runs each scheduler that is due. If `ended`, an operator that has just finished, is given, only the schedulers that
+   * it wakes are run: when many operators finish together, the others should see all the freed slots in one run.
    */
   run(ended?: Operator): void {
     for (const turns of this.#turns.values()) {
@@ -170,24 +175,24 @@ export class SchedulerSet {
     }
   }
 
-  /** Gives a turn to the scheduler that decides about the leaders of this store, because the store has a new one. */
+  /** Runs the scheduler that controls this store's leaders, because the store has a new leader. */
   leaderArrived(id: StoreId): void {
     if (!this.#pausedStores.has(id)) return
     for (const turns of this.#turns.values()) if (turns.scheduler.pausedStores?.includes(id)) turns.take()
   }
 
-  /** The scheduler as it was saved, or a default one. @returns undefined when it was removed or cannot be used */
+  /** Restores a persisted scheduler, or creates a default one. @returns undefined if it was removed or is invalid */
   #restored(name: string): ClusterScheduler | undefined {
     const type = typeOf(name)
     if (type === undefined) {
-      this.#problems.push(`the saved scheduler ${name} is of an unknown kind and does nothing`)
+      this.#problems.push(`the saved scheduler ${name} has an unknown type and is disabled`)
       return undefined
     }
     try {
       const saved = this.#deps.values.json<SavedScheduler>(metadataKeys.scheduler(name))
       return saved?.isRemoved ? undefined : type.create(saved?.settings ?? {})
     } catch (error) {
-      const outcome = type.isDefault ? 'it runs with its default settings' : 'it does nothing'
+      const outcome = type.isDefault ? 'it runs with its default settings' : 'it is disabled'
       this.#problems.push(`the saved settings of ${name} are invalid, so ${outcome}: ${(error as Error).message}`)
       return type.isDefault ? type.create({}) : undefined
     }
@@ -212,7 +217,6 @@ export class SchedulerSet {
     return turns
   }
 
-  /** Saves a scheduler, and then uses it. */
   async #adopt(scheduler: ClusterScheduler): Promise<void> {
     await this.#save(scheduler.name, { isRemoved: false, settings: scheduler.settings })
     this.#put(scheduler)
@@ -236,7 +240,7 @@ export class SchedulerSet {
     this.#notePausedStores()
   }
 
-  /** Saves what a scheduler has decided about itself. It already acts on it. */
+  /** Persists settings that a scheduler has changed itself. They are already in effect. */
   #changedItself({ scheduler }: SchedulerTurns, settings: SchedulerSettings): void {
     const { name } = scheduler
     this.#notePausedStores()
@@ -244,7 +248,7 @@ export class SchedulerSet {
       .run(async () => {
         if (this.#turns.get(name)?.scheduler === scheduler) await this.#save(name, { isRemoved: false, settings })
       })
-      // Nothing can be saved now, and other callers get that error too. After a restart the scheduler decides anew.
+      // Other callers will see the write error. After a restart, the scheduler makes the decision again.
       .catch(() => undefined)
   }
 
@@ -258,7 +262,7 @@ export class SchedulerSet {
   }
 }
 
-/** The kind of a scheduler, by the scheduler's name. */
+/** Finds a scheduler's type from its name. */
 function typeOf(name: string): SchedulerType | undefined {
   return (
     schedulerTypes.find((type) => name === type.name) ?? schedulerTypes.find((type) => name.startsWith(`${type.name}-`))

@@ -4,9 +4,9 @@ import type { ClusterView } from './cluster-view.ts'
 import type { Operator } from './operator.ts'
 import type { OperatorKind, OperatorPlan } from './operator-plan.ts'
 
-/** Room for operators of one kind. */
+/** The schedule limit of one operator kind, and its current usage. */
 export interface KindRoom {
-  /** PD's name of the limit. Absent: nobody has set one, and the scheduler's own limit binds. */
+  /** PD's name of the limit. Omitted if it was not set explicitly and the scheduler's own limit applies. */
   readonly limitKey?: string
   readonly limit: number
   readonly runningCount: number
@@ -19,39 +19,38 @@ export interface SchedulerTurnsDeps {
   readonly random: Random
   readonly telemetry: Telemetry
   readonly view: ClusterView
-  /** @param maxRunning takes the place of PD's default for the kind, but not of a limit that somebody has set */
+  /** @param maxRunning replaces PD's default limit for the kind, but not an explicitly set one */
   roomOf(kind: OperatorKind, maxRunning?: number): KindRoom
-  /** Starts an operator. @returns false when the limits of the stores do not allow it, or nothing has to change */
+  /** Starts an operator. @returns false if a store limit prevents it, or nothing needs to change */
   begin(plan: OperatorPlan): boolean
 }
 
 /**
- * What a scheduler is doing, in PD's words: `scheduling` it has just begun moves; `pending` moves are needed, but something holds them up;
- * `normal` nothing has to move.
+ * PD's diagnostic status. `scheduling`: it has just started moves. `pending`: moves are needed but blocked. `normal`:
+ * nothing needs to move.
  */
 export type SchedulerActivity = 'paused' | 'scheduling' | 'pending' | 'normal'
 
-/** A scheduler as operators see it. */
+/** The user-facing status of a scheduler. */
 export interface SchedulerStatus {
   readonly name: string
   readonly settings: SchedulerSettings
-  /** Until then it does nothing, Unix ms; 0: it is not paused. */
+  /** Unix ms; 0 if the scheduler is not paused. */
   readonly pausedUntilMs: number
   readonly activity: SchedulerActivity
-  /** What the scheduler last decided or what holds it back, in one sentence. Empty before its first turn. */
+  /** One sentence on the last run's result or blocker. Empty before the first run. */
   readonly summary: string
   /** Moves that are still needed, as far as the scheduler knows. */
   readonly wantedCount: number
-  /** When `summary` was true, Unix ms; 0 before the first turn. */
+  /** When `summary` was last updated, Unix ms; 0 before the first run. */
   readonly decidedMs: number
 }
 
-/** Turns that one scheduler may take without a pause. */
 const maxTurns = 16
-/** Time until a scheduler looks again whether its limit leaves room. */
+/** Poll interval while a scheduler is blocked by its limit. */
 const limitCheckMs = 500
 
-/** Gives one scheduler its turns, starts what it has planned, and remembers why it did or did not move anything. */
+/** Runs one scheduler, starts the operators that it plans, and records its diagnostic status. */
 export class SchedulerTurns {
   readonly #deps: SchedulerTurnsDeps
   readonly #events: Counter
@@ -61,7 +60,7 @@ export class SchedulerTurns {
   #scheduler: ClusterScheduler
   #pausedUntilMs = 0
   #dueAt: Instant
-  /** As the last verdict says. */
+  /** From the last result. */
   #isPaced = false
   #nextMs = 0
   #activity: SchedulerActivity = 'normal'
@@ -78,17 +77,17 @@ export class SchedulerTurns {
     this.#dueAt = clock.now()
     this.#events = telemetry.counter({
       name: 'pd_scheduler_event_count',
-      help: 'Turns of schedulers by scheduler and outcome.',
+      help: 'Scheduler runs by scheduler and outcome.',
       labels: ['type', 'name'],
     })
     this.#allowed = telemetry.gauge({
       name: 'pd_scheduler_status',
-      help: '1 for a scheduler that is in use, 0 for one that is paused or was removed.',
+      help: '1 for a scheduler that is active, 0 for one that is paused or was removed.',
       labels: ['kind', 'type'],
     })
     this.#waiting = telemetry.gauge({
       name: 'pd_scheduler_waiting_moves',
-      help: 'Moves that a scheduler still wants to make, as far as it knows.',
+      help: 'Estimated number of moves that a scheduler still has to make.',
       labels: ['name'],
     })
     this.#allowed.set(1, scheduler.name, 'allow')
@@ -98,7 +97,7 @@ export class SchedulerTurns {
     return this.#scheduler
   }
 
-  /** @param scheduler the same one with other settings */
+  /** @param scheduler the same scheduler with new settings */
   replace(scheduler: ClusterScheduler): void {
     this.#scheduler = scheduler
     this.#dueAt = this.#deps.clock.now()
@@ -120,7 +119,7 @@ export class SchedulerTurns {
     return this.#deps.clock.unixMs() < this.#pausedUntilMs
   }
 
-  /** @param durationMs 0 ends a pause */
+  /** @param durationMs 0 resumes the scheduler */
   pause(durationMs: number): void {
     this.#pausedUntilMs = durationMs > 0 ? this.#deps.clock.unixMs() + durationMs : 0
     this.#allowed.set(durationMs > 0 ? 0 : 1, this.#scheduler.name, 'allow')
@@ -137,12 +136,15 @@ export class SchedulerTurns {
     return this.#dueAt
   }
 
-  /** True when the end of this operator gives the scheduler a turn before its time. */
+  /** True if the completion of this operator triggers an early run. */
   isWokenBy(ended: Operator | undefined): boolean {
     return !this.#isPaced && this.#scheduler.kind === ended?.plan.kind
   }
 
-  /** Lets the scheduler decide, several times if it has more to do at once. @param ended the operator whose end has led to this turn */
+  /**
+   * Runs the scheduler, repeatedly if it has more to do immediately. @param finished the operator whose completion
+   * triggered this run
+   */
   take(ended?: Operator): void {
     for (let turn = 0; turn < maxTurns; turn++) {
       const startedAt = this.#deps.clock.now()
@@ -152,7 +154,7 @@ export class SchedulerTurns {
     }
   }
 
-  /** @returns the time until the next turn, in ms */
+  /** @returns the time until the next run, in ms */
   #takeOne(ended: Operator | undefined): number {
     const { clock, random, view } = this.#deps
     const { kind, name, maxRunning } = this.#scheduler
@@ -163,8 +165,8 @@ export class SchedulerTurns {
     this.#allowed.set(1, name, 'allow')
     const { limitKey, limit, runningCount, roomCount } = this.#deps.roomOf(kind, maxRunning)
     if (roomCount <= 0) {
-      const waiting = this.#wantedCount > 0 ? `; ${this.#wantedCount} moves wait` : ''
-      const reached = limitKey === undefined ? `${limit} moves are under way` : `${limitKey} ${limit} is reached`
+      const waiting = this.#wantedCount > 0 ? `; ${this.#wantedCount} moves pending` : ''
+      const reached = limitKey === undefined ? `${limit} moves are in flight` : `${limitKey} ${limit} is reached`
       this.#explain('pending', limit === 0 ? `${limitKey} is 0` : `${reached}${waiting}`)
       return this.#isPaced ? this.#nextMs : limitCheckMs
     }
@@ -187,8 +189,8 @@ export class SchedulerTurns {
     this.#waiting.set(this.#wantedCount, this.#scheduler.name)
     const activity = begunCount > 0 ? 'scheduling' : this.#wantedCount > 0 ? 'pending' : 'normal'
     if (verdict.held !== undefined) this.#explain(activity, verdict.held)
-    else if (begunCount > 0) this.#explain(activity, `${begunCount} moves have begun; ${this.#wantedCount} are left`)
-    else this.#explain('pending', 'the limits of the stores (store-limit) allow no move now')
+    else if (begunCount > 0) this.#explain(activity, `${begunCount} moves started; ${this.#wantedCount} remaining`)
+    else this.#explain('pending', 'all moves are currently blocked by store-limit')
   }
 
   #explain(activity: SchedulerActivity, summary: string): void {

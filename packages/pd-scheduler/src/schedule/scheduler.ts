@@ -48,44 +48,43 @@ export interface SchedulerDeps {
   readonly rules: PlacementRules
   readonly labels: RegionLabels
   readonly ids: {
-    /** The first of `count` consecutive ids; `undefined` when the disk has to be written first. */
+    /** Returns the first of `count` consecutive ids, or `undefined` if a new window must be persisted first. */
     tryTake(count: number): number | undefined
     take(count: number): Promise<number>
   }
-  /** Keeps the schedulers that are in use, and their settings. */
+  /** Persists the active schedulers and their settings. */
   readonly metadata: Metadata
   readonly values: PersistedValues
   readonly queue: SerialQueue
-  /** True when every store can make several membership changes at once. */
   canJoin(): boolean
 }
 
-/** Time between two rounds (PD's push interval). A round sends orders again and checks some regions. */
+/** Interval between rounds (PD's push interval). A round resends unfinished steps and checks a batch of regions. */
 const roundMs = 500
 /**
- * A store that is restarted gets leaders at once, also when that happens twice. One that goes on coming and going has to stay up for a minute, and
- * then for longer each time.
+ * A restarted store gets leaders immediately, even after two restarts. A store that keeps flapping must stay up for a
+ * minute, and longer each time.
  */
 const upTimes = { forgivenCount: 2, waitMs: 60_000, maxWaitMs: 600_000 }
 /**
- * After a start nothing is done until this share of the regions has reported, or until this much time has
- * passed. A region that has not reported yet is not lost.
+ * After startup, scheduling waits until this fraction of the regions has sent a heartbeat, or until the timeout. A
+ * region that has not reported yet is not lost.
  */
 const warmShare = 0.9
 const warmAfterMs = 300_000
 
 /**
- * Repairs regions and balances stores by sending orders to leaders. Pure functions in other files make the plans; this class calls them,
- * applies the limits and sends the orders. It works only while a store listens. A node that takes no orders has no timer.
+ * Runs the checkers and schedulers, applies the schedule and store limits to their plans, and dispatches the resulting
+ * operators to region leaders. It is active, and holds a timer, only while at least one store has a heartbeat stream.
  */
 export class Scheduler {
   readonly streams: OrderStreams
   readonly book: OperatorBook
   /** The schedulers that balance the cluster or keep stores free of leaders. */
   readonly schedulers: SchedulerSet
-  /** The checkers, which look after single regions. */
+  /** The checkers, which inspect individual regions. */
   readonly checkers: RegionCheckers
-  /** Names the regions that the checkers look at in each round. */
+  /** Selects the regions to check in each round. */
   readonly patrol: RegionPatrol
   /** The traffic of regions and stores. */
   readonly flows: RegionFlows
@@ -136,12 +135,12 @@ export class Scheduler {
     )
     this.#checks = telemetry.counter({
       name: 'pd_checker_event_count',
-      help: 'Regions that were found to need something, by checker and outcome.',
+      help: 'Regions that needed an operator, by checker and outcome.',
       labels: ['type', 'name'],
     })
     this.#limitCosts = telemetry.counter({
       name: 'pd_schedule_store_limit_cost',
-      help: 'What replicas that come and go have taken of the limit of a store; 1000 is a large one.',
+      help: 'Store limit tokens consumed by adding and removing replicas. A large replica costs 1000.',
       labels: ['store', 'limit_type'],
     })
     this.schedulers = new SchedulerSet({
@@ -154,7 +153,7 @@ export class Scheduler {
     })
   }
 
-  /** Handles a report that was accepted. */
+  /** Handles an accepted region heartbeat. */
   reported({ state, removed }: AcceptedReport): void {
     const now = this.#deps.clock.now()
     this.#view.refresh()
@@ -172,24 +171,24 @@ export class Scheduler {
     }
     if (!this.#mayAct()) return
     this.#check(state)
-    // An operator has ended, so the next one can start at once and need not wait for the round.
+    // An operator has finished, so the next one can start without waiting for the next round.
     if (operator !== undefined) this.schedulers.run(operator)
     else if (state.leader !== undefined) this.schedulers.leaderArrived(state.leader.storeId)
   }
 
-  /** True when the store of the region's leader listens to orders. */
+  /** True when the store of the region's leader has a heartbeat stream. */
   hears(id: RegionId): boolean {
     const state = this.#deps.regions.byId(id)
     return state !== undefined && this.#view.isHeard(state)
   }
 
-  /** True when the region has all its replicas, and they have all the data. */
+  /** True if the region has all its replicas and they have caught up. */
   isReplicated(state: RegionState): boolean {
     this.#view.refresh()
     return isSettled(state, this.#view)
   }
 
-  /** Checks these regions now, and not when they next report. */
+  /** Checks these regions immediately instead of on their next heartbeat. */
   checkNow(ids: readonly RegionId[]): void {
     checkArgument('ids', ids, isIds)
     this.#view.refresh()
@@ -200,7 +199,7 @@ export class Scheduler {
     }
   }
 
-  /** Notes that these regions are about to come out of a split. They are not merged for a while. */
+  /** Records that these regions are about to result from a split, so that they are not merged for a while. */
   splitAsked(ids: readonly RegionId[]): void {
     this.#view.noteSplit(ids)
   }
@@ -219,7 +218,10 @@ export class Scheduler {
     })
   }
 
-  /** Asks a region's leader to split it. @returns false when the leader gets no orders, or the region has another operator */
+  /**
+   * Starts a split operator. @returns false if the leader has no heartbeat stream, or the region already has an
+   * operator
+   */
   split(id: RegionId, policy: 'scan' | 'approximate' | 'use-keys', keys: readonly Uint8Array[]): boolean {
     checkArgument('id', id, isId)
     checkArgument('policy', policy, is.oneOf('scan', 'approximate', 'use-keys'))
@@ -235,7 +237,7 @@ export class Scheduler {
 
   /**
    * Moves a region's voters to these stores, and its leader to `leader`.
-   * @param wantedLearners stores that have a learner in the end. Absent: learners stay on the stores that get no voter.
+   * @param wantedLearners target stores of the learners. By default, learners stay on the stores that get no voter.
    * @returns as {@link Scheduler.split}
    */
   place(
@@ -258,7 +260,7 @@ export class Scheduler {
     })
   }
 
-  /** Merges a region into a neighbour. @returns as {@link Scheduler.split} */
+  /** Merges a region into an adjacent region. @returns as {@link Scheduler.split} */
   merge(sourceId: RegionId, targetId: RegionId): boolean {
     checkArgument('sourceId', sourceId, isId)
     checkArgument('targetId', targetId, isId)
@@ -270,12 +272,12 @@ export class Scheduler {
     })
   }
 
-  /** The operator that runs on the region, or the last one if it ended within ten minutes. */
+  /** The region's running operator, or its last one if that finished within ten minutes. */
   record(id: RegionId): OperatorRecord | undefined {
     return this.book.record(id, this.#deps.clock.now())
   }
 
-  /** The running operators, then those that ended within ten minutes, the newest first. */
+  /** The running operators, then those that finished within ten minutes, newest first. */
   records(): OperatorRecord[] {
     return this.book.records(this.#deps.clock.now())
   }
@@ -285,7 +287,7 @@ export class Scheduler {
     checkArgument('id', id, isId)
     const operator = this.book.running(id)
     if (operator === undefined) return false
-    this.book.cancel(operator, 'asked for', this.#deps.clock.now())
+    this.book.cancel(operator, 'requested by the user', this.#deps.clock.now())
     return true
   }
 
@@ -322,7 +324,7 @@ export class Scheduler {
     this.#roundAt = clock.now()
     this.#view.refresh()
     for (const { id, state } of this.#view.stores) this.#steadiness.note(id, state === 'Up', this.#roundAt)
-    // The stores have been read to note their state, and that may have changed whether they are steady.
+    // The observations above may have changed which stores are stable, so invalidate the cached views.
     this.#view.refresh()
     const isThere = (id: number) => {
       const record = stores.get(id)
@@ -346,7 +348,10 @@ export class Scheduler {
     return ledCount >= this.#deps.regions.count * warmShare
   }
 
-  /** Begins what the region needs, if there is room for it. @returns true when it needs something */
+  /**
+   * Runs the checkers on a region and starts their operators if the limits allow. @returns true if the region needs an
+   * operator
+   */
   #check(state: RegionState): boolean {
     if (this.#view.hasOperator(state.region.id) || !this.#view.isHeard(state)) return false
     const isEarly = this.#deps.clock.now() - this.#startedAt < this.#settings.current.splitMergeIntervalMs
@@ -379,8 +384,8 @@ export class Scheduler {
   }
 
   /**
-   * Starts operators that belong together, at once or when there are ids for their new peers.
-   * @returns false when the stores' limits do not allow it, or nothing has to change
+   * Starts a set of related operators, immediately or once ids for their new peers are allocated.
+   * @returns false if a store limit prevents it, or nothing needs to change
    */
   #propose(plans: readonly OperatorPlan[]): boolean {
     if (!plans.every((plan) => this.#fitsLimits(plan))) return false
@@ -396,12 +401,12 @@ export class Scheduler {
       (taken) => {
         release()
         this.#view.refresh()
-        // The region may have changed meanwhile. The plan is only good for the region as it was.
+        // The plan is only valid if the region has not changed in the meantime.
         const fresh = plans.map((plan) => ({ ...plan, state: this.#unchangedSince(plan.state) }))
         const current = fresh.filter((plan): plan is OperatorPlan => plan.state !== undefined)
         if (!this.#isClosed && current.length === plans.length) this.#begin(current, taken)
       },
-      // Nothing can be saved any more, and other callers get that error too. A later report tries again.
+      // Other callers will see the write error. A later heartbeat retries.
       release,
     )
     return true
@@ -434,7 +439,7 @@ export class Scheduler {
     for (const operator of operators) {
       this.#charge(operator, now)
       this.book.start(operator)
-      // A step may be done already, for example because the leader is where it should be. The last reported state shows that.
+      // Steps may already be complete in the last reported state, for example if the leader is already in place.
       this.book.report(operator.state, now)
     }
     for (const operator of operators) this.#send(operator)
@@ -448,7 +453,7 @@ export class Scheduler {
     const held = storeIds(state.region.peers)
     return (
       wanted.every((id) => held.includes(id) || this.#view.hasRoom(id, 'add-peer', sizeMiB)) &&
-      // A store that is not up has no limit for replicas that leave.
+      // The remove-peer limit applies only to stores that are up.
       held.every(
         (id) =>
           wanted.includes(id) || this.#view.store(id)?.state !== 'Up' || this.#view.hasRoom(id, 'remove-peer', sizeMiB),

@@ -4,17 +4,20 @@ import type { ClusterView, StoreView } from './cluster-view.ts'
 import { allowsStore, labelValue, type PlacementRule, type RuleRole } from './placement/placement-rule.ts'
 import type { KeyRange } from './placement/range-index.ts'
 
-/** Why a store can take no replica. `isPassing`: the reason may go away by itself. */
+/** Why a store cannot accept a replica. `isTemporary` is true if the condition may clear by itself. */
 export interface Unfit {
   readonly reason: 'state' | 'low-space' | 'disconnected' | 'busy' | 'snapshots' | 'pending-peers' | 'store-limit'
   readonly isPassing: boolean
 }
 
-/** A store with few regions and this much free space is not low on space, however small its disk is. For test clusters. Bytes. */
+/**
+ * A store with few regions and this much free space is never low on space, whatever its free space ratio. For test
+ * clusters.
+ */
 const ampleSpaceBytes = 8 * 2 ** 30
 const fewRegions = 30
 
-/** The reason why the store should get no replica of that size; `undefined`: it may get one. These are PD's store filters. */
+/** PD's store filters. Returns why the store cannot accept a replica of this size, or `undefined` if it can. */
 export function unfitFor(store: StoreView, sizeMiB: number, view: ClusterView): Unfit | undefined {
   const { config } = view
   if (store.state === 'Offline' || store.state === 'Down' || store.state === 'Tombstone')
@@ -36,20 +39,20 @@ export function isLowOnSpace({ capacityBytes, availableBytes, load }: StoreView,
   return availableBytes / capacityBytes < 1 - lowSpaceRatio
 }
 
-/** True when leaders may be brought to the store. One that has been coming and going gets none until it has been up for a while. */
+/** True if leaders may be transferred to the store. A flapping store gets none until it has stayed up for a while. */
 export function mayLead(store: StoreView | undefined): store is StoreView {
   return canLead(store) && store.isSteady
 }
 
-/** True when the store can have leaders that find no better place. */
+/** True if the store can have leaders at all, even if only as a last resort. */
 export function canLead(store: StoreView | undefined): store is StoreView {
   if (store === undefined || store.state !== 'Up' || store.isBusy) return false
   return !store.isLeaderRejected && !store.isLeaderTransferPaused
 }
 
 /**
- * How far apart a store is from others, by labels. One difference in a wide place counts more than any number of differences in narrower
- * ones (pd v6.1.0, server/core/store.go, DistinctScore).
+ * How isolated a store is from others by its labels. One difference at a higher level outweighs any number of
+ * differences at lower levels (pd v6.1.0, server/core/store.go, DistinctScore).
  */
 export function isolation(store: StoreView, others: readonly StoreView[], locationLabels: readonly string[]): number {
   let score = 0
@@ -61,8 +64,8 @@ export function isolation(store: StoreView, others: readonly StoreView[], locati
 }
 
 /**
- * The best store for a peer of `rule` beside those on `others`: the furthest apart, then the emptiest. If a store that is further apart cannot
- * take the peer at the moment, it is better to wait: `undefined`.
+ * Selects the store for a new peer of `rule`: the most isolated from `others`, then the one with the lowest region
+ * score. Returns `undefined` if a more isolated store is only temporarily unavailable, because it is better to wait.
  *
  * @param excluded stores that already have a peer, or must not get one
  */
@@ -91,7 +94,7 @@ export function bestStore(
   return { storeId: best.store.id, isolation: best.isolation }
 }
 
-/** False when another peer is in the same place, and the isolation level of the rule forbids that. */
+/** False when another peer is in the same location, and the isolation level of the rule forbids that. */
 export function isIsolated(store: StoreView, others: readonly StoreView[], rule: PlacementRule): boolean {
   const level = rule.locationLabels.indexOf(rule.isolationLevel)
   if (level < 0) return true
@@ -99,7 +102,7 @@ export function isIsolated(store: StoreView, others: readonly StoreView[], rule:
   return others.every((other) => place.some((key) => labelValue(store.labels, key) !== labelValue(other.labels, key)))
 }
 
-/** How full a store is, including pending changes. */
+/** The store's region score, including operator influence. */
 export function storeScore(store: StoreView, view: ClusterView): number {
   const regionSizeMiB = Math.max(0, store.load.regionSizeMiB + view.influence(store.id).regionSizeMiB)
   const { capacityBytes, availableBytes } = store
@@ -115,13 +118,13 @@ export function leaderCount(view: ClusterView, id: StoreId): number {
 }
 
 /**
- * The stores among `ids` that can lead a region: those with the fewest leaders first, and those that come and go last. If the region's rules
- * want the leader on some of these stores, the others are left out.
+ * The stores among `ids` that can hold a region's leader: fewest leaders first, flapping stores last. If the region's
+ * rules place the leader on some of these stores, the others are excluded.
  */
 export function leaderCandidates(view: ClusterView, ids: readonly StoreId[], region: KeyRange): StoreId[] {
   const ready = ids.map((id) => view.store(id)).filter(canLead)
   const rules = view.rules.of(region)
-  // A region that crosses a border of rules has none until it is split. Any store may lead it.
+  // A region that crosses a rule boundary has no rules until it is split, so any store qualifies.
   const fitting = (role: RuleRole) =>
     ready.filter(({ labels }) => rules?.some((rule) => rule.role === role && allowsStore(rule, labels)) ?? true)
   const wanted = fitting('leader')

@@ -20,7 +20,7 @@ export class StoreLimits {
   readonly #perMinute: (id: StoreId, flow: StoreFlow) => number
   readonly #buckets = new Map<string, { tokens: number; at: Instant }>()
 
-  /** @param perMinute the present limit of a store: large replicas per minute */
+  /** @param perMinute returns a store's current limit, in large replicas per minute */
   constructor(perMinute: (id: StoreId, flow: StoreFlow) => number) {
     this.#perMinute = perMinute
   }
@@ -29,7 +29,7 @@ export class StoreLimits {
     return this.#tokens(id, flow, now) >= moveCost(sizeMiB)
   }
 
-  /** Takes the cost of a move. The bucket may fall below zero if `hasRoom` was not asked before. */
+  /** Consumes the tokens for a move. The bucket may go negative if `isAvailable` was not checked first. */
   take(id: StoreId, flow: StoreFlow, sizeMiB: number, now: Instant): void {
     const cost = moveCost(sizeMiB)
     if (cost === 0) return

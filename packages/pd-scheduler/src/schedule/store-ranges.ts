@@ -5,13 +5,13 @@ import type { ClusterView } from './cluster-view.ts'
 import { allKeysJson, type KeyRangeJson, keyRangesOf } from './key-range-json.ts'
 import type { KeyRange } from './key-ranges.ts'
 
-/** A store in the settings of evict-leader or grant-leader, with the keys for which the scheduler is in charge there. */
+/** A store in the settings of evict-leader or grant-leader, with the key ranges that the scheduler applies to. */
 export interface StoreRanges {
   readonly id: StoreId
   readonly ranges: readonly KeyRange[]
 }
 
-/** Most stores that one scheduler may name. */
+/** Maximum number of stores per scheduler. */
 const maxStores = 1000
 
 /** Name of the field in the settings, as in PD. */
@@ -25,13 +25,13 @@ export function storeRangesOf(scheduler: string, settings: SchedulerSettings): S
   if (typeof given !== 'object' || given === null) throw new InvalidSchedulerError(scheduler, 'missing store id')
   const stores = Object.entries(given).map(([key, value]): StoreRanges => {
     const ranges = keyRangesOf(value)
-    if (!/^[1-9]\d{0,14}$/.test(key)) throw new InvalidSchedulerError(scheduler, `"${key}" is no store id`)
+    if (!/^[1-9]\d{0,14}$/.test(key)) throw new InvalidSchedulerError(scheduler, `"${key}" is not a valid store id`)
     if (ranges === undefined)
       throw new InvalidSchedulerError(scheduler, `store ${key} should have a list of key ranges`)
     return { id: Number(key), ranges }
   })
   if (stores.length === 0) throw new InvalidSchedulerError(scheduler, 'missing store id')
-  if (stores.length > maxStores) throw new InvalidSchedulerError(scheduler, `it takes at most ${maxStores} stores`)
+  if (stores.length > maxStores) throw new InvalidSchedulerError(scheduler, `at most ${maxStores} stores are allowed`)
   return stores.sort((left, right) => left.id - right.id)
 }
 
@@ -44,7 +44,7 @@ export function requestedStore(scheduler: string, request: SchedulerSettings, vi
   return id
 }
 
-/** The settings with one store more. A store that is there already keeps its ranges unless there are new ones. */
+/** Adds a store to the settings. An existing store keeps its ranges unless new ones are given. */
 export function withStore(present: SchedulerSettings, id: StoreId, ranges: unknown): SchedulerSettings {
   const known = (present[field] ?? {}) as StoreRangesJson
   return { ...present, [field]: { ...known, [String(id)]: ranges ?? known[String(id)] ?? [allKeysJson] } }

@@ -1,29 +1,30 @@
 import type { Instant, StoreId } from '@stratakv/core'
 
 export interface SteadinessOptions {
-  /** Number of short good times in a row after which a store is still trusted at once. */
+  /** Number of consecutive flaps (short healthy periods) after which a store is still trusted immediately. */
   readonly forgivenCount: number
-  /** Good time that a store needs after the next one, ms. It doubles each time, up to `maxWaitMs`. */
+  /** How long a store must stay healthy after the next flap. It doubles with each flap, up to `maxWaitMs`. */
   readonly waitMs: number
   readonly maxWaitMs: number
 }
 
-/** A store that was well for less than this has had a short good time, ms. */
+/** A healthy period shorter than this counts as a flap. */
 const shortMs = 120_000
 
 interface Course {
   isWell: boolean
-  /** Since when `isWell` has its value. */
+  /** When `isHealthy` last changed. */
   since: Instant
-  /** Number of short good times in a row. */
+  /** Number of consecutive flaps. */
   shortCount: number
 }
 
 /**
- * Tells when a store that was not well can be trusted again. A store that has been well for a long time is trusted at once after a trouble. One
- * that falls back again and again has to be well for longer each time, so that leaders do not swing back and forth.
+ * Flap damping: decides when a recovered store can be trusted again. A store with a long healthy record is trusted as
+ * soon as it recovers. A flapping store must stay healthy for longer each time, so that leaders do not bounce back and
+ * forth.
  *
- * "Well" is what the caller notes: the store is up, or its disk is fast. The state is kept in memory only.
+ * The caller defines "healthy": for example, the store is up, or its disk is fast. The state is kept in memory only.
  */
 export class StoreSteadiness {
   readonly #options: SteadinessOptions
@@ -33,11 +34,11 @@ export class StoreSteadiness {
     this.#options = options
   }
 
-  /** Notes how the store is now. `now` never decreases. */
+  /** Records the store's current health. `now` must not decrease. */
   note(id: StoreId, isWell: boolean, now: Instant): void {
     const course = this.#courses.get(id)
     if (course === undefined) {
-      // Nothing is known about the time before, and nothing is held against the store.
+      // There is no history yet, so assume a clean record.
       this.#courses.set(id, { isWell, since: Number.NEGATIVE_INFINITY, shortCount: 0 })
       return
     }
@@ -50,13 +51,13 @@ export class StoreSteadiness {
     course.since = now
   }
 
-  /** True when the store is well and has been so for long enough. A store that was never noted is steady. */
+  /** True if the store has been healthy for long enough. A store that was never observed is stable. */
   isSteady(id: StoreId, now: Instant): boolean {
     const course = this.#courses.get(id)
     return course === undefined || (course.isWell && now - course.since >= this.#waitMs(course))
   }
 
-  /** Forgets stores that are not in the list. */
+  /** Drops stores that are not in the list. */
   keepOnly(ids: ReadonlySet<StoreId>): void {
     for (const id of this.#courses.keys()) if (!ids.has(id)) this.#courses.delete(id)
   }

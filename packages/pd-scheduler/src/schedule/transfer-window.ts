@@ -1,24 +1,29 @@
 import type { StoreId } from '@stratakv/core'
 import type { StoreView } from './cluster-view.ts'
 
-/** Transfers at a time, for one store, in the beginning. It doubles with every round of transfers that is quick. */
+/** Initial number of concurrent transfers per store. It doubles with each round of fast transfers. */
 const countFirst = 8
 /** At 50 ms a transfer this is 2,500 leaders a second. More would only lengthen queues. */
 const maxCount = 128
-/** PD's default limit. Transfers go on at this pace however slow the stores are, because even leaders may be just what they need. */
+/**
+ * PD's default limit. Transfers continue at this concurrency however slow the stores are, because balancing may be what
+ * relieves them.
+ */
 const minCount = 4
-/** A transfer is slow when it takes more than twice the shortest time and this much more, ms. Less is noise of the machine. */
+/** A transfer is slow if it takes more than twice the shortest duration plus this slack, which absorbs noise. */
 const transferSlackMs = 10
-/** After this time the order was sent again, so the first one was lost. That says nothing about the number of transfers. */
+/**
+ * A transfer that took this long was resent because the first command was lost, which says nothing about congestion.
+ */
 const minLostMs = 2000
-/** Writes are slow when they wait half as long again as usual and this much more, ms. */
+/** Writes are slow if they wait more than 1.5 times the baseline plus this slack. */
 const clientSlackMs = 5
-/** A slow store that has not reported for this long, ms, does not hold transfers back any more. */
+/** A slow store that has sent no heartbeat for this long no longer throttles transfers. */
 const maxSilentMs = 30_000
-/** A good report of a store lets this many more transfers at a time. */
+/** Each healthy store heartbeat raises the ceiling by this many transfers. */
 const countStep = 16
 
-/** A store whose clients have to wait longer than usual. */
+/** A store whose client latency is above its baseline. */
 export interface SlowStore {
   readonly storeId: StoreId
   readonly measure: 'proposeWaitMs' | 'loopDelayMs'
@@ -31,50 +36,54 @@ const busyPerSecond = 10
 
 interface Known {
   reportedAtMs: number
-  /** True when many leaders had moved before that report. */
+  /** True if many leaders had moved before that heartbeat. */
   wasBusy: boolean
-  /** Number of ended transfers when the store last reported. */
+  /** Number of finished transfers at the store's last heartbeat. */
   endedCount: number
-  /** The usual value of each measure while no leaders move, ms. */
+  /** The baseline of each measure while no leaders move, in ms. */
   readonly usual: Map<SlowStore['measure'], number>
 }
 
 /**
- * Decides how many leader transfers one store may take part in at a time. There is no fixed number that fits all clusters, so it watches two
- * signals, as a TCP sender does. The duration of transfers tells within milliseconds that there are too many of them. The latency that stores
- * report, every ten seconds, tells what clients feel. Either makes the number fall quickly, and it rises slowly again.
+ * Congestion control for leader transfers: decides how many concurrent transfers one store may take part in. No fixed
+ * limit suits all clusters, so it adapts like a TCP sender, using two signals. Transfer duration reveals overload
+ * within milliseconds. The latency that stores report every ten seconds reveals the impact on clients. Either signal
+ * shrinks the window quickly, and it grows back slowly.
  */
 export class TransferWindow {
-  /** Transfers at a time that the duration of earlier transfers allows. */
+  /** The window allowed by transfer durations. */
   #size = countFirst
-  /** Transfers at a time that the latency of clients allows. */
+  /** The window allowed by client latency. */
   #ceiling = maxCount
   #isProbing = true
   #leastMs = Number.POSITIVE_INFINITY
   #endedCount = 0
-  /** Transfers of the present round, which has as many as may run at a time. Single ones are slow for many reasons. */
+  /**
+   * Transfers finished in the current round, which is one window long. Rounds are judged as a whole, because single
+   * transfers are slow for many reasons.
+   */
   #roundCount = 0
-  /** The shortest time of the round. */
+  /** The shortest duration in the current round. */
   #roundMs = Number.POSITIVE_INFINITY
   readonly #stores = new Map<StoreId, Known>()
   readonly #slow = new Map<StoreId, SlowStore>()
 
-  /** Most transfers that one store may take part in now. */
+  /** The current limit on concurrent transfers per store. */
   get count(): number {
     return Math.max(minCount, Math.floor(Math.min(this.#size, this.#ceiling)))
   }
 
-  /** The store that holds back transfers; `undefined`: none does. */
+  /** The store that is throttling transfers, if any. */
   get slowStore(): SlowStore | undefined {
     return this.#slow.values().next().value
   }
 
-  /** Notes that a transfer has succeeded after `tookMs`. */
+  /** Records a successful transfer. */
   ended(tookMs: number): void {
     this.#endedCount++
     if (tookMs >= minLostMs) return
     const isSlow = (ms: number) => ms > this.#leastMs * 2 + transferSlackMs
-    // The shortest time is forgotten slowly, because the network or the load may have changed for good.
+    // The minimum drifts up slowly, because the network or the load may have changed permanently.
     this.#leastMs = Math.min(tookMs, this.#leastMs * 1.0001)
     if (!isSlow(tookMs)) this.#size = Math.min(maxCount, this.#size + (this.#isProbing ? 1 : 1 / this.#size))
     this.#roundMs = Math.min(this.#roundMs, tookMs)
@@ -87,14 +96,14 @@ export class TransferWindow {
   /** Even the quickest transfer of a round was slow. */
   #slowDown(): void {
     this.#isProbing = false
-    // With so few at a time, it is not their number that makes them slow: the stores are busy with something else.
+    // At the minimum window, concurrency is not the cause: the stores are busy with other work.
     if (this.#size <= minCount) this.#leastMs = this.#roundMs
     this.#size = Math.max(minCount, this.#size * 0.7)
-    // The next transfers to end began before the decrease, so they do not count.
+    // The next transfers to finish started before the decrease, so they do not count.
     this.#roundCount = -this.#size
   }
 
-  /** Takes what a store reports of its clients' latency. A report that was seen before changes nothing. */
+  /** Records the client latency in a store's latest heartbeat. A heartbeat that was already seen is ignored. */
   note(store: StoreView): void {
     const known = this.#stores.get(store.id) ?? { reportedAtMs: 0, wasBusy: false, endedCount: 0, usual: new Map() }
     if (store.reportedAtMs === known.reportedAtMs) return
@@ -102,7 +111,8 @@ export class TransferWindow {
     const movedCount = this.#endedCount - known.endedCount
     const isQuiet = movedCount === 0
     const isBusy = movedCount >= ((store.reportedAtMs - known.reportedAtMs) / 1000) * busyPerSecond
-    // The first report of a busy time is also about what came before: mostly the restart of a store that gets its leaders back now.
+    // The first heartbeat of a busy period also covers the time before it, typically the restart of a store that is
+    // now getting its leaders back.
     const isAboutTransfers = isBusy && known.wasBusy
     known.reportedAtMs = store.reportedAtMs
     known.wasBusy = isBusy
@@ -133,7 +143,8 @@ function judge(
   const ms = store[measure]
   if (ms === undefined) return undefined
   const usualMs = usual.get(measure) ?? ms
-  // While leaders move, the usual level follows slowly: otherwise the slowness that transfers cause would soon count as usual.
+  // While leaders move, the baseline adapts slowly. Otherwise the latency caused by transfers would soon become the
+  // baseline.
   const share = isQuiet || ms < usualMs ? 0.5 : 0.05
   usual.set(measure, usualMs + (ms - usualMs) * share)
   return ms > usualMs * 1.5 + clientSlackMs ? { storeId: store.id, measure, ms, usualMs } : undefined

@@ -6,21 +6,24 @@ import type { KeyRange } from './key-ranges.ts'
 import { evictLeaders, maxEvictionsRunning } from './leader-eviction.ts'
 import { StoreSteadiness } from './store-steadiness.ts'
 
-/** What is wrong with a store, and when that is over. */
+/** Defines when a store is unhealthy and when it has recovered. */
 export interface StoreTrouble {
-  /** PD's name for the reason of the transfers. */
+  /** PD's operator description for the transfers. */
   readonly reason: string
   /** The stores that should lose their leaders now. */
   ill(stores: readonly StoreView[]): readonly StoreView[]
-  /** True when nothing is left of the trouble. Between ill and well, a store stays as it was. */
+  /** True if the store has fully recovered. Between unhealthy and recovered, a store keeps its previous state. */
   isWell(store: StoreView): boolean
   /** E.g. `store 2 is slow`. */
   describe(id: StoreId): string
-  /** When no store has the trouble. */
+  /** The status message when no store is affected. */
   readonly none: string
 }
 
-/** A store that has the trouble a second time within minutes has to be well for this long. The time doubles with each further one. */
+/**
+ * A store that fails a second time within minutes must stay healthy for this long. The time doubles with each further
+ * failure.
+ */
 const steadiness = { forgivenCount: 1, waitMs: 300_000, maxWaitMs: 3_600_000 }
 
 /** Stores report every 10 s. */
@@ -30,8 +33,8 @@ const field = 'evict-stores'
 const everyKey: KeyRange = { start: new Uint8Array(0), end: new Uint8Array(0) }
 
 /**
- * Watches the stores and moves all leaders off those in trouble, until they are well again. Which stores these are is saved, so that a new
- * leader of the placement driver does not send the leaders back too soon.
+ * Creates a scheduler that evicts all leaders from unhealthy stores until they recover. The evicted stores are
+ * persisted, so that a new PD leader does not move the leaders back too soon.
  * @throws InvalidSchedulerError
  */
 export function evictFromUnwellStores(
@@ -84,7 +87,7 @@ class UnwellStoreEviction implements ClusterScheduler {
     const ill = new Set(this.#trouble.ill(stores).map(({ id }) => id))
     const evicted = stores.filter((store) => {
       const wasEvicted = this.#evicted.includes(store.id)
-      // After a start of the placement driver nothing is known about the store yet, so it stays as it was.
+      // After PD starts, keep the store's previous state until its first heartbeat.
       if (!store.hasReported) return wasEvicted
       const isWell = wasEvicted ? this.#trouble.isWell(store) : !ill.has(store.id)
       this.#steadiness.note(store.id, isWell, now)

@@ -4,13 +4,13 @@ import type { ProfileBuilder, StackId, ValueMeaning } from '../stacks/profile-bu
 import { beginRecording } from './cpu-sampler.ts'
 
 /**
- * What the values of a `cpu` profile mean, in their order:
+ * The sample types of a `cpu` profile, in order:
  *
- * - `samples`: how often the stack was seen.
- * - `wall`: for how long, with the time in which the thread waited for something to do. That time has the stack `(idle)`.
- * - `cpu`: the same without `(idle)`. Code outside JavaScript, such as system calls, is `(program)`.
+ * - `samples`: how often the stack was sampled.
+ * - `wall`: wall time, including idle time, which has the stack `(idle)`.
+ * - `cpu`: wall time excluding `(idle)`. Code outside JavaScript, such as system calls, appears as `(program)`.
  *
- * pprof's tools show the last one unless they are told otherwise.
+ * pprof tools show the last one by default.
  */
 export const cpuMeanings: readonly ValueMeaning[] = [
   { type: 'samples', unit: 'count' },
@@ -21,10 +21,10 @@ export const cpuMeanings: readonly ValueMeaning[] = [
 const nsInUs = 1000
 
 /**
- * Adds a profile of V8 to one with {@link cpuMeanings}. A sample counts for the time until the next one.
+ * Adds a V8 profile to a builder with {@link cpuMeanings}. Each sample accounts for the time until the next one.
  *
- * The samples of {@link beginRecording} are left out, because V8 adds them whatever the thread does: to this recording when it begins, and
- * whenever another one does. Their time counts for the sample before, or for the next one at the beginning.
+ * Samples of {@link beginRecording} are dropped, because V8 injects one whenever any recording starts, regardless of
+ * what the thread is doing. Their time goes to the previous sample, or to the next one at the start.
  */
 export function addCpuProfile(builder: ProfileBuilder, profile: Profiler.Profile): void {
   const { nodes, samples = [], timeDeltas = [], startTime, endTime } = profile
@@ -37,7 +37,7 @@ export function addCpuProfile(builder: ProfileBuilder, profile: Profiler.Profile
   const seen = samples.map((node, index) => ({ node, at: times[index]! })).filter(({ node }) => !added.has(node))
   for (const [index, { node, at }] of seen.entries()) {
     const from = index === 0 ? startTime : at
-    // V8 can give samples out of order by some microseconds.
+    // V8 can report samples out of order by a few microseconds.
     const us = Math.max(0, (seen[index + 1]?.at ?? endTime) - from)
     const sum = sums.get(node)
     if (sum === undefined) sums.set(node, { count: 1, us })
@@ -55,10 +55,10 @@ export function addCpuProfile(builder: ProfileBuilder, profile: Profiler.Profile
   }
 }
 
-/** The number of each node's stack. V8 lists callers before the functions that they call. */
+/** Returns the stack ID of each node. V8 lists callers before their callees. */
 function stacksOf(builder: ProfileBuilder, nodes: readonly Profiler.ProfileNode[]): Map<number, StackId> {
   const stacks = new Map<number, StackId>()
-  // The first node is the root, `(root)`, which is on every stack and says nothing.
+  // The first node is `(root)`, which is on every stack and carries no information.
   const [root, ...others] = nodes
   if (root === undefined) return stacks
   const callers = new Map<number, number>()

@@ -2,11 +2,11 @@ import type { Profiler } from 'node:inspector'
 import { type Random, StrataError } from '@stratakv/core'
 
 /**
- * Samples the stack of the thread that it was opened in.
+ * Samples the stack of the thread that opened it.
  *
- * V8 walks the whole heap when the first recording begins, to learn all functions. A node under load stands still for about 150 ms then.
- * A recording that begins while another one runs costs less than 1 ms. So something that records again and again must begin the next recording
- * before it ends the last one. Sampling itself costs less than 1 % of a processor.
+ * When the first recording starts, V8 walks the whole heap to enumerate functions, which pauses a loaded node for about
+ * 150 ms. Starting a recording while another is running costs less than 1 ms, so a continuous recorder must start the
+ * next recording before it stops the previous one. Sampling itself costs less than 1% of a core.
  */
 export interface CpuSampler {
   /** Recordings may overlap. */
@@ -16,28 +16,28 @@ export interface CpuSampler {
 }
 
 export interface CpuRecording {
-  /** Ends the recording and returns it. The thread stands still meanwhile: about 6 ms for 500 samples. To be called once. */
+  /** Stops the recording and returns it. Blocks the thread for about 6 ms per 500 samples. Call it only once. */
   end(): Profiler.Profile
 }
 
-/** Processor profiles cannot be recorded here: Node was built without its inspector, or another tool holds it. */
+/** CPU profiling is unavailable: Node was built without the inspector, or another tool is using it. */
 export class CpuSamplerUnavailableError extends StrataError {
   readonly code = 'PROFILER_CPU_UNAVAILABLE'
 }
 
 /**
- * Opens a sampler on the inspector that Node has inside. No port is opened.
+ * Opens a sampler on Node's in-process inspector, without opening a port.
  *
- * Recordings are console profiles (`console.profile`), because several of those can run at once in one session. Every session of a thread
- * records the console profiles of all others too, so a thread should have one sampler only.
+ * Recordings are console profiles (`console.profile`), because one session can run several of those concurrently. Each
+ * session also records the console profiles of the thread's other sessions, so use only one sampler per thread.
  *
- * @param random makes names that no other code uses
- * @param frequencyHz samples a second
+ * @param random generates unique recording names
+ * @param frequencyHz samples per second
  * @throws CpuSamplerUnavailableError
  */
 export async function openCpuSampler(random: Random, frequencyHz: number): Promise<CpuSampler> {
   const inspector = await import('node:inspector').catch((cause) => {
-    throw new CpuSamplerUnavailableError('this Node has no inspector', { cause })
+    throw new CpuSamplerUnavailableError('this Node build has no inspector', { cause })
   })
   const session = new inspector.Session()
   session.connect()
@@ -46,7 +46,7 @@ export async function openCpuSampler(random: Random, frequencyHz: number): Promi
   const ended = new Map<string, Profiler.Profile>()
   let begunCount = 0
   session.on('Profiler.consoleProfileFinished', ({ params }) => {
-    // Profiles that other code began with console.profile are none of ours.
+    // Ignore profiles that other code started with console.profile.
     if (running.has(params.title ?? '')) ended.set(params.title!, params.profile)
   })
   session.post('Profiler.enable')
@@ -56,7 +56,7 @@ export async function openCpuSampler(random: Random, frequencyHz: number): Promi
     running.delete(name)
     const profile = ended.get(name)
     ended.delete(name)
-    if (profile === undefined) throw new CpuSamplerUnavailableError('the inspector has given no profile')
+    if (profile === undefined) throw new CpuSamplerUnavailableError('the inspector returned no profile')
     return profile
   }
   return {
@@ -73,8 +73,8 @@ export async function openCpuSampler(random: Random, frequencyHz: number): Promi
 }
 
 /**
- * V8 adds a sample of the function that begins a recording to all recordings that run then. So that function has a name of its own, by which
- * these samples can be told from the others.
+ * V8 adds a sample of the function that starts a recording to all running recordings. This function exists so that
+ * those samples can be identified by name.
  */
 export function beginRecording(console: Pick<Console, 'profile'>, name: string): void {
   console.profile(name)

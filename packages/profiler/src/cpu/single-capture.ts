@@ -4,14 +4,14 @@ import type { LocateFrame } from '../stacks/profile-builder.ts'
 import type { CpuSampler } from './cpu-sampler.ts'
 import { WindowRecorder } from './window-recorder.ts'
 
-/** As many processor profiles as allowed are being recorded for callers. Try again when one of them has ended. */
+/** The limit of concurrent on-demand CPU profiles has been reached. Retry when one has finished. */
 export class ProfilerBusyError extends StrataError {
   readonly code = 'PROFILER_BUSY'
 
   readonly maxCaptureCount: number
 
   constructor(maxCaptureCount: number) {
-    super(`${maxCaptureCount} processor profiles are being recorded already: try again when one has ended`)
+    super(`too many concurrent CPU profiles (limit ${maxCaptureCount}): try again when one has finished`)
     this.maxCaptureCount = maxCaptureCount
   }
 }
@@ -20,11 +20,16 @@ export interface SingleCapture {
   readonly locate: LocateFrame
   readonly frequencyHz: number
   readonly durationMs: number
-  /** The recording is made of parts of this length, which are added up: ending a long one would stop the thread for long. */
+  /**
+   * The recording is merged from windows of this length, because stopping one long recording would cause a long pause.
+   */
   readonly windowMs: number
 }
 
-/** Records the thread once, and gives the profile in parts for {@link encodeParts}. @throws the reason of `signal` when it aborts before the end */
+/**
+ * Records one CPU profile of the thread and returns it in parts for {@link encodeParts}. @throws the abort reason of
+ * `signal`
+ */
 export async function recordCpu(
   { clock, sampler }: { readonly clock: Clock; readonly sampler: CpuSampler },
   { frequencyHz, durationMs, windowMs, locate }: SingleCapture,
@@ -45,7 +50,7 @@ export async function recordCpu(
   return recorder.take({ unixMs, durationMs })
 }
 
-/** Resolves after `delayMs`. Rejects with the reason of `signal` when that aborts before. */
+/** Resolves after `delayMs`, or rejects with the abort reason of `signal`. */
 function passed(clock: Clock, delayMs: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     const stop = () => {

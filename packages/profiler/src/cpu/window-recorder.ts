@@ -5,15 +5,15 @@ import { addCpuProfile, cpuMeanings } from './cpu-profile.ts'
 import type { CpuRecording, CpuSampler } from './cpu-sampler.ts'
 
 /**
- * Records a thread without gaps, in short windows that are added up. Ending a recording stops the thread for a time that grows with the
- * recording, so one long recording would cause a long pause where several short ones cause short pauses.
+ * Records a thread continuously, in short windows that are merged. Stopping a recording pauses the thread in proportion
+ * to its length, so short windows keep the pauses short.
  */
 export class WindowRecorder {
   readonly #sampler: CpuSampler
   readonly #frequencyHz: number
   readonly #locate: LocateFrame | undefined
   #window: CpuRecording
-  /** Windows that have ended and are not added up yet. */
+  /** Finished windows that have not been merged yet. */
   #ended: Profiler.Profile[] = []
   #builder: ProfileBuilder
 
@@ -26,23 +26,26 @@ export class WindowRecorder {
   }
 
   /**
-   * Ends the present window and begins the next one. To be called every few seconds, and `add` some time later: each stops the thread, and other
-   * work can go on in between.
+   * Stops the current window and starts the next. Call it every few seconds, and `add` somewhat later: both block the
+   * thread, and other work can run in between.
    */
   turn(): void {
     const window = this.#window
-    // Before the other ends: the sampler would start anew otherwise, which takes long.
+    // Start the new window first; otherwise the sampler would restart, which is slow.
     this.#window = this.#sampler.begin()
     this.#ended.push(window.end())
   }
 
-  /** Adds up the windows that have ended. */
+  /** Merges the finished windows. */
   add(): void {
     for (const window of this.#ended) addCpuProfile(this.#builder, window)
     this.#ended = []
   }
 
-  /** All windows that have ended since the last call, as the parts of one profile with the given times, for {@link encodeParts}. */
+  /**
+   * Returns the windows finished since the last call as the parts of one profile with the given times, for
+   * {@link encodeParts}.
+   */
   take(times: ProfileTimes): Iterable<Profile> {
     this.add()
     const builder = this.#builder
@@ -50,13 +53,13 @@ export class WindowRecorder {
     return builder.parts(times, { of: cpuMeanings.at(-1)!, amount: 1e9 / this.#frequencyHz })
   }
 
-  /** Forgets the windows that have ended since the last call of `take`. */
+  /** Discards the windows finished since the last `take`. */
   drop(): void {
     this.#ended = []
     this.#builder = this.#newBuilder()
   }
 
-  /** Ends the present window. Nothing may be called afterwards but `take`. */
+  /** Stops the current window. Only `take` may be called afterwards. */
   end(): void {
     this.#ended.push(this.#window.end())
   }

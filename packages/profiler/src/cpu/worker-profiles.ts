@@ -5,7 +5,10 @@ import { decodeProfile } from '../stacks/profile-bytes.ts'
 import { ProfileMerge } from '../stacks/profile-merge.ts'
 import type { WorkerAnswer, WorkerOrder } from './worker-recorder.ts'
 
-/** The main thread's side of {@link profileThread}: gives orders to the profiled workers, and keeps their profiles until they are collected. */
+/**
+ * The main-thread side of {@link profileThread}: sends commands to the profiled workers and buffers their profiles
+ * until they are collected.
+ */
 export class WorkerProfiles {
   readonly #frequencyHz: number
   readonly #locate: LocateFrame
@@ -19,7 +22,7 @@ export class WorkerProfiles {
     this.#locate = locate
   }
 
-  /** A port for one worker, which gives it to `profileThread`. */
+  /** Returns a port for one worker to pass to `profileThread`. */
   connect(name: string): MessagePort {
     const { port1: own, port2: workers } = new MessageChannel()
     const role = threadRole(name)
@@ -31,7 +34,7 @@ export class WorkerProfiles {
     return workers
   }
 
-  /** Does nothing when the workers are recorded already. */
+  /** Does nothing if the workers are already being recorded. */
   begin(): void {
     if (this.#isRecording) return
     this.#isRecording = true
@@ -51,7 +54,10 @@ export class WorkerProfiles {
     for (const port of this.#ports) port.postMessage(order)
   }
 
-  /** The profiles that have arrived since the last call, one for each role. Workers that are busy answer late, and are in the next ones. */
+  /**
+   * Yields the profiles received since the last call, one per role. A busy worker responds late and is included in the
+   * next call.
+   */
   async *collect(times: ProfileTimes): AsyncGenerator<{ readonly role: string; readonly parts: Iterable<Profile> }> {
     const arrived = this.#arrived
     this.#arrived = []
@@ -73,8 +79,8 @@ export class WorkerProfiles {
 }
 
 /**
- * What threads with the same work have in common: their name without the number at its end, as in TiKV. `flush-3` and `flush_4` are both
- * `flush`.
+ * Returns the role shared by threads of one pool: the name without its numeric suffix, as in TiKV. `flush-3` and
+ * `flush_4` are both `flush`.
  */
 export function threadRole(name: string): string {
   const role = name

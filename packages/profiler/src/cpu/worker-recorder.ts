@@ -4,26 +4,30 @@ import { type CpuSampler, openCpuSampler } from './cpu-sampler.ts'
 import { WindowRecorder } from './window-recorder.ts'
 
 /**
- * What the main thread tells a worker. The main thread keeps the time, so that all threads have the same windows, and a worker needs no
- * timer, which would keep it from ending.
+ * A command from the main thread to a worker. The main thread drives the timing, so that all threads have the same
+ * windows and a worker needs no timer, which would keep it alive.
  */
 export type WorkerOrder =
   | { readonly do: 'begin'; readonly frequencyHz: number }
-  | { readonly do: 'turn' }
+  | { readonly do: 'rotate' }
   | { readonly do: 'take' }
   | { readonly do: 'drop' }
   | { readonly do: 'end' }
 
-/** The answer to `take`: a message of profile.proto, not gzipped and without times. Its memory moves to the main thread. */
+/**
+ * The response to `take`: an uncompressed profile.proto message without times. Its buffer is transferred to the main
+ * thread.
+ */
 export interface WorkerAnswer {
   readonly profile: Uint8Array
 }
 
 /**
- * Records the worker thread that calls it, for the profiler of the main thread, as long as the worker runs. The port does not keep the
- * worker running. What a worker did since its last answer is sent when it ends by itself, and lost when `terminate` ends it.
+ * Profiles the calling worker thread for the main thread's profiler, for as long as the worker runs. The port does not
+ * keep the worker alive. Samples since the last response are sent when the worker exits normally, but are lost on
+ * `terminate`.
  *
- * @param port from {@link ContinuousProfiler.thread}, which the main thread has passed on in `workerData` and `transferList`
+ * @param port from {@link ContinuousProfiler.thread}, passed by the main thread in `workerData` and `transferList`
  */
 export function profileThread(port: MessagePort): void {
   checkArgument('port', port, is.anyObject)
@@ -54,7 +58,7 @@ export function profileThread(port: MessagePort): void {
       recording?.recorder.add()
     }
   }
-  // A worker goes on without its profiles. Where there is no inspector, the main thread has none either, and says so.
+  // On failure the worker continues without profiling. If the inspector is missing, the main thread reports that.
   port.on('message', (order: WorkerOrder) => void obey(order).catch(() => port.close()))
   port.unref()
   process.once('exit', () => void obey({ do: 'end' }).catch(() => {}))

@@ -4,27 +4,30 @@ import type { Profile } from 'pprof-format'
 import { frameOf } from '../call-frame.ts'
 import { type LocateFrame, ProfileBuilder, type StackId, type ValueMeaning } from '../stacks/profile-builder.ts'
 
-/** Remembers, for one of many objects in memory, the stack that made it. */
+/** Samples live heap objects and records the stack that allocated each. */
 export interface HeapSampler {
-  /** True when a capture pauses the thread for about 3 ms. Otherwise it collects all garbage first, which can take much longer. */
+  /**
+   * True if a capture pauses the thread for only about 3 ms. Otherwise it first forces a full GC, which can take much
+   * longer.
+   */
   readonly isGentle: boolean
   /**
-   * Objects that are in memory now and were made since the sampler was opened, as the parts of a profile for {@link encodeParts}.
-   * @param unixMs the present time
+   * Returns the live objects allocated since the sampler was opened, as profile parts for {@link encodeParts}.
+   * @param unixMs the current time
    */
   capture(unixMs: number): Iterable<Profile>
   close(): void
 }
 
-/** One object is remembered for so many bytes of new objects, as in V8 and Go. */
+/** One allocation is sampled per this many allocated bytes, as in V8 and Go. */
 const sampleBytes = 512 * 1024
 const maxStackDepth = 64
 
 /**
- * Opens the sampler of `@datadog/pprof` where this optional package is installed and has a binary for the machine, and otherwise the one of
- * Node's inspector. Both stand on the same part of V8, but the inspector cannot read it without collecting garbage.
+ * Opens the `@datadog/pprof` sampler if that optional package is installed with a binary for this platform, and Node's
+ * inspector sampler otherwise. Both use the same V8 facility, but the inspector cannot read it without forcing a GC.
  *
- * @throws when Node has no inspector either
+ * @throws if Node has no inspector either
  */
 export async function openHeapSampler(locate: LocateFrame): Promise<HeapSampler> {
   return (await openGentleSampler(locate)) ?? (await openInspectorSampler(locate))
@@ -33,18 +36,18 @@ export async function openHeapSampler(locate: LocateFrame): Promise<HeapSampler>
 const spaceMeaning: ValueMeaning = { type: 'inuse_space', unit: 'bytes' }
 const objectsMeaning: ValueMeaning = { type: 'inuse_objects', unit: 'count' }
 
-/** A function that has made objects, as V8 gives it to `@datadog/pprof`. */
+/** An allocating function, as V8 reports it to `@datadog/pprof`. */
 interface AllocationNode {
   readonly name?: string | undefined
   readonly scriptName: string
-  /** From 1. */
+  /** One-based. */
   readonly lineNumber?: number | undefined
   readonly allocations: readonly { readonly sizeBytes: number; readonly count: number }[]
   readonly children: readonly AllocationNode[]
 }
 
 async function openGentleSampler(locate: LocateFrame): Promise<HeapSampler | undefined> {
-  // The package is CommonJS, and loading it fails where it has no binary for the machine.
+  // The package is CommonJS, and fails to load if it has no binary for this platform.
   const module = await import('@datadog/pprof').catch(() => undefined)
   if (module === undefined) return undefined
   const { heap } = module.default ?? module
@@ -59,7 +62,7 @@ async function openGentleSampler(locate: LocateFrame): Promise<HeapSampler | und
         for (const { sizeBytes, count } of allocations) builder.add(stack, [count, sizeBytes * count])
         for (const child of children) add(child, stack)
       }
-      // The package can make a profile itself, but stops the thread for several times as long.
+      // The package can build a profile itself, but that blocks the thread several times longer.
       for (const child of (heap.v8Profile() as AllocationNode).children) add(child, 0)
       const external = builder.stack(0, builder.frame({ name: '(external)', file: '', line: 0 }))
       builder.add(external, [1, getHeapStatistics().external_memory])
@@ -78,14 +81,14 @@ export async function openInspectorSampler(locate: LocateFrame): Promise<HeapSam
   return {
     isGentle: false,
     capture(unixMs) {
-      // The inspector does not say how many objects there are.
+      // The inspector does not report object counts.
       const builder = new ProfileBuilder([spaceMeaning], locate)
       const add = ({ callFrame, selfSize, children }: HeapProfiler.SamplingHeapProfileNode, caller: StackId) => {
         const stack = builder.stack(caller, builder.frame(frameOf(callFrame)))
         if (selfSize > 0) builder.add(stack, [selfSize])
         for (const child of children) add(child, stack)
       }
-      // The head is `(root)`, which is on every stack and says nothing.
+      // The head is `(root)`, which is on every stack and carries no information.
       for (const child of samplingProfile(session).head.children) add(child, 0)
       return builder.parts({ unixMs, durationMs: 0 }, { of: spaceMeaning, amount: sampleBytes })
     },
@@ -93,7 +96,7 @@ export async function openInspectorSampler(locate: LocateFrame): Promise<HeapSam
   }
 }
 
-/** The inspector of the same thread answers within the call. */
+/** Relies on the same-thread inspector responding synchronously. */
 function samplingProfile(session: Session): HeapProfiler.SamplingHeapProfile {
   let answer: HeapProfiler.SamplingHeapProfile | undefined
   let failure: Error | null = null
@@ -101,6 +104,6 @@ function samplingProfile(session: Session): HeapProfiler.SamplingHeapProfile {
     failure = error
     answer = result?.profile
   })
-  if (answer === undefined) throw failure ?? new Error('the inspector has given no heap profile')
+  if (answer === undefined) throw failure ?? new Error('the inspector returned no heap profile')
   return answer
 }

@@ -7,7 +7,7 @@ const width = 1200
 const rowHeight = 18
 const titleHeight = 36
 const characterWidth = 7
-/** Narrower calls could not be seen. */
+/** Narrower boxes would be invisible. */
 const minWidth = 0.5
 
 const colors: Readonly<Record<FrameKind, string>> = {
@@ -19,10 +19,10 @@ const colors: Readonly<Record<FrameKind, string>> = {
 }
 
 /**
- * Draws stacks as a flame graph: an SVG image, without scripts. The width of a call is its share of the profile, and callers are above what they
- * call. Pointing at a call shows its file and its share.
+ * Renders stacks as a flame graph in script-free SVG. A box's width is its share of the profile, and callers are above
+ * their callees. Hovering over a box shows its file and share.
  *
- * @param title one line above the graph
+ * @param title a line of text above the graph
  */
 export function flameImage(tree: StackTree, title: string): string {
   checkArgument('tree', tree, stackTreeCheck)

@@ -2,15 +2,15 @@ import { checkArgument } from '@stratakv/core'
 import type { CodeFunction } from './frame-kind.ts'
 import { functionKey, type StackNode, type StackTree, stackTreeCheck } from './stack-tree.ts'
 
-/** What a function took, whoever called it. */
+/** A function's cost, aggregated over all its callers. */
 export interface FunctionTotal extends CodeFunction {
-  /** Value of the samples in which the function itself was running. All of them together are the whole profile. */
+  /** Value of the samples in which the function itself was running. These sum to the whole profile. */
   readonly self: number
-  /** Value of the samples that have the function on their stack. A sample counts once, also when the function calls itself. */
+  /** Value of the samples that have the function on their stack. Recursive calls count once. */
   readonly total: number
 }
 
-/** Sums by function, the largest `self` first. */
+/** Returns per-function totals, largest `self` first. */
 export function functionTotals(tree: StackTree): FunctionTotal[] {
   checkArgument('tree', tree, stackTreeCheck)
   const { root } = tree

@@ -1,5 +1,5 @@
 /**
- * Profiles in pprof's format: reading, writing, adding them up and comparing them. Runs in Node and in browsers.
+ * Decoding, encoding, merging and comparing pprof profiles. Runs in Node and in browsers.
  *
  * @packageDocumentation
  * @example

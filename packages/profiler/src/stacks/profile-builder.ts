@@ -1,7 +1,7 @@
 import { checkArgument, is } from '@stratakv/core'
 import { emptyTableToken, Profile, StringTable } from 'pprof-format'
 
-/** What the numbers of a profile mean, such as `cpu` in `nanoseconds`. */
+/** The type and unit of a sample value, such as `cpu` in `nanoseconds`. */
 export interface ValueMeaning {
   readonly type: string
   readonly unit: string
@@ -12,20 +12,20 @@ export interface Frame {
   readonly name: string
   /** Path or URL of the source file. Empty when there is none, as for the garbage collector. */
   readonly file: string
-  /** Line that was running, from 1. 0 when it is not known. */
+  /** One-based line number, or 0 if unknown. */
   readonly line: number
 }
 
-/** Names the source of a frame, where the code that runs was made from other files. To be as fast as a look-up in a table. */
+/** Maps a frame of generated code to its source. Must be as fast as a table lookup. */
 export type LocateFrame = (frame: Frame) => Frame
 
-/** A text that belongs to a sample, such as `thread` = `flush`. */
+/** The string labels of a sample, such as `thread` = `flush`. */
 export type Labels = Readonly<Record<string, string>>
 
-/** Number of a stack in a {@link ProfileBuilder}. 0 is the empty stack. */
+/** The ID of a stack in a {@link ProfileBuilder}. 0 is the empty stack. */
 export type StackId = number
 
-/** No profile comes near so many frames or stacks, and a pair of them still fits into a number. */
+/** Far above the frame or stack count of any profile, yet small enough to pack two IDs into one number. */
 const idLimit = 2 ** 26
 
 interface Sample {
@@ -37,29 +37,31 @@ interface Sample {
 const valueMeaningCheck = is.having<ValueMeaning>({ type: is.string, unit: is.string })
 const meaningsCheck = is.arrayOf(valueMeaningCheck)
 
-/** Builds a profile of pprof's profile.proto. Samples with the same stack and labels become one, and their values are added. */
+/** Builds a pprof profile. Samples with the same stack and labels are merged by adding their values. */
 export class ProfileBuilder {
   readonly #meanings: ValueMeaning[]
   readonly #strings = new StringTable()
   readonly #functions = new Map<string, number>()
   readonly #frames = new Map<string, number>()
   readonly #locations: { readonly functionId: number; readonly line: number }[] = []
-  /** Stacks share their outer frames: each is its innermost frame and the number of the stack that called it. */
+  /** Stacks share their outer frames: each is stored as its innermost frame and its caller's stack ID. */
   readonly #stacks: { readonly caller: StackId; readonly frame: number }[] = [{ caller: 0, frame: 0 }]
   readonly #stackIds = new Map<number, StackId>()
   readonly #samples = new Map<string, Sample>()
 
   readonly #locate: LocateFrame
 
-  /** @param meanings of the first values. More can follow with {@link ProfileBuilder.meaning} */
+  /** @param sampleTypes the initial sample types; add more with {@link ProfileBuilder.sampleTypeIndex} */
   constructor(meanings: readonly ValueMeaning[] = [], locate: LocateFrame = (frame) => frame) {
-    checkArgument('meanings', meanings, meaningsCheck)
+    checkArgument('sampleTypes', meanings, meaningsCheck)
     checkArgument('locate', locate, is.function)
     this.#meanings = [...meanings]
     this.#locate = locate
   }
 
-  /** Place of a meaning in the values of a sample. A new one comes last, and is 0 in earlier samples. */
+  /**
+   * Returns the index of a sample type among a sample's values. A new type is appended, and is 0 in earlier samples.
+   */
   meaning({ type, unit }: ValueMeaning): number {
     const place = this.#meanings.findIndex((known) => known.type === type && known.unit === unit)
     return place >= 0 ? place : this.#meanings.push({ type, unit }) - 1
@@ -69,7 +71,7 @@ export class ProfileBuilder {
     return this.#samples.size === 0
   }
 
-  /** Number of a frame, for {@link ProfileBuilder.stack}. Equal frames have the same number. */
+  /** Returns the ID of a frame, for {@link ProfileBuilder.stack}. Equal frames have the same ID. */
   frame(running: Frame): number {
     const { name, file, line } = this.#locate(running)
     const key = `${line}\n${file}\n${name}`
@@ -86,7 +88,7 @@ export class ProfileBuilder {
     return id
   }
 
-  /** The stack of `caller` with one more frame, which `caller` called. */
+  /** Returns the stack that extends `caller` by one frame. */
   stack(caller: StackId, frame: number): StackId {
     const key = caller * idLimit + frame
     const known = this.#stackIds.get(key)
@@ -96,7 +98,7 @@ export class ProfileBuilder {
     return id
   }
 
-  /** @param values in the order of the meanings. Missing ones are 0 */
+  /** @param values in the order of the sample types; missing values are 0 */
   add(stack: StackId, values: readonly number[], labels: Labels = {}): void {
     const names = Object.keys(labels).sort()
     const key =
@@ -106,7 +108,7 @@ export class ProfileBuilder {
     else for (const [index, value] of values.entries()) sample.values[index] = (sample.values[index] ?? 0) + value
   }
 
-  /** @param period one sample stands for so much of the meaning `of` */
+  /** @param period the amount of sample type `of` that one sample represents */
   build(times: ProfileTimes, period: ProfilePeriod): Profile {
     const parts = [...this.parts(times, period)]
     const { timeNanos, durationNanos, periodType, stringTable, sampleType } = parts.at(-1)!
@@ -124,10 +126,10 @@ export class ProfileBuilder {
   }
 
   /**
-   * The same profile in parts, for {@link encodeParts}. Each part is made when it is asked for, which takes about a millisecond. Nothing may be
-   * added meanwhile.
+   * Yields the profile in parts for {@link encodeParts}. Each part is built lazily in about a millisecond. Do not add
+   * samples while iterating.
    *
-   * @param divisor all values are divided by it
+   * @param divisor divides all values
    */
   *parts({ unixMs, durationMs }: ProfileTimes, { of, amount }: ProfilePeriod, divisor = 1): Generator<Profile> {
     const strings = this.#strings
@@ -162,7 +164,7 @@ export class ProfileBuilder {
     })
   }
 
-  /** Innermost first, as pprof has them. */
+  /** Innermost first, as pprof expects. */
   #framesOf(stack: StackId): number[] {
     const frames: number[] = []
     for (let at = stack; at !== 0; at = this.#stacks[at]!.caller) frames.push(this.#stacks[at]!.frame)
@@ -177,7 +179,7 @@ export function partOf(part: ConstructorParameters<typeof Profile>[0]): Profile 
   return new Profile({ ...part, stringTable: new StringTable(emptyTableToken) })
 }
 
-/** Making and encoding so many samples or functions takes about a millisecond. */
+/** Building and encoding this many samples or functions takes about a millisecond. */
 const partLength = 200
 
 export function* slices<T>(values: Iterable<T>): Generator<T[]> {
@@ -190,7 +192,7 @@ export function* slices<T>(values: Iterable<T>): Generator<T[]> {
   if (slice.length > 0) yield slice
 }
 
-/** One sample stands for this much. */
+/** The amount that one sample represents. */
 export interface ProfilePeriod {
   readonly of: ValueMeaning
   readonly amount: number

@@ -2,29 +2,29 @@ import { checkArgument, checkBytes, concatBytes, is } from '@stratakv/core'
 import { Profile } from 'pprof-format'
 import { partOf, slices } from './profile-builder.ts'
 
-/** Reads a message of pprof's profile.proto, gzipped or not. @throws when the gzip data are damaged */
+/** Decodes a pprof profile.proto message, gzipped or not. @throws if the gzip data is corrupted */
 export async function decodeProfile(bytes: Uint8Array): Promise<Profile> {
   checkBytes('bytes', bytes)
   const isGzip = bytes[0] === 0x1f && bytes[1] === 0x8b
   return Profile.decode(isGzip ? await through(new DecompressionStream('gzip'), [bytes]) : bytes)
 }
 
-/** Writes a gzipped message of pprof's profile.proto, which `go tool pprof` and others read. */
+/** Encodes a gzipped pprof profile.proto message, as read by `go tool pprof` and other tools. */
 export async function encodeProfile(profile: Profile): Promise<Uint8Array> {
   checkArgument('profile', profile, is.anyObject)
   return encodeParts(partsOf(profile))
 }
 
 /**
- * Writes a profile that comes in parts, such as those of {@link ProfileBuilder.parts}. Other work of the thread goes on between the parts, so a
- * large profile causes no long pause.
+ * Encodes a profile from parts, such as those of {@link ProfileBuilder.parts}. Yields to the event loop between parts,
+ * so a large profile causes no long pause.
  */
 export async function encodeParts(parts: Iterable<Profile>): Promise<Uint8Array> {
   checkArgument('parts', parts, is.iterable)
   return through(new CompressionStream('gzip'), encoded(parts))
 }
 
-/** Messages of protobuf can be written one after another: the reader joins their lists. */
+/** Protobuf messages can be concatenated: the decoder appends their repeated fields. */
 function* encoded(parts: Iterable<Profile>): Generator<Uint8Array> {
   for (const part of parts) yield part.encode()
 }
@@ -36,7 +36,10 @@ function* partsOf({ sample, location, function: functions, ...rest }: Profile): 
   yield new Profile(rest as ConstructorParameters<typeof Profile>[0])
 }
 
-/** `Response` could do the second half, but with it Node loads its whole HTTP client. */
+/**
+ * Pipes chunks through a stream and collects the output. `Response` could collect it, but would make Node load its
+ * whole HTTP client.
+ */
 async function through(
   { readable, writable }: CompressionStream | DecompressionStream,
   pieces: Iterable<Uint8Array>,
@@ -55,7 +58,7 @@ async function through(
       chunks.push(value)
     }
   }
-  // Both fail when the data are damaged. Waiting for one after the other would leave a rejection without a handler.
+  // Both fail on corrupted data. Awaiting them in sequence would leave an unhandled rejection.
   const [bytes] = await Promise.all([read(), write()])
   return bytes
 }

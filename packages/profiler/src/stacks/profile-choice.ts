@@ -1,16 +1,16 @@
 import { checkArgument, is } from '@stratakv/core'
 
-/** What a choice among stored profiles needs to know of each. */
+/** The metadata needed to select among stored profiles. */
 export interface ChoosableProfile {
   readonly thread: string
-  /** When it begins, Unix milliseconds. */
+  /** Start time in Unix milliseconds. */
   readonly unixMs: number
-  /** 0 for a profile of one moment. An hour for one that was merged from all profiles of the hour. */
+  /** 0 for a snapshot, and one hour for an hourly aggregate. */
   readonly durationMs: number
   readonly state: 'finished' | 'failed' | 'skipped'
 }
 
-/** A stretch of time in Unix milliseconds, without its end. */
+/** A time range in Unix milliseconds, end exclusive. */
 export interface ProfileRange {
   readonly fromMs: number
   readonly toMs: number
@@ -18,7 +18,7 @@ export interface ProfileRange {
 
 const hourMs = 3_600_000
 
-/** Profiles of one process that are added up at most. Of a longer time, single intervals are left out. */
+/** Maximum number of intervals merged per process. Longer ranges are downsampled. */
 export const maxIntervals = 180
 
 const choosableProfileCheck = is.having<ChoosableProfile>({
@@ -31,10 +31,10 @@ const entriesCheck = is.arrayOf(choosableProfileCheck)
 const profileRangeCheck = is.object<ProfileRange>({ fromMs: is.anyNumber, toMs: is.anyNumber })
 
 /**
- * Chooses the stored profiles that cover a stretch of time, each moment once. An hour's sum stands for its profiles when the whole hour is
- * wanted, or when they are no longer there. Pure.
+ * Selects the stored profiles that cover a time range without overlap. An hourly aggregate replaces its individual
+ * profiles if the whole hour is requested or they have been deleted.
  *
- * @param entries of one process and of kind `cpu`. Those without data are left out
+ * @param entries `cpu` entries of one process; those without data are ignored
  */
 export function coveringProfiles<Entry extends ChoosableProfile>(
   entries: readonly Entry[],
@@ -56,10 +56,9 @@ export function coveringProfiles<Entry extends ChoosableProfile>(
 }
 
 /**
- * Chooses the profiles of single moments, such as those of kind `heap`, in a stretch of time. When the time has none, it is the last one
- * before.
+ * Selects the snapshot profiles, such as `heap`, in a time range. If there are none, selects the last one before it.
  *
- * @param entries as for {@link coveringProfiles}, of another kind
+ * @param entries as for {@link coveringProfiles}, but of a snapshot kind
  */
 export function momentProfiles<Entry extends ChoosableProfile>(
   entries: readonly Entry[],
@@ -79,7 +78,7 @@ function isWithin(entry: ChoosableProfile, hour: ChoosableProfile): boolean {
   return entry.thread === hour.thread && entry.unixMs >= hour.unixMs && entry.unixMs < hour.unixMs + hourMs
 }
 
-/** Leaves intervals out at equal distances, so that no more than `maxIntervals` are left. All threads keep the same ones. */
+/** Drops evenly spaced intervals until at most `maxIntervals` remain. All threads keep the same intervals. */
 function thinned<Entry extends ChoosableProfile>(entries: readonly Entry[]): Entry[] {
   const times = [...new Set(entries.map(({ unixMs }) => unixMs))].sort((left, right) => left - right)
   const step = Math.ceil(times.length / maxIntervals)

@@ -13,13 +13,13 @@ import {
 type Numeric = number | bigint
 
 /**
- * Adds profiles up: those of several threads, or of many short times. Stacks are the same when their functions, files, lines and labels are.
- * A kind of value that only some of the profiles have is 0 in the others. Addresses of machine code are left out.
+ * Merges profiles, such as those of several threads or intervals. Stacks are equal if their functions, files, lines and
+ * labels are. A sample type that only some profiles have is 0 in the others. Native code addresses are dropped.
  *
- * The duration of the result is the time that at least one of the profiles covers. So the values of two threads that were recorded at the
- * same time can pass it, as the processor time of several cores does.
+ * The result's duration is the time covered by at least one profile, so the values of concurrent threads can exceed it,
+ * like the CPU time of several cores.
  *
- * @param profiles at least one. They are not changed
+ * @param profiles at least one; they are not modified
  */
 export function mergeProfiles(profiles: Iterable<Profile>): Profile {
   checkArgument('profiles', profiles, is.iterable)
@@ -28,7 +28,7 @@ export function mergeProfiles(profiles: Iterable<Profile>): Profile {
   return merge.result()
 }
 
-/** {@link mergeProfiles} for profiles that come one after another, so that they need not be in memory together. */
+/** An incremental {@link mergeProfiles}, so that the profiles need not all be in memory at once. */
 export class ProfileMerge {
   readonly #builder: ProfileBuilder
   readonly #times: ProfileTimes[] = []
@@ -64,21 +64,21 @@ export class ProfileMerge {
     }
   }
 
-  /** To be called once, after at least one profile was added. */
+  /** Call once, after adding at least one profile. */
   result(): Profile {
-    assert(this.#period !== undefined, 'there is something to merge')
+    assert(this.#period !== undefined, 'at least one profile was added')
     return this.#builder.build(coveredTimes(this.#times), this.#period)
   }
 
-  /** The same as {@link ProfileMerge.result} in parts, for {@link encodeParts}. @param divisor all values are divided by it */
+  /** Like {@link ProfileMerge.result}, but in parts for {@link encodeParts}. @param divisor divides all values */
   parts(divisor = 1): Iterable<Profile> {
     checkArgument('divisor', divisor, is.anyNumber)
-    assert(this.#period !== undefined, 'there is something to merge')
+    assert(this.#period !== undefined, 'at least one profile was added')
     return this.#builder.parts(coveredTimes(this.#times), this.#period, divisor)
   }
 }
 
-/** The functions at each location, by its id. There are several where the compiler put one into another; the outermost comes first. */
+/** Returns the frames of each location, by location ID. Inlining yields several frames, outermost first. */
 export function framesOf(profile: Profile): Map<number, Frame[]> {
   checkArgument('profile', profile, is.anyObject)
   const {
@@ -116,7 +116,7 @@ export function timesOf(profile: Profile): ProfileTimes {
   return { unixMs: Number(BigInt(timeNanos) / nanosInMs), durationMs: Number(durationNanos) / 1e6 }
 }
 
-/** From the first beginning on, as long as at least one of the times lasts. Gaps do not count. */
+/** Returns the earliest start and the total covered time, excluding gaps. */
 function coveredTimes(times: readonly ProfileTimes[]): ProfileTimes {
   const sorted = times.toSorted((left, right) => left.unixMs - right.unixMs)
   let durationMs = 0

@@ -4,9 +4,9 @@ import { functionKey, type StackNode, type StackTree, stackTreeCheck } from './s
 
 /** How much something changed between two profiles. */
 export interface Change {
-  /** Its total in the earlier profile. 0: it was not there. */
+  /** The total in the earlier profile, or 0 if it was absent. */
   readonly totalBefore: number
-  /** True when two profiles of the same work would often differ as much. */
+  /** Whether the difference is within sampling noise. */
   readonly isNoise: boolean
 }
 
@@ -22,14 +22,14 @@ export interface ChangedFunction extends FunctionTotal, Change {
   readonly isSelfNoise: boolean
 }
 
-/** Differences of less than so many standard deviations count as noise. */
+/** Differences below this many standard deviations count as noise. */
 const deviations = 3
 
 /**
- * True when the difference of two values can well be chance. The number of samples with a function varies by its square root. With n and m
- * samples in equal times, differences below `3 * sqrt(n + m)` are noise.
+ * Whether the difference between two values is within sampling noise. A sample count's standard deviation is its square
+ * root, so with n and m samples over equal durations, differences below `3 * sqrt(n + m)` are noise.
  *
- * @param now value in a profile in which a sample adds `sampleNow`
+ * @param now the value in a profile in which each sample adds `sampleNow`
  */
 export function isNoise(now: number, sampleNow: number, before: number, sampleBefore: number): boolean {
   checkArgument('now', now, is.anyNumber)
@@ -40,8 +40,8 @@ export function isNoise(now: number, sampleNow: number, before: number, sampleBe
 }
 
 /**
- * Marks in the tree of `now` how each call differs from `before`. Both must have the same unit, such as busy processors. Calls that only
- * `before` has are not in the result: {@link changedFunctions} has them.
+ * Annotates the tree of `now` with each call's difference from `before`. Both must have the same unit, such as CPU
+ * cores. Calls that exist only in `before` are omitted; see {@link changedFunctions}.
  */
 export function changedStacks(now: StackTree, before: StackTree): ChangedNode {
   checkArgument('now', now, stackTreeCheck)
@@ -58,7 +58,7 @@ export function changedStacks(now: StackTree, before: StackTree): ChangedNode {
   return change(now.root, before.root)
 }
 
-/** All functions of two profiles, the largest growth of `self` first. */
+/** Returns all functions of two profiles, largest increase in `self` first. */
 export function changedFunctions(now: StackTree, before: StackTree): ChangedFunction[] {
   checkArgument('now', now, stackTreeCheck)
   checkArgument('before', before, stackTreeCheck)

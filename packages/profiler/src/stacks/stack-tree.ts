@@ -3,21 +3,21 @@ import type { Profile } from 'pprof-format'
 import { type CodeFunction, functionOf } from './frame-kind.ts'
 import { framesOf } from './profile-merge.ts'
 
-/** A function as it was called on one way from the outermost caller. */
+/** A function on one call path from the root. */
 export interface StackNode extends CodeFunction {
   /** Value of the samples in which this function itself was running. */
   readonly self: number
-  /** The same, with all that it called. */
+  /** Value including all callees. */
   readonly total: number
   /** The functions that it called, by {@link functionKey}. */
   readonly callees: ReadonlyMap<string, StackNode>
 }
 
-/** All stacks of a profile, joined where they begin with the same callers. */
+/** The call tree of a profile: its stacks, merged by common prefix. */
 export interface StackTree {
-  /** Stands for the whole profile and has no name. */
+  /** Represents the whole profile and has no name. */
   readonly root: StackNode
-  /** One sample adds about so much. The fewer samples a value has, the more of it is chance. */
+  /** The approximate value of one sample. Values with fewer samples are noisier. */
   readonly sampleValue: number
 }
 
@@ -29,7 +29,7 @@ interface GrowingNode extends CodeFunction {
 
 export const stackTreeCheck = is.having<StackTree>({ root: is.anyObject, sampleValue: is.anyNumber })
 
-/** Name and file, without a line. So a function is the same after lines above it were added. */
+/** Identifies a function by name and file but not line, so that it stays the same when lines are added above it. */
 export function functionKey(codeFunction: Pick<CodeFunction, 'name' | 'file'>): string {
   checkArgument('codeFunction', codeFunction, is.anyObject)
   const { name, file } = codeFunction
@@ -37,10 +37,10 @@ export function functionKey(codeFunction: Pick<CodeFunction, 'name' | 'file'>): 
 }
 
 /**
- * Joins the stacks of a profile to a tree.
+ * Builds the call tree of a profile.
  *
- * @param type which of the profile's values counts, such as `cpu`. A profile that does not have it gives an empty tree
- * @param divisor all values are divided by it. With the duration of the profile in nanoseconds, 1 is a processor that is busy all the time
+ * @param type the sample type to use, such as `cpu`; the tree is empty if the profile lacks it
+ * @param divisor divides all values; with the profile's duration in nanoseconds, 1 means one fully busy core
  */
 export function stackTree(profile: Profile, type: string, divisor = 1): StackTree {
   checkArgument('profile', profile, is.anyObject)
@@ -81,7 +81,10 @@ export function stackTree(profile: Profile, type: string, divisor = 1): StackTre
   return tree
 }
 
-/** One line for each stack, `outermost;...;innermost VALUE`, as flamegraph.pl and speedscope read it. Values are rounded. */
+/**
+ * Formats collapsed stacks, one `outermost;...;innermost VALUE` per line, for flamegraph.pl and speedscope. Values are
+ * rounded.
+ */
 export function collapsedStacks(tree: StackTree): string {
   checkArgument('tree', tree, stackTreeCheck)
   const { root } = tree

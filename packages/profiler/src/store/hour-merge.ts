@@ -5,7 +5,7 @@ import { mergeStored } from './stored-merge.ts'
 
 export const hourMs = 3_600_000
 
-/** Workers answer a little after the end of the hour. */
+/** Workers deliver their profiles shortly after the hour ends. */
 const maxLateMs = 5 * 60_000
 
 /** A thread and an hour whose profiles can be merged. */
@@ -16,10 +16,10 @@ export interface MergeableHour {
 }
 
 /**
- * The oldest hour that is over, has `cpu` profiles and was not merged yet. Pure.
+ * Returns the oldest finished hour that has `cpu` profiles and is not merged yet.
  *
  * @param now Unix milliseconds
- * @param last the one that was merged last. Earlier ones are not looked at: when they are missing, they were deleted to save space
+ * @param last the hour merged last; earlier ones are ignored, because a missing aggregate was deleted to save space
  */
 export function oldestMergeableHour(
   entries: readonly ProfileEntry[],
@@ -46,12 +46,12 @@ export function oldestMergeableHour(
 }
 
 /**
- * Merges the `cpu` profiles of one thread and one hour into one, which is kept for longer than they are. One hour at a time: after a long
- * pause there can be many.
+ * Merges the `cpu` profiles of one thread and hour into an aggregate with a longer retention. Handles one hour per
+ * call, because many can be pending after a long pause.
  *
  * @param now Unix milliseconds
- * @param last what this call has returned before
- * @returns the hour that was merged, or `last`
+ * @param last the previous result of this function
+ * @returns the merged hour, or `last`
  */
 export async function mergeOldestHour(
   store: ProfileStore,
@@ -67,7 +67,7 @@ export async function mergeOldestHour(
     store.list({ kind: 'cpu', thread, from: beginMs, to: beginMs + hourMs }),
   )
   const entry = { kind: 'cpu', thread, unixMs: beginMs, durationMs: hourMs } as const
-  // Noted in any case. Otherwise the same hour would be tried for ever.
+  // Always record an entry; otherwise the same hour would be retried forever.
   if (count === 0) {
     await store.put(
       { ...entry, state: 'failed', reason: 'no profile of the hour can be read' },

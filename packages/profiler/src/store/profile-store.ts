@@ -7,27 +7,27 @@ import { coveringEntries, mergedTime } from './stored-merge.ts'
 export interface ProfileStoreDeps {
   readonly fileSystem: FileSystem
   readonly clock: Clock
-  /** Told when profiles cannot be written, with the reason, and with `undefined` when they can again. */
+  /** Called with the reason when profiles cannot be written, and with `undefined` on recovery. */
   readonly onTrouble: (reason: string | undefined) => void
 }
 
 export interface ProfileStoreOptions extends RetentionLimits {
-  /** Used by this store alone. It is created when it is missing. */
+  /** For this store's exclusive use. Created if missing. */
   readonly directory: string
 }
 
-/** After a failed write the disk is left alone for so long. */
+/** How long to suspend writes after a failure. */
 const backOffMs = 5 * 60_000
 
 /**
- * Profiles on a disk, within limits of age and size. A disk that is full or fails costs profiles and nothing else: no call but `open` and
- * `read` rejects.
+ * On-disk profile storage with age and size limits. A full or failing disk only loses profiles: no method except `open`
+ * and `read` rejects.
  */
 export class ProfileStore implements Profiles {
   readonly #deps: ProfileStoreDeps
   #options: ProfileStoreOptions
   #shelves: Shelf[]
-  /** Writes come one after another. */
+  /** Serializes writes. */
   #writing: Promise<void> = Promise.resolve()
   #trouble: { readonly reason: string; readonly until: Instant } | undefined
 
@@ -37,7 +37,7 @@ export class ProfileStore implements Profiles {
     this.#shelves = shelves
   }
 
-  /** Reads what is there. Directories whose deletion a crash has interrupted are deleted. @throws FileIoError */
+  /** Loads the existing segments, and finishes deletions that a crash interrupted. @throws FileIoError */
   static async open(deps: ProfileStoreDeps, options: ProfileStoreOptions): Promise<ProfileStore> {
     const { fileSystem: fs } = deps
     const shelves: Shelf[] = []
@@ -55,7 +55,7 @@ export class ProfileStore implements Profiles {
     return new ProfileStore(deps, options, shelves)
   }
 
-  /** Bytes that all profiles take on the disk. */
+  /** Total size of all profiles on disk. */
   get byteCount(): number {
     return this.#shelves.reduce((sum, { byteCount }) => sum + byteCount, 0)
   }
@@ -100,14 +100,14 @@ export class ProfileStore implements Profiles {
   }
 
   /**
-   * Stores a profile, and deletes the oldest ones where that is needed. When the disk does not take it, the entry is listed as failed, with
-   * the reason, until the process ends.
+   * Stores a profile, deleting the oldest ones if necessary. If the write fails, the entry is listed as failed, with
+   * the reason, until the process exits.
    *
    * @param data empty for an entry that is not `finished`
    */
   put(entry: Omit<ProfileEntry, 'byteCount'>, data: Uint8Array, tier: ShelfSize['tier'] = 'recent'): Promise<void> {
     const written = this.#writing.then(() => this.#put({ ...entry, byteCount: data.length }, data, tier))
-    // Our own mistakes are for the caller. The next write goes on.
+    // Unexpected errors go to the caller and must not block later writes.
     this.#writing = written.catch(() => {})
     return written
   }
@@ -144,7 +144,7 @@ export class ProfileStore implements Profiles {
     find()!.remember(entry.state === 'finished' ? { ...entry, state: 'failed', reason, byteCount: 0 } : entry)
   }
 
-  /** Deletes what has expired. Returns the reason when the disk has too little space even so. */
+  /** Deletes expired segments. Returns a reason if there is still too little disk space. */
   async #makeRoom(): Promise<string | undefined> {
     const { fileSystem: fs, clock } = this.#deps
     const { directory, minFreeBytes } = this.#options
@@ -156,6 +156,6 @@ export class ProfileStore implements Profiles {
     const { availableBytes: leftBytes } = await fs.diskSpace(directory)
     if (leftBytes >= minFreeBytes) return undefined
     const toMiB = (bytes: number) => `${Math.floor(bytes / 2 ** 20)} MiB`
-    return `the disk has ${toMiB(leftBytes)} free, and profiles leave ${toMiB(minFreeBytes)} to others`
+    return `not enough disk space for profiles: ${toMiB(leftBytes)} available, ${toMiB(minFreeBytes)} must stay free`
   }
 }

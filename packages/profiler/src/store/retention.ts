@@ -1,32 +1,32 @@
-/** A directory with the profiles of some time. Directories are deleted as a whole. */
+/** A segment: a directory with the profiles of one period. Segments are deleted as a whole. */
 export interface ShelfSize {
   /** `recent`: all profiles of an hour. `merged`: one profile for each hour of a day. */
   readonly tier: 'recent' | 'merged'
-  /** Unix milliseconds at which its time ends. */
+  /** End of its period in Unix milliseconds. */
   readonly endMs: number
   readonly byteCount: number
 }
 
 export interface RetentionLimits {
-  /** Milliseconds for which the profiles of single intervals are kept. */
+  /** Retention of per-interval profiles. */
   readonly maxRecentMs: number
-  /** Milliseconds for which hourly profiles are kept. */
+  /** Retention of hourly aggregates. */
   readonly maxMergedMs: number
-  /** Bytes of all profiles together. */
+  /** Maximum total size of all profiles. */
   readonly maxBytes: number
-  /** Bytes of the disk that must stay free for others. Profiles are deleted when less is free. */
+  /** Disk space that must stay free. Profiles are deleted when less is available. */
   readonly minFreeBytes: number
 }
 
-/** Hourly profiles may take this part of all bytes. Otherwise they would slowly push out the recent ones. */
+/** Maximum share of the size limit for hourly aggregates, which would otherwise gradually displace recent profiles. */
 const mergedShare = 1 / 3
 
 /**
- * The shelves to delete, so that the others keep to the limits. Pure. The oldest ones go first; recent profiles go before merged ones, which
- * say more for each byte.
+ * Returns the segments to delete to stay within the limits. The oldest go first, and recent segments go before merged
+ * ones, which hold more information per byte.
  *
  * @param now Unix milliseconds
- * @param availableBytes free space of the disk
+ * @param availableBytes free disk space
  */
 export function expiredShelves<S extends ShelfSize>(
   shelves: readonly S[],

@@ -3,10 +3,10 @@ import { type File, FileNotFoundError, type FileSystem } from '@stratakv/core'
 import type { ProfileEntry } from '../profile.ts'
 import type { ShelfSize } from './retention.ts'
 
-/** An entry and where its data are. */
+/** An entry and the location of its data. Stored as one JSON line in the index. */
 export interface ShelvedEntry {
   readonly entry: ProfileEntry
-  /** Place of the first byte in `data`. */
+  /** Offset of the first byte in the `data` file. */
   readonly offset: number
   /** CRC-32 of the data, as in gzip. */
   readonly crc32: number
@@ -19,11 +19,11 @@ const hourMs = 3_600_000
 const dayMs = 24 * hourMs
 
 /**
- * A directory with the profiles of an hour or a day. `data` has their bytes one after another, and `index` a line of JSON for each. FORMAT.md
- * describes both.
+ * A directory with the profiles of one hour or day. `data` holds their concatenated bytes, and `index` one JSON line
+ * for each. See FORMAT.md.
  *
- * Nothing is synced, because a lost profile is no harm. After a crash the last ones may be missing or damaged: entries without their data
- * are left out, and damaged data are found by their checksum.
+ * Nothing is synced, because losing a profile is harmless. After a crash the last profiles may be missing or corrupted:
+ * entries without data are skipped, and corruption is detected by checksum.
  */
 export class Shelf implements ShelfSize {
   readonly tier: ShelfSize['tier']
@@ -54,7 +54,7 @@ export class Shelf implements ShelfSize {
     return new Shelf(fs, place, entries, dataBytes + indexBytes)
   }
 
-  /** In the order in which they were written. */
+  /** In write order. */
   get entries(): readonly ShelvedEntry[] {
     return this.#entries
   }
@@ -63,7 +63,10 @@ export class Shelf implements ShelfSize {
     return this.#byteCount
   }
 
-  /** Calls must not overlap. The directory must exist. @throws NoSpaceError, FileIoError. The entry is not there then */
+  /**
+   * Calls must not overlap, and the directory must exist. @throws NoSpaceError, FileIoError; the entry is then not
+   * added
+   */
   async add(entry: ProfileEntry, data: Uint8Array): Promise<void> {
     let offset = 0
     if (data.length > 0) {
@@ -77,12 +80,12 @@ export class Shelf implements ShelfSize {
     this.#entries.push(shelved)
   }
 
-  /** Adds an entry that could not be written, so that people see it until the process ends. */
+  /** Adds an entry that could not be written, so that it is listed until the process exits. */
   remember(entry: ProfileEntry): void {
     this.#entries.push({ entry, offset: 0, crc32: 0 })
   }
 
-  /** `undefined` when the data are gone or damaged. @throws FileIoError */
+  /** Returns `undefined` if the data is missing or corrupted. @throws FileIoError */
   async read({ entry: { byteCount }, offset, crc32: expected }: ShelvedEntry): Promise<Uint8Array | undefined> {
     const data = new Uint8Array(byteCount)
     try {
@@ -101,14 +104,14 @@ export class Shelf implements ShelfSize {
   }
 }
 
-/** A directory, and the time whose profiles it has. */
+/** The directory and period of a segment. */
 export interface ShelfPlace {
   readonly tier: ShelfSize['tier']
   readonly path: string
   readonly endMs: number
 }
 
-/** The directory for a profile that began at `unixMs`: one for each hour, and for merged profiles one for each day (UTC). */
+/** Returns the segment for a profile that started at `unixMs`: one per hour, or one per UTC day for merged profiles. */
 export function shelfPlace(directory: string, tier: ShelfSize['tier'], unixMs: number): ShelfPlace {
   const lengthMs = tier === 'recent' ? hourMs : dayMs
   const beginMs = Math.floor(unixMs / lengthMs) * lengthMs
@@ -116,7 +119,7 @@ export function shelfPlace(directory: string, tier: ShelfSize['tier'], unixMs: n
   return { tier, path: `${directory}/${tier}/${name}`, endMs: beginMs + lengthMs }
 }
 
-/** The time of a directory that {@link shelfPlace} has named. `undefined` for other names. */
+/** Parses a directory name created by {@link shelfPlace}. Returns `undefined` for other names. */
 export function shelfPlaceOf(directory: string, tier: ShelfSize['tier'], name: string): ShelfPlace | undefined {
   const beginMs = Date.parse(tier === 'recent' ? `${name}:00Z` : name)
   if (Number.isNaN(beginMs)) return undefined
@@ -125,8 +128,8 @@ export function shelfPlaceOf(directory: string, tier: ShelfSize['tier'], name: s
 }
 
 /**
- * The entries whose data are there. After a crash the end of the data can be missing, and later data have taken its place. So an entry is
- * without data when they would reach beyond the end, or into those of a later entry. Pure.
+ * Keeps the entries whose data exists. A crash can truncate the data file, and later appends then reuse those offsets.
+ * An entry is therefore dropped if it extends past the end of the file or into a later entry.
  */
 function withData(entries: readonly ShelvedEntry[], dataBytes: number): ShelvedEntry[] {
   let end = dataBytes
@@ -141,7 +144,7 @@ function withData(entries: readonly ShelvedEntry[], dataBytes: number): ShelvedE
     .reverse()
 }
 
-/** Lines begin with the line break, so that a torn line spoils no other one. */
+/** Each line starts with its line break, so that a torn write cannot corrupt the next line. */
 function parseLine(line: string): ShelvedEntry | undefined {
   if (line === '') return undefined
   try {

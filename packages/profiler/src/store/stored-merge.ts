@@ -4,9 +4,9 @@ import { coveringProfiles, momentProfiles } from '../stacks/profile-choice.ts'
 import { ProfileMerge } from '../stacks/profile-merge.ts'
 
 /**
- * Adds stored profiles up, one after another. Reading and unpacking one gives other work of the thread its turn.
+ * Merges stored profiles one at a time, yielding to the event loop while each is read and decompressed.
  *
- * @returns `count`: how many could be read. With 0, the merge has no result
+ * @returns `count`, the number of readable profiles; if it is 0, the merge has no result
  */
 export async function mergeStored(
   profiles: Pick<Profiles, 'read'>,
@@ -23,7 +23,7 @@ export async function mergeStored(
   return { merge, count }
 }
 
-/** An hour's sum can begin so much before the time that is asked for. */
+/** An hourly aggregate can start this long before the requested time. */
 const hourMs = 3_600_000
 
 /** {@link Profiles.covering} for a store that can list profiles. */
@@ -42,6 +42,6 @@ export async function mergedTime(
   query: MergedQuery,
 ): Promise<Uint8Array | undefined> {
   const { merge, count } = await mergeStored(profiles, coveringEntries(profiles, query))
-  // The sum of several moments of the heap means nothing.
+  // Heap snapshots are averaged rather than summed.
   return count === 0 ? undefined : encodeParts(merge.parts(query.kind === 'cpu' ? 1 : count))
 }

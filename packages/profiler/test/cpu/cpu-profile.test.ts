@@ -22,18 +22,18 @@ async function wallOf(recorded: Partial<Profiler.Profile>): Promise<Record<strin
   return Object.fromEntries(functionTotals(tree).map(({ name, self }) => [name, self]))
 }
 
-test('a sample counts until the next one, and the time of the sample that V8 adds at the beginning counts for the next', async () => {
+test("a sample lasts until the next one, and the time of V8's initial injected sample goes to the next sample", async () => {
   // The samples are at 1002, 1020, 1050 and 1080.
   const wall = await wallOf({ samples: [2, 3, 4, 3], timeDeltas: [2, 18, 30, 30] })
   expect(wall).toEqual({ work: 50 + 20, waiting: 30 })
 })
 
-test('the time of a sample that V8 adds when another recording begins counts for the sample before', async () => {
+test('the time of a sample injected when another recording starts goes to the previous sample', async () => {
   // The samples are at 1002, 1020, 1050 and 1080.
   const wall = await wallOf({ samples: [2, 4, 2, 3], timeDeltas: [2, 18, 30, 30] })
   expect(wall).toEqual({ waiting: 80, work: 20 })
 })
 
-test('a recording that ended before its first own sample adds nothing', async () => {
+test('a recording that stopped before its first real sample adds nothing', async () => {
   expect(await wallOf({ samples: [2], timeDeltas: [2] })).toEqual({})
 })

@@ -6,11 +6,11 @@ import { promisify } from 'node:util'
 import { build } from 'esbuild'
 import { expect, it } from 'vitest'
 
-// In a process of its own, because the bugs that this is about end the process.
-it('starts, profiles and ends 200 workers', { tags: ['long'] }, async () => {
+// Runs in a separate process, because the bugs under test crash the process.
+it('starts, profiles and stops 200 workers', { tags: ['long'] }, async () => {
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-workers-'))
   try {
-    // Workers load the few files that they need faster than 200 times the whole.
+    // Loading only the files that the workers need is faster than loading everything 200 times.
     await build({
       entryPoints: ['many-workers', 'burning-worker'].map((name) => join(import.meta.dirname, 'child', `${name}.ts`)),
       outdir: directory,

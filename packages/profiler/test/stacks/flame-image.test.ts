@@ -15,13 +15,13 @@ function imageOf(stacks: Readonly<Record<string, number>>): string {
   return flameImage(stackTree(profile, 'cpu'), 'a & b')
 }
 
-/** Left edge and width of each call, by what is shown when somebody points at it. */
+/** Returns the left edge and width of each box, keyed by its tooltip. */
 function boxesOf(image: string): Record<string, number[]> {
   const boxes = image.matchAll(/<g><title>(.*?)<\/title><rect x="([\d.]+)" y="(\d+)" width="([\d.]+)"/g)
   return Object.fromEntries(Array.from(boxes, ([, about, ...place]) => [about, place.map(Number)]))
 }
 
-it('gives each call its share of the width, below its caller, and leaves out what cannot be seen', () => {
+it('sizes each call by its share, below its caller, and omits invisible ones', () => {
   expect(boxesOf(imageOf({ 'main;read': 1e6, 'main;write': 3e6, 'main;dust': 1 }))).toEqual({
     'all, 100.00 %': [0, 36, 1200],
     'main, a.js, 100.00 %': [0, 54, 1200],
@@ -30,7 +30,7 @@ it('gives each call its share of the width, below its caller, and leaves out wha
   })
 })
 
-it('shows any name, and a profile without samples', () => {
+it('renders arbitrary names and a profile without samples', () => {
   const image = imageOf({ '<script>\u{1}\ud800&': 1 })
   expect(image).toContain('&lt;script&gt;\u{fffd}\u{fffd}&amp;')
   expect(image).toContain('>a &amp; b</text>')

@@ -11,12 +11,12 @@ function entry(unixMs: number, more: Partial<ChoosableProfile> = {}): ChoosableP
 
 const minutes = (from: number, count: number) => Array.from({ length: count }, (_, at) => entry(from + at * minute))
 
-describe('the profiles of a time', () => {
+describe('the profiles selected for a time range', () => {
   const merged = (from: number) => entry(from, { durationMs: hour })
   const begins = (entries: readonly ChoosableProfile[]) =>
     entries.map(({ unixMs, durationMs }) => [(unixMs - now) / minute, durationMs / minute])
 
-  it('cover it once: whole hours by their sum, the rest by minutes', () => {
+  it('cover it without overlap: aggregates for whole hours, minutes for the rest', () => {
     const entries = [merged(now), ...minutes(now, 60), merged(now + hour), ...minutes(now + hour, 60)]
     expect(begins(coveringProfiles(entries, { fromMs: now, toMs: now + hour + 2 * minute }))).toEqual([
       [0, 60],
@@ -26,13 +26,13 @@ describe('the profiles of a time', () => {
     expect(begins(coveringProfiles(entries, { fromMs: now + 1, toMs: now + 2 }))).toEqual([[0, 1]])
   })
 
-  it('are the sum of an hour when its minutes were deleted', () => {
+  it('are the hourly aggregate when its minutes were deleted', () => {
     expect(begins(coveringProfiles([merged(now)], { fromMs: now + minute, toMs: now + 2 * minute }))).toEqual([[0, 60]])
     const flush = entry(now + minute, { thread: 'flush' })
     expect(coveringProfiles([merged(now), flush], { fromMs: now + minute, toMs: now + 2 * minute })).toHaveLength(2)
   })
 
-  it('leave out those without data, and single intervals of a long time', () => {
+  it('exclude entries without data, and are downsampled for a long range', () => {
     const failed = entry(now, { state: 'failed' })
     expect(coveringProfiles([failed], { fromMs: now, toMs: now + minute })).toEqual([])
     const many = minutes(now + 1, 400).flatMap((each) => [each, { ...each, thread: 'flush' }])
@@ -41,7 +41,7 @@ describe('the profiles of a time', () => {
     expect(left.filter(({ thread }) => thread === 'flush')).toHaveLength(left.length / 2)
   })
 
-  it('are the last moment before it when heap was not looked at meanwhile', () => {
+  it('are the preceding snapshot when the range has no heap snapshot', () => {
     const moments = [now, now + minute, now + 2 * minute].map((at) => entry(at, { durationMs: 0 }))
     expect(begins(momentProfiles(moments, { fromMs: now + minute + 5, toMs: now + minute + 9 }))).toEqual([[1, 0]])
     expect(begins(momentProfiles(moments, { fromMs: now, toMs: now + 2 * minute }))).toEqual([

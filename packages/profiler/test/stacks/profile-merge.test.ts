@@ -29,7 +29,7 @@ function profileOf(parts: readonly Part[], { unixMs = 1000, durationMs = 10, mea
   return builder.build({ unixMs, durationMs }, { of: cpu, amount: 10_101_010 })
 }
 
-/** One line a sample, sorted: its stack, its labels and its values. */
+/** One line per sample, sorted: its stack, its labels and its values. */
 function textOf(profile: Profile): string[] {
   const frames = framesOf(profile)
   const { strings } = profile.stringTable
@@ -48,7 +48,7 @@ describe('mergeProfiles', () => {
       { stack: ['main', 'read'], values: [1] },
       { stack: ['main'], values: [2] },
     ])
-    // The same functions have other numbers here.
+    // The same functions have different IDs here.
     const second = profileOf([
       { stack: ['other'], values: [4] },
       { stack: ['main', 'read'], values: [8] },
@@ -62,14 +62,14 @@ describe('mergeProfiles', () => {
     expect(textOf(mergeProfiles([flush, main, flush]))).toEqual(['main 2', 'main thread=flush 2'])
   })
 
-  it('finds values by their meaning, and counts those that are missing as 0', () => {
+  it('matches values by sample type and treats missing ones as 0', () => {
     const both = profileOf([{ stack: ['main'], values: [1, 10] }], { meanings: [cpu, wall] })
     const turned = profileOf([{ stack: ['main'], values: [20, 2] }], { meanings: [wall, cpu] })
     const one = profileOf([{ stack: ['main'], values: [4] }])
     expect(textOf(mergeProfiles([both, turned, one]))).toEqual(['main 7 30'])
   })
 
-  it('lasts as long as one of the profiles does, without gaps and without counting a time twice', () => {
+  it('has the covered duration, excluding gaps and overlaps', () => {
     const times = [
       { unixMs: 5000, durationMs: 100 },
       { unixMs: 1000, durationMs: 100 },
@@ -80,7 +80,7 @@ describe('mergeProfiles', () => {
     expect(merged.period).toBe(10_101_010)
   })
 
-  it('gives the same result for a profile that was written and read again', async () => {
+  it('returns the same result for a profile after an encode and decode round trip', async () => {
     const profile = profileOf([{ stack: ['main', 'größe'], values: [7], labels: { thread: 'flush' } }])
     const bytes = await encodeProfile(profile)
     expect([bytes[0], bytes[1]]).toEqual([0x1f, 0x8b])

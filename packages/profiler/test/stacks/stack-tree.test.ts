@@ -50,7 +50,7 @@ function randomStacks(seed: number): Record<string, number> {
 const sumOf = (values: Iterable<number>) => Array.from(values).reduce((sum, value) => sum + value, 0)
 
 describe('stackTree', () => {
-  it('joins stacks that begin alike', () => {
+  it('merges stacks with a common prefix', () => {
     const { root, sampleValue } = treeOf({ 'main;read': 1, main: 2, 'main;write;sync': 4, idle: 0 })
     expect(linesOf(root)).toEqual(['main 2 7', ' read 1 1', ' write 0 4', '  sync 4 4'])
     expect([root.total, sampleValue]).toEqual([7, 10])
@@ -73,7 +73,7 @@ describe('stackTree', () => {
       expect(tree.root.total, `seed ${seed}`).toBe(sum)
       const totals = functionTotals(tree)
       expect(sumOf(totals.map(({ self }) => self)), `seed ${seed}`).toBe(sum)
-      // The naive twin: a function has every sample whose stack names it.
+      // Reference implementation: a function's total is the sum of all samples whose stack contains it.
       for (const { name, total } of totals) {
         const withName = Object.entries(stacks).filter(([stack]) => stack.split(';').includes(name))
         expect(total, `seed ${seed}, ${name}`).toBe(sumOf(withName.map(([, value]) => value)))
@@ -84,7 +84,7 @@ describe('stackTree', () => {
   })
 })
 
-it('a function that calls itself has each sample once', () => {
+it('a recursive function counts each sample once', () => {
   const totals = functionTotals(treeOf({ 'walk;walk;walk': 3, 'walk;leaf;walk': 1, other: 1 }))
   expect(totals.map(({ name, self, total }) => [name, self, total])).toEqual([
     ['walk', 4, 4],
@@ -93,13 +93,13 @@ it('a function that calls itself has each sample once', () => {
   ])
 })
 
-it('collapsed stacks have a line each, without signs that part them', () => {
+it('collapsed stacks have one line each, with separator characters replaced', () => {
   const text = collapsedStacks(treeOf({ 'main;read': 2, main: 1, 'main;get data\nnow': 3 }))
   expect(text).toBe('main (a.js) 1\nmain (a.js);read (a.js) 2\nmain (a.js);get data now (a.js) 3\n')
 })
 
 describe('the difference of two profiles', () => {
-  it('finds functions again when their lines have moved, and names those that came or went', () => {
+  it('matches functions whose lines have moved, and reports added and removed ones', () => {
     const now = treeOf({ 'main;read': 1000, 'main;burn': 5000, main: 100 }, 3)
     const before = treeOf({ 'main;read': 1050, 'main;old': 800, main: 100 }, 7)
     const changes = changedFunctions(now, before)
@@ -119,11 +119,11 @@ describe('the difference of two profiles', () => {
     ])
   })
 
-  it('is noise below three times the square root of both numbers of samples', () => {
-    // 100 and 44 samples: the border is 36.
+  it('is noise below three times the square root of the combined sample count', () => {
+    // 100 and 44 samples: the threshold is 36.
     expect(isNoise(100, 1, 64, 1)).toBe(true)
     expect(isNoise(100, 1, 44, 1)).toBe(false)
-    // The same amounts from a tenth of the samples say less.
+    // The same values from a tenth of the samples are less significant.
     expect(isNoise(100, 10, 44, 10)).toBe(true)
   })
 
@@ -142,13 +142,13 @@ describe('the difference of two profiles', () => {
   })
 })
 
-it('merging and building a tree can be swapped', () => {
+it('merging commutes with building a tree', () => {
   const [left, right] = [randomStacks(1), randomStacks(2)]
   const merged = stackTree(mergeProfiles([profileOf(left), profileOf(right)]), 'cpu')
   expect(merged.root.total).toBe(treeOf(left).root.total + treeOf(right).root.total)
 })
 
-it('functions of WebAssembly and machine code have names that people understand', () => {
+it('WebAssembly and native functions get readable names', () => {
   const named = (name: string, file = '') => Object.values(functionOf({ name, file }))
   expect(named('(garbage collector)')).toEqual(['garbage collector', '', 'native'])
   expect(named('js-to-wasm:i:i')).toEqual(named('js-to-wasm:ii:'))

@@ -22,7 +22,7 @@ describe('oldestMergeableHour', () => {
   const flush: ProfileEntry = { ...cpu, thread: 'flush' }
   const later: ProfileEntry = { ...cpu, unixMs: start + hourMs + minute }
 
-  it('waits a little for the workers of the hour, and takes one thread after another', () => {
+  it('waits briefly for worker profiles, and returns one thread at a time', () => {
     expect(oldestMergeableHour([cpu, flush, later], start + hourMs)).toBeUndefined()
     const first = oldestMergeableHour([later, cpu, flush], start + hourMs + 5 * minute)
     expect(first).toEqual({ thread: 'flush', beginMs: start })
@@ -34,7 +34,7 @@ describe('oldestMergeableHour', () => {
     })
   })
 
-  it('takes no hour twice, and none without a finished profile', () => {
+  it('skips merged hours and hours without a finished profile', () => {
     const merged: ProfileEntry = { ...cpu, durationMs: hourMs }
     expect(oldestMergeableHour([merged, cpu], start + 3 * hourMs)).toBeUndefined()
     expect(oldestMergeableHour([{ ...cpu, state: 'skipped' }], start + 3 * hourMs)).toBeUndefined()
@@ -42,7 +42,7 @@ describe('oldestMergeableHour', () => {
 })
 
 describe('mergeOldestHour', () => {
-  it('adds up the profiles of an hour, and says it when none can be read', async () => {
+  it('merges the profiles of an hour, and records a failure when none is readable', async () => {
     const fileSystem = createMemoryDisk({ random: seededRandom(1) })
     const clock = simulatedClock({ unixMs: start + 4 * hourMs })
     const limits = { maxRecentMs: 72 * hourMs, maxMergedMs: 720 * hourMs, maxBytes: MiB(10), minFreeBytes: 0 }

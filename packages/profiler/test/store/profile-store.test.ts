@@ -26,7 +26,7 @@ async function storeOn(disk: MemoryDisk, changed: Partial<ProfileStoreOptions> =
 const newDisk = (capacityBytes = GiB(1)) => createMemoryDisk({ random: seededRandom(1) }, { capacityBytes })
 
 describe('ProfileStore', () => {
-  it('finds profiles by time, kind and thread, the newest first, also after it was opened again', async () => {
+  it('lists profiles by time, kind and thread, newest first, also after reopening', async () => {
     const disk = newDisk()
     const { store } = await storeOn(disk)
     await store.put({ ...cpu, unixMs: start }, data(10, 1))
@@ -62,23 +62,23 @@ describe('ProfileStore', () => {
     expect((await disk.list('/profiles/merged')).map(({ name }) => name)).toEqual(['2026-12-23'])
   })
 
-  it('keeps to its limit of bytes', async () => {
+  it('stays within its size limit', async () => {
     const { store } = await storeOn(newDisk(), { maxBytes: KiB(100) })
     for (let count = 0; count < 20; count++) await store.put({ ...cpu, unixMs: start + count * hour }, data(KiB(10)))
-    // The limit is applied before a write, so the newest profile may pass it.
+    // The limit is applied before a write, so the newest profile may exceed it.
     expect(store.byteCount).toBeLessThan(KiB(115))
     expect(store.list().length).toBeGreaterThan(8)
     expect(store.list()[0]).toMatchObject({ unixMs: start + 19 * hour, state: 'finished' })
   })
 
-  it('gives its space to others when the disk is nearly full, says so once, and goes on when there is room', async () => {
+  it('frees its space when the disk is nearly full, reports it once, and resumes when space is available', async () => {
     const disk = newDisk(MiB(4))
     const { store, clock, troubles } = await storeOn(disk, { minFreeBytes: MiB(2) })
     await store.put({ ...cpu, unixMs: start }, data(KiB(100)))
     const file = await disk.open('/data', 'create')
     await file.append([data(MiB(3))])
     for (const minute of [1, 2, 3]) await store.put({ ...cpu, unixMs: start + minute * 60_000 }, data(KiB(100)))
-    const reason = 'the disk has 1 MiB free, and profiles leave 2 MiB to others'
+    const reason = 'not enough disk space for profiles: 1 MiB available, 2 MiB must stay free'
     expect(troubles).toEqual([reason])
     expect(store.list().map(({ state, reason, byteCount }) => ({ state, reason, byteCount }))).toEqual(
       Array(3).fill({ state: 'failed', reason, byteCount: 0 }),
@@ -90,7 +90,7 @@ describe('ProfileStore', () => {
     expect(store.list()[0]).toMatchObject({ state: 'finished' })
   })
 
-  it('survives a disk without any space, and leaves it alone for a while', async () => {
+  it('survives a full disk and backs off', async () => {
     const disk = newDisk(KiB(64))
     const { store, clock, troubles } = await storeOn(disk)
     await store.put({ ...cpu, unixMs: start }, data(KiB(100)))
@@ -103,7 +103,7 @@ describe('ProfileStore', () => {
     expect(await store.read({ ...cpu, unixMs: start + 2 })).toEqual(data(10))
   })
 
-  it('opens after a power cut at any moment, and gives whole profiles or none', async () => {
+  it('opens after a power loss at any point, and returns only complete profiles', async () => {
     const disk = newDisk()
     const cuts: MemoryDisk[] = []
     const { store } = await storeOn(disk, { maxBytes: KiB(30) })

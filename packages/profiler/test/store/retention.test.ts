@@ -42,7 +42,7 @@ describe('expiredShelves', () => {
     expect(expiredAt(4, [shelf('merged', 1, 20), shelf('merged', 2, 20), shelf('recent', 4, 50)])).toEqual(['merged 1'])
   })
 
-  it('makes room on a full disk, and gives up everything if it must', () => {
+  it('frees space on a full disk, deleting everything if necessary', () => {
     const shelves = [shelf('recent', 3, 10), shelf('recent', 4, 10), shelf('merged', 4, 10)]
     expect(expiredAt(4, shelves, { minFreeBytes: 50 }, 45)).toEqual(['recent 3'])
     expect(expiredAt(4, shelves, { minFreeBytes: 50 }, 0)).toHaveLength(3)

@@ -6,7 +6,7 @@ import { mergedTime } from '../../src/store/stored-merge.ts'
 const minute = 60_000
 const meaning = { type: 'value', unit: 'count' }
 
-/** A store with a profile for each value, a minute apart. `undefined`: its data are gone. */
+/** A store with a profile for each value, a minute apart. `undefined`: the data is missing. */
 async function profilesOf(kind: 'cpu' | 'heap', values: readonly (number | undefined)[]) {
   const durationMs = kind === 'cpu' ? minute : 0
   const files = await Promise.all(
@@ -28,7 +28,7 @@ async function profilesOf(kind: 'cpu' | 'heap', values: readonly (number | undef
   }
 }
 
-it('adds processor time up, and leaves out profiles that are gone', async () => {
+it('sums CPU time and skips missing profiles', async () => {
   const profiles = await profilesOf('cpu', [100, 1, undefined, 2, 100])
   const merged = await mergedTime(profiles, { from: minute, to: 4 * minute, kind: 'cpu' })
   const profile = await decodeProfile(merged!)
@@ -36,13 +36,13 @@ it('adds processor time up, and leaves out profiles that are gone', async () => 
   expect(timesOf(profile)).toEqual({ unixMs: minute, durationMs: 2 * minute })
 })
 
-it('gives the average of what was in memory', async () => {
+it('averages heap snapshots', async () => {
   const profiles = await profilesOf('heap', [100, 10, 20, 60])
   const merged = await mergedTime(profiles, { from: minute, to: 4 * minute, kind: 'heap' })
   expect((await decodeProfile(merged!)).sample.map(({ value }) => value)).toEqual([[30]])
 })
 
-it('gives nothing for a time without profiles', async () => {
+it('returns nothing for a time range without profiles', async () => {
   const profiles = await profilesOf('cpu', [undefined])
   expect(await mergedTime(profiles, { from: 0, to: minute, kind: 'cpu' })).toBeUndefined()
   expect(await mergedTime(profiles, { from: 5 * minute, to: 6 * minute, kind: 'cpu' })).toBeUndefined()

@@ -1,20 +1,20 @@
 /**
- * Why some bytes are not a valid batch. The reader decides what to do about it, such as cutting the file there.
+ * Why a batch failed to decode. The caller decides how to handle it, for example by truncating the file.
  *
- * - `short`: the bytes end before the batch does.
- * - `length`: no batch can have this length.
+ * - `short`: the batch is truncated.
+ * - `length`: the length is invalid.
  * - `compression`: the compression type is unknown.
- * - `footer-offset`: the footer would lie outside of the batch.
- * - `checksum`: the checksum of the items or of the entries is wrong. Old batches in a recycled file look like this.
+ * - `footer-offset`: the footer offset is outside the batch.
+ * - `checksum`: checksum mismatch in the items or the entries. Stale batches in a recycled file fail this way.
  *
- * For the other faults the checksum is right, but the contents are malformed:
+ * For the other faults the checksum matches, but the contents are malformed:
  *
  * - `varint`: a number has more than 64 bits.
- * - `region`, `index`: a region id or the index of an entry is above 2^53 - 1.
- * - `entry-end`: an entry ends before it begins, or after the end of all entries.
+ * - `region`, `index`: a region id or an entry index exceeds 2^53 - 1.
+ * - `entry-end`: an entry ends before it starts, or past the end of the entries.
  * - `item-type`, `command-type`, `key-operation`: the type is unknown.
  * - `trailing`: there are bytes after the last item.
- * - `lz4`: the entries do not decompress to the length that is stored before them.
+ * - `lz4`: the entries do not decompress to their recorded length.
  */
 export type BatchFaultKind =
   | 'short'
@@ -34,8 +34,8 @@ export type BatchFaultKind =
 
 export interface BatchFault {
   readonly fault: BatchFaultKind
-  /** Where the fault was found, in bytes from the start of what was decoded: the batch, its footer, or its entries. */
+  /** Byte offset of the fault within the decoded input: the batch, its footer, or its entries. */
   readonly offset: number
-  /** Description for people. */
+  /** Human-readable description. */
   readonly detail: string
 }

@@ -3,7 +3,10 @@ import type { BatchFault } from './batch-fault.ts'
 export const batchHeaderBytes = 16
 /** A checksum follows the entries, if there are any, and ends every batch. */
 export const batchChecksumBytes = 4
-/** Limit for the uncompressed entries of one batch. Offsets in them have 32 bits, and the Rust engine allows one byte less than 2 GiB. */
+/**
+ * Maximum size of the uncompressed entries of one batch. Their offsets are 32-bit, and the Rust engine allows 2 GiB -
+ * 1.
+ */
 export const maxBatchEntriesBytes = 2 ** 31 - 1
 /** The shortest footer has an item count of 0 and a checksum. */
 const minFooterBytes = 1 + batchChecksumBytes
@@ -17,32 +20,32 @@ export interface BatchHeader {
   /** Size of the whole batch with header and checksums. */
   readonly totalBytes: number
   readonly compression: BatchCompression
-  /** Offset of the footer from the start of the batch. Before it lie the stored entries with their checksum, if there are any. */
+  /** Offset of the footer from the start of the batch. The stored entries, if any, and their checksum precede it. */
   readonly footerOffset: number
-  /** Upper limit for the size of the uncompressed entries. No entry may end beyond it. */
+  /** Upper bound on the size of the uncompressed entries. No entry may end past it. */
   readonly maxEntriesBytes: number
 }
 
 /**
- * Decodes the batch header at offset `at` of `bytes`. A header has no checksum, so a valid one may still be wrong. It is right if
- * the footer to which it points is.
+ * Decodes the batch header at offset `at` of `bytes`. Headers have no checksum, so a well-formed header may still be
+ * corrupt. It is confirmed when the footer it points to passes its checksum.
  */
 export function decodeBatchHeader(bytes: Uint8Array, at: number): BatchHeader | BatchFault {
   const available = bytes.length - at
   if (available < batchHeaderBytes) {
-    return { fault: 'short', offset: Math.max(available, 0), detail: `${available} bytes of a header of 16` }
+    return { fault: 'short', offset: Math.max(available, 0), detail: `truncated batch header: ${available} of 16 bytes` }
   }
   const totalBytes = number56(bytes, at)
   const type = bytes[at + 7]!
-  if (type > 1) return { fault: 'compression', offset: 7, detail: `compression type ${type}` }
+  if (type > 1) return { fault: 'compression', offset: 7, detail: `unknown compression type ${type}` }
   if (!(totalBytes >= batchHeaderBytes + minFooterBytes && totalBytes <= Number.MAX_SAFE_INTEGER)) {
-    return { fault: 'length', offset: 0, detail: `a batch of ${totalBytes} bytes` }
+    return { fault: 'length', offset: 0, detail: `invalid batch length ${totalBytes}` }
   }
   const footerOffset = bytes[at + 8]! * 2 ** 56 + number56(bytes, at + 9)
   const entriesBytes = footerOffset - batchHeaderBytes
   const isPossible = entriesBytes === 0 || entriesBytes > batchChecksumBytes
   if (!(isPossible && footerOffset >= batchHeaderBytes && footerOffset <= totalBytes - minFooterBytes)) {
-    return { fault: 'footer-offset', offset: 8, detail: `footer at ${footerOffset} of ${totalBytes} bytes` }
+    return { fault: 'footer-offset', offset: 8, detail: `invalid footer offset ${footerOffset} in a batch of ${totalBytes} bytes` }
   }
   const compression = type === compressionTypes.lz4 ? 'lz4' : 'none'
   return {

@@ -3,9 +3,9 @@ import { commandTypes, itemTypes, keyOperations } from './log-items.ts'
 import { maxVarintBytes, putVarint } from './varint.ts'
 
 const minBytes = 4096
-/** Buffers up to this size are kept for the next batch. */
+/** Buffers up to this size are reused for the next batch. */
 const bytesKept = 1024 * 1024
-/** The most that comes before the data of an item: region, type and two numbers. */
+/** Maximum size of an item's header: region id, type and two varints. */
 const maxItemHeadBytes = 3 * maxVarintBytes + 2
 
 /** The encoded items of a batch that is being assembled. In the batch they follow the entries. */
@@ -32,7 +32,9 @@ export class BatchItems {
     target.set(this.#bytes.subarray(0, this.#length), offset)
   }
 
-  /** Upper limit for the size of an item with `count` entries. Their ends are below 2^31, so each takes 5 bytes at most. */
+  /**
+   * Upper bound on the size of an item with `count` entries. End offsets are below 2^31, so each needs at most 5 bytes.
+   */
   static maxEntriesBytes(count: number): number {
     return maxItemHeadBytes + 5 * count
   }

@@ -4,10 +4,10 @@ import { type BatchCompression, batchChecksumBytes, maxBatchEntriesBytes } from 
 import { commandTypes, itemTypes, keyOperations, type LogItemVisitor } from './log-items.ts'
 import { VarintCursor, varintOverflow, varintUnsafe } from './varint.ts'
 
-/** An LZ4 block follows the length of its uncompressed data, which takes this many bytes. */
+/** Size of the uncompressed-length prefix of an LZ4 block. */
 const rawLengthBytes = 4
 const minEndsCount = 64
-/** The array for entry ends is kept for the next batch only up to this length. */
+/** The array of entry end offsets is reused for the next batch only up to this length. */
 const endsCountKept = 1 << 16
 
 /** Reads the items of one batch at a time. */
@@ -24,10 +24,11 @@ export class BatchReader {
   }
 
   /**
-   * Passes the items of a batch to `visitor`. The whole batch is checked first, so a malformed batch is never applied in part.
+   * Passes the items of a batch to `visitor`. The whole batch is validated first, so a malformed batch is never
+   * partially applied.
    *
-   * @param footer the bytes of the batch from its footer on
-   * @param signature what the file's batches are signed with; see `batchSignature`
+   * @param footer the bytes of the batch, starting at its footer
+   * @param signature the signature of the file's batches; see `batchSignature`
    * @param maxEntriesBytes the limit from the batch header
    */
   readItems(
@@ -37,7 +38,7 @@ export class BatchReader {
     visitor: LogItemVisitor,
   ): BatchFault | undefined {
     const itemsEnd = footer.length - batchChecksumBytes
-    if (itemsEnd < 1) return { fault: 'short', offset: footer.length, detail: `a footer of ${footer.length} bytes` }
+    if (itemsEnd < 1) return { fault: 'short', offset: footer.length, detail: `truncated footer of ${footer.length} bytes` }
     const stored = u32(footer, itemsEnd)
     const computed = (this.#checksum.crc32(footer.subarray(0, itemsEnd)) ^ signature) >>> 0
     if (stored !== computed) return checksumFault('items', itemsEnd, stored, computed)
@@ -49,7 +50,7 @@ export class BatchReader {
     return fault
   }
 
-  /** Reads all items. Without a visitor it only checks them. */
+  /** Reads all items. Without a visitor, only validates them. */
   #walk(
     footer: Uint8Array,
     itemsEnd: number,
@@ -66,7 +67,7 @@ export class BatchReader {
       if (fault !== undefined) return fault
     }
     if (cursor.at !== itemsEnd) {
-      return this.#fault('trailing', `${itemsEnd - cursor.at} bytes behind ${itemCount} items`)
+      return this.#fault('trailing', `${itemsEnd - cursor.at} trailing bytes after ${itemCount} items`)
     }
     return undefined
   }
@@ -86,7 +87,7 @@ export class BatchReader {
       case -1:
         return this.#short('an item type')
       default:
-        return this.#fault('item-type', `item type ${type}`)
+        return this.#fault('item-type', `unknown item type ${type}`)
     }
   }
 
@@ -99,9 +100,9 @@ export class BatchReader {
     if (firstIndex < 0) return this.#badVarint(firstIndex, 'index', 'an index')
     // Compare by subtraction, because a sum above 2^53 would be rounded.
     if (firstIndex > Number.MAX_SAFE_INTEGER - (count - 1)) {
-      return this.#fault('index', `${count} entries from index ${firstIndex} on`)
+      return this.#fault('index', `index overflow: ${count} entries starting at ${firstIndex}`)
     }
-    // Each end takes at least one byte. So a wrong count cannot make us allocate more than the footer could hold.
+    // Each end offset occupies at least one byte, which bounds the allocation that a corrupt count can cause.
     if (count > cursor.end - cursor.at) return this.#short(`the ends of ${count} entries`)
     if (count > this.#ends.length) this.#ends = new Uint32Array(Math.max(count, this.#ends.length * 2))
     const ends = this.#ends
@@ -111,7 +112,7 @@ export class BatchReader {
       const end = cursor.next()
       if (end < previous || end > maxEntriesBytes) {
         if (end < 0) return this.#badVarint(end, 'entry-end', "an entry's end")
-        return this.#fault('entry-end', `an entry from ${previous} to ${end} of ${maxEntriesBytes} bytes`)
+        return this.#fault('entry-end', `invalid entry range ${previous} to ${end} in ${maxEntriesBytes} bytes`)
       }
       ends[entry] = end
       previous = end
@@ -136,7 +137,7 @@ export class BatchReader {
       case -1:
         return this.#short('a command type')
       default:
-        return this.#fault('command-type', `command type ${type}`)
+        return this.#fault('command-type', `unknown command type ${type}`)
     }
   }
 
@@ -145,7 +146,7 @@ export class BatchReader {
     // Check this before reading a key. The Rust engine accepts the operation 0 and then ignores it.
     if (operation !== keyOperations.put && operation !== keyOperations.delete) {
       if (operation < 0) return this.#short('a key operation')
-      return this.#fault('key-operation', `key operation ${operation}`)
+      return this.#fault('key-operation', `unknown key operation ${operation}`)
     }
     const cursor = this.#cursor
     const keyFault = this.#skipBytes('a key')
@@ -162,7 +163,7 @@ export class BatchReader {
     return undefined
   }
 
-  /** Skips a length and the bytes that follow it. They lie between `#spanBegin` and the cursor. */
+  /** Skips a length-prefixed byte string. Afterwards it spans from `#spanBegin` to the cursor. */
   #skipBytes(what: string): BatchFault | undefined {
     const cursor = this.#cursor
     const length = cursor.next()
@@ -180,13 +181,13 @@ export class BatchReader {
   }
 
   #badVarint(answer: number, whenUnsafe: BatchFaultKind, what: string): BatchFault {
-    if (answer === varintOverflow) return this.#fault('varint', `${what} of more than 64 bits`)
-    if (answer === varintUnsafe) return this.#fault(whenUnsafe, `${what} past 2^53 - 1`)
+    if (answer === varintOverflow) return this.#fault('varint', `${what} exceeds 64 bits`)
+    if (answer === varintUnsafe) return this.#fault(whenUnsafe, `${what} exceeds 2^53 - 1`)
     return this.#short(what)
   }
 
   #short(what: string): BatchFault {
-    return this.#fault('short', `the items end within ${what}`)
+    return this.#fault('short', `unexpected end of items while reading ${what}`)
   }
 
   #fault(fault: BatchFaultKind, detail: string): BatchFault {
@@ -195,8 +196,8 @@ export class BatchReader {
 }
 
 /**
- * Checks and decompresses the entries of a batch. `stored` is everything between header and footer, with the checksum at its end.
- * For entries that are not compressed, the result is a view of `stored`.
+ * Verifies and decompresses the entries of a batch. `stored` is everything between header and footer, including the
+ * trailing checksum. For uncompressed entries, the result is a view of `stored`.
  */
 export function readEntriesBlock(
   stored: Uint8Array,
@@ -205,16 +206,16 @@ export function readEntriesBlock(
   compressor: Pick<Compressor, 'decompress'>,
 ): Uint8Array | BatchFault {
   const end = stored.length - batchChecksumBytes
-  if (end < 1) return { fault: 'short', offset: stored.length, detail: `entries of ${stored.length} bytes` }
+  if (end < 1) return { fault: 'short', offset: stored.length, detail: `truncated entries block of ${stored.length} bytes` }
   const block = stored.subarray(0, end)
   const expected = u32(stored, end)
   const computed = checksum.crc32(block)
   if (expected !== computed) return checksumFault('entries', end, expected, computed)
   if (compression === 'none') return block
-  if (end <= rawLengthBytes) return { fault: 'lz4', offset: end, detail: `an LZ4 block of ${end} bytes` }
+  if (end <= rawLengthBytes) return { fault: 'lz4', offset: end, detail: `truncated LZ4 block of ${end} bytes` }
   const rawLength = u32(block, 0)
   if (rawLength > maxBatchEntriesBytes) {
-    return { fault: 'lz4', offset: 0, detail: `${rawLength} bytes of entries` }
+    return { fault: 'lz4', offset: 0, detail: `uncompressed length ${rawLength} is too large` }
   }
   try {
     return compressor.decompress(block.subarray(rawLengthBytes), rawLength)
@@ -230,5 +231,5 @@ function u32(bytes: Uint8Array, at: number): number {
 
 function checksumFault(what: string, offset: number, stored: number, computed: number): BatchFault {
   const hex = (value: number) => value.toString(16).padStart(8, '0')
-  return { fault: 'checksum', offset, detail: `checksum of the ${what} is ${hex(stored)}, not ${hex(computed)}` }
+  return { fault: 'checksum', offset, detail: `checksum mismatch in the ${what}: stored ${hex(stored)}, computed ${hex(computed)}` }
 }

@@ -20,15 +20,18 @@ import { maxVarintBytes, putVarint } from './varint.ts'
 
 /** Memory grows in steps of this size, because each step detaches all views of it. */
 const growthBytes = 1024 * 1024
-/** `reset` gives memory above this size back. */
+/** `reset` releases the memory if it has grown beyond this size. */
 const memoryBytesKept = 8 * 1024 * 1024
-/** From this size on a native checksum may be faster. The WASM kernel is better for less, because the bytes are already in its memory. */
+/**
+ * At or above this size a native checksum may be faster. Below it the WASM kernel wins, because the bytes are already
+ * in WASM memory.
+ */
 const minNativeChecksumBytes = 512
-/** An LZ4 block follows the length of its uncompressed data, which takes this many bytes. */
+/** Size of the uncompressed-length prefix of an LZ4 block. */
 const rawLengthBytes = 4
 
 export interface LogBatchWriterDeps {
-  /** Creates a WASM instance that only this writer uses. Called again when `reset` gives memory back. */
+  /** Creates a WASM instance for this writer's exclusive use. Called again when `reset` releases memory. */
   readonly createKernels: () => Kernels
   readonly checksum: Checksum
 }
@@ -58,11 +61,11 @@ export interface SealedBatch {
 }
 
 /**
- * Assembles log batches in WASM memory, where they are also compressed and checksummed. Files are written directly from that
- * memory. Batches follow each other without gaps, so several of them can be written at once.
+ * Assembles, compresses and checksums log batches in WASM memory. Files are written directly from that memory. Batches
+ * are contiguous, so several can be written in one call.
  *
- * Call `begin`, then the `add` methods, then `seal`. An `add` that throws has changed nothing. An `add` can also make the memory
- * grow, which detaches all views of it. So add nothing while a file is being written from a view.
+ * Call `begin`, then the `add` methods, then `seal`. An `add` that throws has no effect. An `add` can grow the memory,
+ * which detaches all views of it, so do not add while a file write from a view is in flight.
  */
 export class LogBatchWriter {
   readonly #deps: LogBatchWriterDeps
@@ -100,7 +103,7 @@ export class LogBatchWriter {
     return this.#kernels.view().length
   }
 
-  /** Starts a batch. A batch that was started and not sealed is dropped. */
+  /** Starts a batch, discarding any unsealed one. */
   begin(): void {
     this.#items.clear()
     this.#entriesBytes = 0
@@ -108,9 +111,9 @@ export class LogBatchWriter {
   }
 
   /**
-   * Adds entries with consecutive indexes and copies their payloads. Without entries it adds nothing.
+   * Adds entries with consecutive indexes and copies their payloads. Does nothing if there are none.
    *
-   * @throws RaftLogBatchTooLargeError when the batch has more than 2^31 - 1 bytes of entries, or does not fit into the memory
+   * @throws RaftLogBatchTooLargeError if the batch has more than 2^31 - 1 bytes of entries, or does not fit in memory
    */
   addEntries(regionId: RegionId, firstIndex: LogIndex, payloads: readonly Uint8Array[]): void {
     this.#assertOpen(regionId)
@@ -162,8 +165,8 @@ export class LogBatchWriter {
    * for lack of memory. The footer has no signature, as in version 1.
    */
   seal(): SealedBatch {
-    assert(this.#isOpen, 'a batch is begun before it is sealed')
-    assert(this.#items.count > 0, 'a batch holds an item at least')
+    assert(this.#isOpen, 'begin() must be called before seal()')
+    assert(this.#items.count > 0, 'a batch must have at least one item')
     this.#isOpen = false
     const offset = this.#begin
     const itemCount = this.#items.count
@@ -204,7 +207,7 @@ export class LogBatchWriter {
 
   /** Signs a sealed batch for a file. The batch may have been signed for another file before. */
   sign(batch: SealedBatch, version: FormatVersion, seq: number): void {
-    assert(Number.isSafeInteger(seq) && seq > 0, 'a file sequence is a safe integer from 1 on')
+    assert(Number.isSafeInteger(seq) && seq > 0, 'file sequence must be a positive safe integer')
     putU32(
       this.#kernels.view(),
       batch.offset + batch.totalBytes - batchChecksumBytes,
@@ -212,13 +215,13 @@ export class LogBatchWriter {
     )
   }
 
-  /** A view of sealed batches, to be written to a file. It is detached when a later `add` makes the memory grow. */
+  /** Returns a view of sealed batches for writing to a file. It is detached if a later `add` grows the memory. */
   bytes(offset: number, lengthBytes: number): Uint8Array {
-    assert(offset >= this.#kernels.arenaStart && offset + lengthBytes <= this.#begin, 'sealed batches lie there')
+    assert(offset >= this.#kernels.arenaStart && offset + lengthBytes <= this.#begin, 'range must be within the sealed batches')
     return this.#kernels.view().subarray(offset, offset + lengthBytes)
   }
 
-  /** Drops all batches, sealed or not, and gives memory above 8 MiB back. Views of the memory must not be used any more. */
+  /** Discards all batches, sealed or not, and releases the memory if it exceeds 8 MiB. Invalidates all views. */
   reset(): void {
     // WASM memory cannot shrink, so the instance is replaced.
     if (this.memoryBytes > memoryBytesKept) this.#kernels = this.#deps.createKernels()
@@ -235,11 +238,14 @@ export class LogBatchWriter {
   }
 
   #assertOpen(regionId: RegionId): void {
-    assert(this.#isOpen, 'a batch is begun before something is added to it')
-    assert(Number.isSafeInteger(regionId) && regionId >= 0, 'a region id is a safe integer')
+    assert(this.#isOpen, 'begin() must be called before adding to a batch')
+    assert(Number.isSafeInteger(regionId) && regionId >= 0, 'region id must be a non-negative safe integer')
   }
 
-  /** Makes room for the whole batch with `entriesBytes` of entries and `itemBytes` more of items, so that `seal` needs no more memory. */
+  /**
+   * Reserves space for the whole batch, with `entriesBytes` of entries and `itemBytes` of additional items, so that
+   * `seal` need not allocate.
+   */
   #reserve(entriesBytes: number, itemBytes: number): Uint8Array {
     const items = maxVarintBytes + this.#items.lengthBytes + itemBytes
     const end = this.#begin + batchHeaderBytes + entriesBytes + items + 2 * batchChecksumBytes
@@ -267,8 +273,8 @@ export class LogBatchWriter {
   }
 
   /**
-   * Compresses the entries in place and returns their new size. Returns 0 and leaves them unchanged if compression is off, does
-   * not make them shorter, or finds no memory.
+   * Compresses the entries in place and returns their new size. Returns 0 and leaves them unchanged if compression is
+   * disabled, does not shrink them, or runs out of memory.
    */
   #compress(source: number, lengthBytes: number): number {
     const { compressionThresholdBytes, compressionAcceleration } = this.#options
@@ -295,9 +301,12 @@ export class LogBatchWriter {
   }
 }
 
-/** What the footers of a file are signed with, by XOR. In version 2 it tells a file's batches from those of its earlier use. */
+/**
+ * The value that is XORed into the footer checksums of a file. In version 2 it distinguishes current batches from stale
+ * ones in a recycled file.
+ */
 export function batchSignature(version: FormatVersion, seq: number): number {
-  // The low 32 bits, also of larger numbers.
+  // Larger sequence numbers are truncated to their low 32 bits.
   return version === 1 ? 0 : seq >>> 0
 }
 
@@ -312,7 +321,7 @@ function putU32(target: Uint8Array, at: number, value: number): void {
   target[at + 3] = value >>> 24
 }
 
-/** Lengths in a writer's memory are below 2^32, so the bytes above stay zero. */
+/** Lengths in a writer's memory are below 2^32, so the high bytes stay zero. */
 function putHeader(target: Uint8Array, at: number, totalBytes: number, type: number, footerOffset: number): void {
   target.fill(0, at, at + batchHeaderBytes)
   target[at + 3] = totalBytes >>> 24

@@ -7,20 +7,23 @@ export interface FileHeader {
   readonly version: FormatVersion
   /** Size of the header. The first batch follows. */
   readonly lengthBytes: number
-  /** If not 0, zeros may stand before a batch, so that the batch begins at a multiple of this offset. Always 0 in version 1. */
+  /**
+   * If non-zero, a batch may be preceded by zero padding so that it starts at a multiple of this value. Always 0 in
+   * version 1.
+   */
   readonly alignmentBytes: number
 }
 
-/** Why the first bytes of a file are not a valid header. Recovery decides what to do about it. */
+/** Why a file header failed to decode. Recovery decides how to handle it. */
 export interface HeaderFault {
   /**
-   * - `short`: the header is not complete, but right as far as it goes.
+   * - `short`: the header is truncated, but otherwise valid.
    * - `magic`: this is not a log file.
    * - `version`: the format version is unknown.
    * - `alignment`: the alignment is above 2^53 - 1.
    */
   readonly fault: 'short' | 'magic' | 'version' | 'alignment'
-  /** Description for people. */
+  /** Human-readable description. */
   readonly detail: string
 }
 
@@ -49,19 +52,19 @@ export function encodeFileHeader(version: FormatVersion): Uint8Array {
 export function decodeFileHeader(bytes: Uint8Array): FileHeader | HeaderFault {
   checkBytes('bytes', bytes)
   for (let at = 0; at < Math.min(bytes.length, magic.length); at++) {
-    if (bytes[at] !== magic[at]) return { fault: 'magic', detail: `byte ${at} differs from a log file's` }
+    if (bytes[at] !== magic[at]) return { fault: 'magic', detail: `magic number mismatch at byte ${at}` }
   }
   if (bytes.length < lengthBytes[1]) return short(bytes, lengthBytes[1])
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   const version = view.getBigUint64(magic.length)
-  if (version !== 1n && version !== 2n) return { fault: 'version', detail: `format version ${version}` }
+  if (version !== 1n && version !== 2n) return { fault: 'version', detail: `unknown format version ${version}` }
   if (version === 1n) return { version: 1, lengthBytes: lengthBytes[1], alignmentBytes: 0 }
   if (bytes.length < lengthBytes[2]) return short(bytes, lengthBytes[2])
   const alignment = view.getBigUint64(magic.length + 8)
-  if (alignment > Number.MAX_SAFE_INTEGER) return { fault: 'alignment', detail: `alignment ${alignment}` }
+  if (alignment > Number.MAX_SAFE_INTEGER) return { fault: 'alignment', detail: `invalid alignment ${alignment}` }
   return { version: 2, lengthBytes: lengthBytes[2], alignmentBytes: Number(alignment) }
 }
 
 function short(bytes: Uint8Array, needed: number): HeaderFault {
-  return { fault: 'short', detail: `${bytes.length} bytes of a header of ${needed}` }
+  return { fault: 'short', detail: `truncated file header: ${bytes.length} of ${needed} bytes` }
 }

@@ -1,13 +1,12 @@
 import { assert, checkArgument, is } from '@stratakv/core'
 
 /**
- * Files of the `append` queue have what callers wrote. Files of the `rewrite` queue have copies of what older files held and is
- * still needed.
+ * The `append` queue holds foreground writes. The `rewrite` queue holds live data that was copied out of older files.
  */
 export type LogQueue = 'append' | 'rewrite'
 
 export interface LogFileName {
-  /** `reserved` files will be used as append files later. Their contents mean nothing. */
+  /** `reserved` files are kept for reuse as append files. Their contents are meaningless. */
   readonly kind: LogQueue | 'reserved'
   readonly seq: number
 }
@@ -32,9 +31,9 @@ export function reservedFileName(seq: number): string {
 }
 
 /**
- * Reads the name of a file in a log directory. Returns `undefined` if it is not a log file: its suffix is another, it does not have
- * 16 digits, or its sequence is 0 or above 2^53 - 1. (The Rust engine checks only the first 16 characters and the suffix. Here
- * the whole name must fit.)
+ * Parses the name of a file in a log directory. Returns `undefined` if it is not a log file: the suffix is unknown, it
+ * does not have 16 digits, or its sequence is 0 or above 2^53 - 1. (The Rust engine checks only the first 16 characters
+ * and the suffix. Here the whole name must match.)
  */
 export function parseFileName(name: string): LogFileName | undefined {
   checkArgument('name', name, is.string)
@@ -46,6 +45,6 @@ export function parseFileName(name: string): LogFileName | undefined {
 }
 
 function nameOf(kind: keyof typeof suffixes, seq: number): string {
-  assert(Number.isSafeInteger(seq) && seq > 0, 'a file sequence is a safe integer from 1 on')
+  assert(Number.isSafeInteger(seq) && seq > 0, 'file sequence must be a positive safe integer')
   return `${String(seq).padStart(seqDigits, '0')}${suffixes[kind]}`
 }

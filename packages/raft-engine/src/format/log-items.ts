@@ -6,20 +6,21 @@ export const commandTypes = { clean: 1, compact: 2 } as const
 export const keyOperations = { put: 1, delete: 2 } as const
 
 /**
- * Receives the items of a batch in their order. Its methods get plain arguments, so that reading creates no object per item. They
- * must not use the reader that calls them.
+ * Receives the items of a batch in order. The methods have positional arguments to avoid allocating an object per item.
+ * They must not re-enter the reader.
  */
 export interface LogItemVisitor {
   /**
-   * At least one entry, with consecutive indexes from `firstIndex` on. In the batch's uncompressed entries the first begins at
-   * `begin`, and `ends` has the end of each. The array `ends` may be longer than `count` and is reused for the next call.
+   * One or more entries with consecutive indexes, starting at `firstIndex`. Within the batch's uncompressed entries,
+   * the first starts at `begin`, and `ends` holds the end offset of each. `ends` may be longer than `count` and is
+   * reused for the next call.
    */
   entries(regionId: RegionId, firstIndex: LogIndex, count: number, begin: number, ends: Uint32Array): void
-  /** The region is gone, with its entries and values. */
+  /** Removes the region with its entries and values. */
   clean(regionId: RegionId): void
   /**
-   * Entries below `index` are gone. An index above 2^53 - 1 arrives as `Number.MAX_SAFE_INTEGER`; the Rust engine's repair writes
-   * 2^64 - 1.
+   * Removes the entries below `index`. An index above 2^53 - 1 is passed as `Number.MAX_SAFE_INTEGER`; the Rust
+   * engine's repair tool writes 2^64 - 1.
    */
   compact(regionId: RegionId, index: LogIndex): void
   /** Key and value are views of the footer. Copy them to keep them. */

@@ -1,6 +1,6 @@
 /**
- * If a file header has an alignment, zeros may stand before a batch, so that the batch begins at a multiple of it. We never write
- * such padding. A reader looks for it only where it finds no batch.
+ * If a file header specifies an alignment, a batch may be preceded by zero padding so that it starts at a multiple of
+ * it. We never write padding. The reader checks for it only where it fails to decode a batch.
  */
 
 /**

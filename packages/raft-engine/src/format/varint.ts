@@ -3,7 +3,7 @@ import { emptyBytes } from '@stratakv/core'
 /** Size of the longest varint, which has 64 bits of data. */
 export const maxVarintBytes = 10
 
-/** {@link VarintCursor.next} returns this when the bytes end within the number. */
+/** Returned by {@link VarintCursor.next} if the input ends inside a varint. */
 export const varintTruncated = -1
 /** The number has more than 64 bits. */
 export const varintOverflow = -2
@@ -18,8 +18,8 @@ export function varintBytes(value: number): number {
 }
 
 /**
- * Writes a safe integer as unsigned LEB128: seven bits per byte, low bits first. Returns the offset after it. `target` must have
- * room for {@link varintBytes} bytes.
+ * Writes a safe integer as unsigned LEB128: seven bits per byte, low bits first. Returns the offset after it. `target`
+ * must have space for {@link varintBytes} bytes.
  */
 export function putVarint(target: Uint8Array, offset: number, value: number): number {
   let at = offset
@@ -37,7 +37,7 @@ export function putVarint(target: Uint8Array, offset: number, value: number): nu
   return at
 }
 
-/** Reads one varint after another without creating objects or bigints. */
+/** Reads consecutive varints without allocating objects or bigints. */
 export class VarintCursor {
   bytes: Uint8Array = emptyBytes
   /** Offset of the next varint. */

@@ -1,5 +1,6 @@
 /**
- * Stores Raft logs in any `KvEngine`, as TiKV did before it had raft-engine. Useful for comparing the two, and for moving to raft-engine.
+ * Stores Raft logs in any `KvEngine`, like TiKV's RaftDB before Raft Engine. Useful for comparing the two, and for
+ * migrating to Raft Engine.
  *
  * @packageDocumentation
  */

@@ -35,31 +35,30 @@ import { finishDrop, recoverRegions } from './recovery.ts'
 import { entryCountOf, type RegionLog } from './region-log.ts'
 import { WritePlan } from './write-plan.ts'
 
-/** A group of writes that has this many bytes takes no further write. */
+/** A write group accepts no more writes once it reaches this size. */
 const maxGroupBytes = MiB(4)
 
-/**
- * Limits for the entries of one read of the engine. If the caller limits the bytes, the first read is small and further ones are larger.
- */
+/** Limits on the number of entries per engine read. If the caller sets a byte limit, reads start small and grow. */
 const maxReadCount = 1024
 const limitedReadCount = 16
 
 export interface KvRaftLogDeps {
   /**
-   * The log takes ownership of the engine and closes it in the end. It uses only keys of the `raft` column family that begin with 01 02.
+   * The log owns the engine and closes it on `close`. It uses only keys of the `raft` column family that start with 01
+   * 02.
    */
   readonly engine: KvEngine
 }
 
 export interface KvRaftLogOptions {
-  /** Name of the store in errors, such as its directory. Default `Raft log`. */
+  /** Name used in error messages, such as the directory. Default: `Raft log`. */
   readonly name?: string
   /**
-   * A compaction of up to this many entries deletes them within its own write, one by one, as TiKV did. A larger one writes only
-   * where the log now begins, and a `deleteRange` after that write removes the entries. Default 4096.
+   * A compaction of up to this many entries deletes them individually in the same write, as TiKV did. A larger one
+   * records only the new first index, and a later `deleteRange` removes the entries. Default: 4096.
    *
-   * A delete takes about 2 us on the event loop. For 1,000 entries, single deletes take half the time of a range on LevelDB. On
-   * RocksDB the range needs two thirds of the time and one third of the CPU, so set 100 there.
+   * A delete costs about 2 us on the event loop. For 1,000 entries, point deletes take half the time of a range delete
+   * on LevelDB. On RocksDB the range delete needs two thirds of the time and one third of the CPU, so use 100 there.
    */
   readonly maxInlineDropCount?: number
 }
@@ -69,10 +68,10 @@ const kvRaftLogOptionsCheck = is.options<KvRaftLogOptions>({ name: is.string, ma
 const changesCheck = is.arrayOf(raftLogChangeCheck)
 
 /**
- * Opens a {@link RaftLogEngine} on any `KvEngine`. The logs of all regions are keys of one ordered store, as in the second
- * RocksDB that TiKV used before it had raft-engine.
+ * Opens a {@link RaftLogEngine} on any `KvEngine`. The logs of all regions share one ordered key space, as in the
+ * RaftDB that TiKV used before Raft Engine.
  *
- * @throws RaftLogCorruptionError, and errors of the engine's reads
+ * @throws RaftLogCorruptionError, and the engine's read errors
  */
 export async function openKvRaftLog(deps: KvRaftLogDeps, options: KvRaftLogOptions = {}): Promise<RaftLogEngine> {
   checkArgument('deps', deps, kvRaftLogDepsCheck)
@@ -96,10 +95,10 @@ class KvRaftLog implements RaftLogEngine {
   readonly #engine: KvEngine
   readonly #options: Required<KvRaftLogOptions>
   readonly #regions: Map<RegionId, RegionLog>
-  /** Writes that wait for the next group. Their number has no limit here: each caller waits for its own promise. */
+  /** Writes queued for the next group. The queue is unbounded here: each caller awaits its own promise. */
   readonly #waiting: WaitingWrite[] = []
   #running: Promise<void> | undefined
-  /** Readers use this snapshot while a write is under way that overwrites something. */
+  /** Readers use this snapshot while a write that overwrites data is in flight. */
   #past: SharedSnapshot | undefined
   /** The size that the engine last reported, plus what was written since. */
   #usedBytes: number
@@ -131,7 +130,7 @@ class KvRaftLog implements RaftLogEngine {
     const settled = new Promise<number>((resolve, reject) => {
       this.#waiting.push({ changes, sync: options.sync, resolve, reject })
     })
-    // Starting in a microtask lets all writes of one synchronous run share a batch.
+    // Starting in a microtask lets all writes of the current tick share a batch.
     this.#running ??= Promise.resolve().then(() => this.#run())
     return settled
   }
@@ -212,7 +211,7 @@ class KvRaftLog implements RaftLogEngine {
     return [...this.#regions.keys()].sort((left, right) => left - right)
   }
 
-  /** Updates the size that `usedBytes` returns. The engine compacts by itself, so no region is ever asked to. */
+  /** Refreshes `usedBytes`. The engine compacts itself, so this never returns regions to compact. */
   async purge(): Promise<RegionId[]> {
     this.#checkOpen()
     if (this.#purging) return []
@@ -231,7 +230,7 @@ class KvRaftLog implements RaftLogEngine {
     return []
   }
 
-  /** Size of all keys, and of the values. The sizes of entries are not in memory. */
+  /** Total size of all keys and of the region values. Entry sizes are not tracked in memory. */
   #minLiveBytes(): number {
     let total = 0
     for (const log of this.#regions.values()) {
@@ -283,7 +282,7 @@ class KvRaftLog implements RaftLogEngine {
       if (plan.disturbsReaders) this.#past = new SharedSnapshot(this.#engine)
       await this.#engine.write(plan.changes, { sync: group.some(({ sync }) => sync) })
     } catch (error) {
-      // `#past` stays, so readers see the old state: nobody knows how much of the batch the engine has.
+      // Keep `#readSnapshot` so that readers see the old state: it is unknown how much of the batch was applied.
       this.#poison = error
       for (const { reject } of group) reject(this.#translated(error))
       return
@@ -299,14 +298,12 @@ class KvRaftLog implements RaftLogEngine {
     try {
       for (const [regionId, { from, to }] of plan.drops()) await finishDrop(this.#engine, regionId, from, to)
     } catch (error) {
-      // The floor is still there, so the log is right and only takes more space. But the engine accepts no more writes now.
+      // The floor record remains, so the log is correct and only uses more space. But the engine now rejects writes.
       this.#poison = error
     }
   }
 
-  /**
-   * Reads many entries in parts, so that a limit of bytes applies before all of them are in memory. All parts are read from one snapshot.
-   */
+  /** Reads entries in chunks from one snapshot, so that the byte limit applies before all of them are in memory. */
   async #readParts(
     regionId: RegionId,
     from: LogIndex,
@@ -357,7 +354,7 @@ class KvRaftLog implements RaftLogEngine {
     }
   }
 
-  /** Translates an error of the engine into one of the `RaftLogEngine` seam. */
+  /** Translates a `KvEngine` error into a `RaftLogEngine` error. */
   #translated(error: unknown): unknown {
     if (error instanceof EngineCorruptionError) {
       return new RaftLogCorruptionError(error.path, undefined, error.message, { cause: error })
@@ -370,7 +367,7 @@ class KvRaftLog implements RaftLogEngine {
   }
 }
 
-/** A snapshot with several users. It is released after the last of them. */
+/** A reference-counted snapshot. */
 class SharedSnapshot {
   readonly reader: EngineReader
   readonly #release: () => void
@@ -392,7 +389,9 @@ class SharedSnapshot {
   }
 }
 
-/** How many payloads from the start fit into `maxBytes` together. With `takesFirst` the first one counts even if it is larger. */
+/**
+ * Returns how many leading payloads fit in `maxBytes`. With `includeFirst`, the first one counts even if it is larger.
+ */
 function fittingCount(
   payloads: readonly Uint8Array[],
   maxBytes: number,

@@ -1,6 +1,6 @@
 import { assert, equalBytes, type LogIndex, type RegionId } from '@stratakv/core'
 
-// TiKV's Raft database has the keys for entries and state (components/keys/src/lib.rs). The other two are ours. **Do not
+// The entry and state keys match TiKV's RaftDB (components/keys/src/lib.rs). The other two are our own. **Do not
 // renumber**: see FORMAT.md.
 const prefix = [0x01, 0x02] as const
 const entrySuffix = 0x01
@@ -8,18 +8,18 @@ const stateSuffix = 0x02
 const valueSuffix = 0x80
 const floorSuffix = 0x81
 
-/** Key "R", under which callers store a region's Raft state. Its value lies where TiKV's Raft database has that state. */
+/** Key "R", under which callers store a region's Raft state. It maps to RaftDB's Raft state key. */
 const stateKey: Uint8Array = Uint8Array.of(0x52)
 
 /** Size of the prefix, the region id and the suffix. */
 const regionKeyBytes = 11
 export const entryKeyBytes = 19
 
-/** All keys of the log lie in `[raftKeysStart, raftKeysEnd)`. */
+/** All keys of the log are in `[raftKeysStart, raftKeysEnd)`. */
 export const raftKeysStart: Uint8Array = Uint8Array.of(...prefix)
 export const raftKeysEnd: Uint8Array = Uint8Array.of(prefix[0], prefix[1] + 1)
 
-/** What a key of the engine stands for. `foreign` keys are not from this log. */
+/** A decoded engine key. `foreign` keys do not belong to this log. */
 export type RaftKey =
   | { readonly kind: 'entry'; readonly regionId: RegionId; readonly index: LogIndex }
   | { readonly kind: 'value'; readonly regionId: RegionId; readonly key: Uint8Array }
@@ -32,7 +32,7 @@ export function entryKey(regionId: RegionId, index: LogIndex): Uint8Array {
   return key
 }
 
-/** Lies after all entries of the region and before its other keys. */
+/** A key that sorts after all entries of the region and before its other keys. */
 export function entriesEnd(regionId: RegionId): Uint8Array {
   return regionKey(regionId, stateSuffix, regionKeyBytes)
 }
@@ -44,7 +44,10 @@ export function valueKey(regionId: RegionId, key: Uint8Array): Uint8Array {
   return encoded
 }
 
-/** Key of the region's floor: entries below that index are dropped, even if they are still in the engine. */
+/**
+ * Key of the region's floor (its first valid index). Entries below it are compacted, even if they are still in the
+ * engine.
+ */
 export function floorKey(regionId: RegionId): Uint8Array {
   return regionKey(regionId, floorSuffix, regionKeyBytes)
 }
@@ -55,7 +58,7 @@ export function encodeFloor(index: LogIndex): Uint8Array {
   return value
 }
 
-/** `undefined` when the value is not valid. */
+/** Returns `undefined` if the value is invalid. */
 export function decodeFloor(value: Uint8Array): LogIndex | undefined {
   return value.length === 8 ? uint64At(value, 0) : undefined
 }
@@ -105,7 +108,7 @@ function putUint32(into: Uint8Array, at: number, value: number): void {
   into[at + 3] = value
 }
 
-/** `undefined` when the number is not a safe integer. */
+/** Returns `undefined` if the number is not a safe integer. */
 function uint64At(bytes: Uint8Array, at: number): number | undefined {
   let value = 0
   for (let index = at; index < at + 8; index++) value = value * 256 + bytes[index]!

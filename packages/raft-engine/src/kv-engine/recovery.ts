@@ -22,9 +22,9 @@ import type { RegionLog } from './region-log.ts'
 /** How many keys the iterator should read ahead. A region with no more values than this needs three seeks. */
 const expectedValueCount = 4
 
-/** What the engine has of a region. */
+/** The stored state of a region. */
 interface FoundRegion {
-  /** The engine has the entries `[firstIndex, endIndex)`. Those below `floor` are dropped. */
+  /** The engine has the entries `[firstIndex, endIndex)`. Those below `floor` are compacted. */
   readonly firstIndex: LogIndex
   readonly endIndex: LogIndex
   readonly floor: LogIndex | undefined
@@ -32,7 +32,7 @@ interface FoundRegion {
 }
 
 /**
- * Finds all regions with a few seeks for each, however long its log is. Also finishes compactions that were interrupted.
+ * Loads all regions, with a few seeks each regardless of log length. Also completes interrupted compactions.
  *
  * @throws RaftLogCorruptionError
  */
@@ -67,14 +67,14 @@ export async function recoverRegions(engine: KvEngine, name: string): Promise<Ma
 
 /** Deletes the entries below `floor`, and then the floor itself. */
 export async function finishDrop(engine: KvEngine, regionId: RegionId, from: LogIndex, floor: LogIndex): Promise<void> {
-  // The entries must be durably gone before the floor is deleted. Otherwise an entry that was left would be valid again.
+  // The entries must be durably deleted before the floor is. Otherwise a leftover entry would become valid again.
   await engine.deleteRange('raft', entryKey(regionId, from), entryKey(regionId, floor), {
     sync: engine.supports.durable,
   })
   await engine.write([{ type: 'delete', cf: 'raft', key: floorKey(regionId) }], { sync: false })
 }
 
-/** Reads one region. `iterator` stands at its first key, and in the end at the first key after it. */
+/** Reads one region. `iterator` must be positioned at its first key, and is left at the first key after it. */
 async function readRegion(
   iterator: EngineIterator,
   first: Exclude<RaftKey, { kind: 'foreign' }>,
@@ -86,11 +86,11 @@ async function readRegion(
     firstIndex = first.index
     const behind = entriesEnd(regionId)
     await iterator.seekForPrev(behind)
-    // The key of the Raft state is exactly `behind`.
+    // The key of the Raft state is exactly `upperBound`.
     if (iterator.valid && decodeKey(iterator.key).kind !== 'entry') await iterator.prev()
     const last = iterator.valid ? decodeKey(iterator.key) : first
     if (last.kind !== 'entry' || last.regionId !== regionId) {
-      throw new RaftLogCorruptionError(name, undefined, `region ${regionId}: there is a foreign key among its entries`)
+      throw new RaftLogCorruptionError(name, undefined, `region ${regionId}: unexpected key among its entries`)
     }
     endIndex = last.index + 1
     await iterator.seek(behind)
@@ -108,7 +108,7 @@ async function readRegion(
       throw new RaftLogCorruptionError(
         name,
         undefined,
-        `region ${regionId}: its first index is stored as ${toHex(iterator.value)}, which is not valid`,
+        `region ${regionId}: invalid stored first index ${toHex(iterator.value)}`,
       )
     }
   }

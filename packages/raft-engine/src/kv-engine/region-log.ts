@@ -5,7 +5,7 @@ export interface RegionLog {
   /** The region has the entries `[firstIndex, endIndex)`. The two are equal when it has none. */
   readonly firstIndex: LogIndex
   readonly endIndex: LogIndex
-  /** Values by their keys in hex, which sorts as the bytes do. */
+  /** Values indexed by hex-encoded key, which preserves byte order. */
   readonly values: ReadonlyMap<string, RaftLogValue>
 }
 

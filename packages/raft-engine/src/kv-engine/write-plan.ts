@@ -13,25 +13,25 @@ import {
 import { encodeFloor, entryKey, floorKey, valueKey } from './raft-keys.ts'
 import { emptyRegionLog, entryCountOf, type RegionLog } from './region-log.ts'
 
-/** Limit for one write. LevelDB and RocksDB hold a batch in memory twice. */
+/** Maximum size of one write. LevelDB and RocksDB hold a batch in memory twice. */
 export const maxWriteBytes: number = MiB(512)
 
-/** Entries `[from, to)` of a region that are dropped but still in the engine. */
+/** Entries `[from, to)` of a region that are compacted but not yet deleted from the engine. */
 export interface PendingDrop {
   readonly from: LogIndex
   readonly to: LogIndex
 }
 
-/** A region as it will be after the writes in the plan, and the entries that must be deleted after the batch. */
+/** A region's state after the planned writes, and the entries to delete after the batch. */
 interface PlannedRegion {
   readonly log: RegionLog | undefined
   readonly drop: PendingDrop | undefined
 }
 
-/** Turns many writes into one batch for the engine, and knows what the regions are like after it. Does no I/O. */
+/** Merges many writes into one engine batch and tracks the resulting region state. Does no I/O. */
 export class WritePlan {
   readonly changes: KeyChange[] = []
-  /** True when the batch overwrites or deletes something that readers can see now. */
+  /** True if the batch overwrites or deletes data that is currently visible to readers. */
   disturbsReaders = false
   byteCount = 0
   readonly #present: ReadonlyMap<RegionId, RegionLog>
@@ -44,7 +44,7 @@ export class WritePlan {
     this.#maxInlineDropCount = maxInlineDropCount
   }
 
-  /** The regions that the batch changes, as they are after it. `undefined` for a region that is gone. */
+  /** The new state of each region that the batch changes, or `undefined` for a removed region. */
   *logs(): IterableIterator<readonly [RegionId, RegionLog | undefined]> {
     for (const [regionId, { log }] of this.#planned) yield [regionId, log]
   }
@@ -55,7 +55,7 @@ export class WritePlan {
   }
 
   /**
-   * Adds a whole write, or nothing if it throws. Returns the size of its keys and values.
+   * Adds a write atomically: if it throws, nothing is added. Returns the size of its keys and values.
    *
    * @throws RaftLogGapError, RaftLogCompactedError, RaftLogBatchTooLargeError
    */
@@ -107,7 +107,7 @@ class PlannedWrite {
         return
       }
       case 'put': {
-        assert(change.key.length > 0, 'a key is not empty')
+        assert(change.key.length > 0, 'key must not be empty')
         const value = new Uint8Array(change.value)
         this.#put(valueKey(regionId, change.key), value)
         const log = region.log ?? emptyRegionLog
@@ -131,7 +131,8 @@ class PlannedWrite {
     if (!isEmpty && firstIndex > log.endIndex) throw new RaftLogGapError(regionId, firstIndex, log.endIndex)
     let { drop } = region
     if (drop !== undefined && firstIndex < drop.to) {
-      // New entries overlap dropped ones that are still in the engine. A floor could not tell them apart, so the old ones are deleted here.
+      // The new entries overlap compacted ones that are still in the engine. A floor cannot distinguish them, so
+      // delete the old ones now.
       for (let index = drop.from; index < drop.to; index++) this.#delete(entryKey(regionId, index))
       this.#delete(floorKey(regionId))
       drop = undefined

@@ -3,12 +3,12 @@ import { LogFileScan } from './log-file-scan.ts'
 import type { LogFile } from './log-folder.ts'
 import type { LogToolParts } from './tool-deps.ts'
 
-/** A text that names a batch by its file and offset. */
+/** Identifies a batch by its file and offset. */
 export function batchPlace(file: LogFile, offset: number): string {
   return `${file.queue} ${file.seq} ${offset}`
 }
 
-/** The mark that makes a batch part of an atomic group. Undefined if it has none. */
+/** Returns the batch's atomic group marker, or undefined if it has none. */
 export function groupMarkOf(items: readonly LogItem[]) {
   for (const item of items) {
     const part = groupPartOfItem(item)
@@ -18,8 +18,8 @@ export function groupMarkOf(items: readonly LogItem[]) {
 }
 
 /**
- * Names the batches of atomic groups that are not complete. Recovery ignores them. A new first batch makes earlier batches of the
- * same group obsolete, and a later batch without a first one belongs to nothing.
+ * Returns the ids of batches in incomplete atomic groups, which recovery ignores. A new first batch supersedes earlier
+ * batches of the same group, and a later batch without a first one is an orphan.
  */
 export async function incompleteGroupBatches(
   deps: LogToolParts,

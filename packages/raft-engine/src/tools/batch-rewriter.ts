@@ -5,7 +5,7 @@ import { type LogItem, payloadsOf } from './item-list.ts'
 import type { ScannedBatch } from './log-file-scan.ts'
 import type { LogToolParts } from './tool-deps.ts'
 
-/** Makes changed copies of batches: signed for another file, or with other items. */
+/** Creates modified copies of batches: signed for another file, or with different items. */
 export class BatchRewriter {
   readonly #raw: LogBatchWriter
   readonly #compressed: LogBatchWriter
@@ -26,7 +26,10 @@ export class BatchRewriter {
     return copy
   }
 
-  /** A batch of these items. `raw` are the uncompressed entries to which they refer. Undefined when there are no items. */
+  /**
+   * Builds a batch from `items`, or returns undefined if there are none. `raw` holds the uncompressed entries that they
+   * refer to.
+   */
   assembled(
     items: readonly LogItem[],
     raw: Uint8Array,

@@ -16,18 +16,18 @@ import {
 import { ToolProgress } from './tool-progress.ts'
 
 /**
- * - `error`: something is lost, or recovery refuses the log.
- * - `warning`: recovery will ignore or cut off this part, and something may be lost.
- * - `info`: normal traces of a crash, of preallocation or of recycling.
+ * - `error`: data is lost, or recovery rejects the log.
+ * - `warning`: recovery will ignore or truncate this part, and data may be lost.
+ * - `info`: normal leftovers of a crash, preallocation or recycling.
  */
 export type LogFindingSeverity = 'error' | 'warning' | 'info'
 
 /**
- * - `header`: the first bytes of a file are damaged.
- * - `batch`: a batch is damaged, and more of the log follows.
- * - `tail`: there is something after the last batch of a queue.
- * - `entries`: the entries of a batch are damaged.
- * - `passed-over`: a file is not part of the log, because it lies before a gap in the sequences or its sequence is there twice.
+ * - `header`: the file header is corrupt.
+ * - `batch`: a batch in the middle of the log is corrupt.
+ * - `tail`: there are bytes after the last batch of a queue.
+ * - `entries`: the entries of a batch are corrupt.
+ * - `skipped`: a file is not part of the log, because it precedes a sequence gap or its sequence is duplicated.
  * - `hole`: entries of a region are missing.
  */
 export type LogFindingCode = 'header' | 'batch' | 'tail' | 'entries' | 'passed-over' | 'hole'
@@ -38,7 +38,7 @@ export interface LogFinding {
   readonly path: string
   /** Offset in the file. For a batch, its start. */
   readonly offset: number
-  /** Description for people. */
+  /** Human-readable description. */
   readonly detail: string
 }
 
@@ -58,9 +58,9 @@ export interface LogCheckReport {
   readonly totalBytes: number
   readonly batchCount: number
   readonly entryCount: number
-  /** Number of regions in the append queue at its end. */
+  /** Number of regions at the end of the append queue. */
   readonly regionCount: number
-  /** In the order of the files. */
+  /** In file order. */
   readonly findings: readonly LogFinding[]
   /** The first hole of each region, sorted by region. */
   readonly holes: readonly LogHole[]
@@ -75,10 +75,10 @@ export const logHoleCheck = is.having<LogHole>({
 })
 
 /**
- * Reads a whole log and reports what is wrong with it: wrong checksums, unexpected bytes after the last batch of a file, and
- * missing entries of regions. Changes nothing and takes no lock.
+ * Scans a whole log and reports checksum mismatches, unexpected bytes after the last batch of a file, and missing
+ * entries. Read-only; takes no lock.
  *
- * Needs memory for the longest batch of a file, and about 100 bytes per region.
+ * Needs memory for the largest batch of a file, and about 100 bytes per region.
  *
  * @throws RaftLogNotFoundError, FileNotFoundError, FileIoError
  */
@@ -116,7 +116,7 @@ class LogCheck {
       'passed-over',
       path,
       0,
-      `${queue} file ${seq} is not part of the log: a file after it is missing, or a sequence is there twice`,
+      `${queue} file ${seq} is not part of the log: a later file is missing, or a sequence is duplicated`,
     )
   }
 
@@ -157,7 +157,7 @@ class LogCheck {
     this.#batchCount++
     const raw = scan.entriesOf(batch)
     if ('fault' in raw) {
-      // A crash may have torn the last write, and recovery cuts it off. Anywhere else something is lost.
+      // A crash may have torn the last write, which recovery truncates. Anywhere else, data is lost.
       const severity = isVeryLast ? 'warning' : 'error'
       this.#find(severity, 'entries', path, batch.offset, raw.detail)
     }
@@ -167,9 +167,9 @@ class LogCheck {
         this.#entryCount += item.count
         const end = item.ends.at(-1)!
         if (!('fault' in raw) && end > raw.length) {
-          this.#find('error', 'entries', path, batch.offset, `an entry ends at ${end} of ${raw.length} bytes`)
+          this.#find('error', 'entries', path, batch.offset, `entry ends at offset ${end}, past the block size of ${raw.length}`)
         }
-        // In the rewrite queue a hole is normal: it means that the entries before it are gone.
+        // In the rewrite queue a hole is normal: it means that the entries before it were compacted.
         if (queue === 'append' && spans.fitOf(item) === 'hole') {
           this.#hole(item.regionId, spans.spanOf(item.regionId)!.last, item.firstIndex, path, batch.offset)
         }
@@ -214,7 +214,7 @@ class LogCheck {
         'batch',
         path,
         offset,
-        `${text}; the last ${restBytes} bytes are damaged, and more files follow`,
+        `${text}; the last ${restBytes} bytes are corrupt, and more files follow`,
       )
     } else if (tail.kind === 'unreadable') {
       this.#find(
@@ -222,10 +222,10 @@ class LogCheck {
         'tail',
         path,
         offset,
-        `${text}; the last ${restBytes} bytes are not valid batches: recovery cuts them off`,
+        `${text}; the last ${restBytes} bytes are not valid batches: recovery truncates them`,
       )
     } else {
-      const what = tail.kind === 'zeros' ? 'were never written' : 'are from an earlier use of the file'
+      const what = tail.kind === 'zeros' ? 'were never written' : 'are stale data in a recycled file'
       this.#find('info', 'tail', path, offset, `${restBytes} bytes ${what}`)
     }
     return undefined

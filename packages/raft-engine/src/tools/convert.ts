@@ -15,7 +15,7 @@ import { RaftLogConversionError } from './tool-errors.ts'
 import { ToolProgress } from './tool-progress.ts'
 
 export interface ConvertOptions extends LogToolOptions {
-  /** Directory for the converted log. It must not exist yet. While the work goes on, its name ends in `.part`. */
+  /** Directory for the converted log. It must not exist yet. During the conversion its name has the suffix `.part`. */
   readonly target: string
   /** Format version of the new files. Choose 1 for TiKV up to 6.1. */
   readonly version: FormatVersion
@@ -25,7 +25,10 @@ export interface ConvertReport {
   readonly fileCount: number
   readonly batchCount: number
   readonly bytes: number
-  /** Batches of unfinished atomic groups, which recovery would ignore. Version 2 keeps them, so the number is 0 then. */
+  /**
+   * Number of skipped batches of incomplete atomic groups, which recovery would ignore. Always 0 for version 2, which
+   * keeps them.
+   */
   readonly leftOutCount: number
 }
 
@@ -38,16 +41,16 @@ const convertOptionsCheck = is.object<ConvertOptions>({
 })
 
 /**
- * Copies a log into another directory with files of the given format version, then reads both and compares all items. No engine may
- * have the log open. The source is not changed. Files of a spill directory are copied too; reserved files and bytes after the last
- * batch are not.
+ * Copies a log to another directory in the given format version, then reads both and compares all items. No engine may
+ * have the log open. The source is not modified. Files in a spill directory are copied too; reserved files and bytes
+ * after the last batch are not.
  *
- * Readers of version 1, such as TiKV 6.1, do not know atomic groups and would take their marks for values of a region. So version
- * 1 is written without these marks, and without groups that are not complete.
+ * Version 1 readers, such as TiKV 6.1, do not support atomic groups and would treat their markers as region values. So
+ * version 1 is written without the markers and without incomplete groups.
  *
- * @throws FileLockedError while an engine has the source open,
- * FileExistsError for the target, RaftLogCorruptionError for a source that must be repaired first,
- * RaftLogConversionError, RaftLogNotFoundError, FileNotFoundError, FileIoError, NoSpaceError
+ * @throws FileLockedError while an engine has the source open, FileExistsError for the target, RaftLogCorruptionError
+ * for a source that must be repaired first, RaftLogConversionError, RaftLogNotFoundError, FileNotFoundError,
+ * FileIoError, NoSpaceError
  */
 export async function convertLog(deps: LogToolDeps, options: ConvertOptions): Promise<ConvertReport> {
   checkArgument('deps', deps, logToolDepsCheck)
@@ -104,7 +107,7 @@ async function convertLocked(parts: LogToolParts, options: ConvertOptions): Prom
 class Conversion {
   readonly #deps: LogToolParts
   readonly #version: FormatVersion
-  /** Names of the batches that are not copied; see `batchPlace`. */
+  /** Ids of the batches to skip; see `batchId`. */
   readonly #leftOut: ReadonlySet<string>
   readonly #rewriter: BatchRewriter
   readonly #list = new ItemList()
@@ -137,7 +140,7 @@ class Conversion {
 
   async verify(source: LogFile, copy: LogFile, progress: ToolProgress): Promise<void> {
     const [wanted, got] = [await this.#digest(source, progress), await this.#digest(copy)]
-    if (wanted !== got) throw new RaftLogConversionError(copy.path, `${got}, not ${wanted}`)
+    if (wanted !== got) throw new RaftLogConversionError(copy.path, `digest is ${got}, expected ${wanted}`)
     progress.fileDone('verify', source.sizeBytes)
   }
 
@@ -168,7 +171,9 @@ class Conversion {
     }
   }
 
-  /** Throws if the source is damaged. After the last batch of a queue, traces of crashes and recycling are allowed. */
+  /**
+   * Throws if the source is corrupt. Leftovers of crashes and recycling are allowed after the last batch of a queue.
+   */
   async #assertWhole(scan: LogFileScan, isLast: boolean): Promise<void> {
     const stop = scan.stop!
     if (stop.kind === 'end') return
@@ -193,7 +198,7 @@ class Conversion {
         if (isSource && this.#leftOut.has(batchPlace(file, batch.offset))) continue
         digest.addBatch(items, rawOrThrow(scan.entriesOf(batch), file.path, batch.offset))
       }
-      if (!isSource && scan.stop!.kind !== 'end') throw new RaftLogConversionError(file.path, 'it cannot be read')
+      if (!isSource && scan.stop!.kind !== 'end') throw new RaftLogConversionError(file.path, 'the copy is unreadable')
       return digest.value
     } finally {
       await scan.close()

@@ -12,11 +12,11 @@ import { ToolProgress } from './tool-progress.ts'
 /** Where an item of the log is stored. */
 export interface DumpPlace {
   readonly path: string
-  /** Offset in the file of the batch, or of the damaged place. */
+  /** File offset of the batch, or of the corruption. */
   readonly offset: number
 }
 
-/** One item of a log, in the order of recovery. Its bytes belong to the caller. */
+/** One item of a log, in recovery order. The caller owns its bytes. */
 export type DumpRecord =
   | (DumpPlace & {
       readonly type: 'file'
@@ -33,7 +33,7 @@ export type DumpRecord =
       /** Total size of the payloads. */
       readonly bytes: number
       readonly compression: BatchCompression
-      /** Only with the option `payloads`, and if they are not damaged. */
+      /** Present only with the `payloads` option, and only if they are intact. */
       readonly payloads?: readonly Uint8Array[]
     })
   | (DumpPlace & { readonly type: 'clean'; readonly regionId: RegionId })
@@ -45,9 +45,11 @@ export type DumpRecord =
       readonly value: Uint8Array
     })
   | (DumpPlace & { readonly type: 'delete'; readonly regionId: RegionId; readonly key: Uint8Array })
-  /** The batch belongs to an atomic group, which recovery accepts only as a whole. `groupId` is not a region. */
+  /**
+   * The batch belongs to an atomic group, which recovery applies completely or not at all. `groupId` is not a region.
+   */
   | (DumpPlace & { readonly type: 'atomic-group'; readonly groupId: number; readonly part: GroupPart })
-  /** A damaged header, batch or block of entries. After a damaged header or batch the rest of the file is skipped. */
+  /** A corrupt header, batch or entries block. After a corrupt header or batch, the rest of the file is skipped. */
   | (DumpPlace & { readonly type: 'fault'; readonly fault: string; readonly detail: string })
 
 export interface DumpOptions extends LogToolOptions {
@@ -66,8 +68,8 @@ const dumpOptionsCheck = is.object<DumpOptions>({
 })
 
 /**
- * Returns the contents of a log in the order in which recovery reads them: first the rewrite files, then the append files.
- * Changes nothing. If two items contradict each other, the later one is valid.
+ * Yields the contents of a log in recovery order: first the rewrite files, then the append files. Read-only. Later
+ * items override earlier ones.
  *
  * @throws RaftLogNotFoundError, FileNotFoundError, FileIoError
  */

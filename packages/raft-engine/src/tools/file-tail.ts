@@ -14,18 +14,18 @@ const searchFactor = 4
 const readCostBytes = 4096
 
 /**
- * What follows the last batch that a scan could read.
+ * What follows the last readable batch of a file.
  *
- * - `zeros`: nothing was ever written there.
- * - `recycled`: old batches from an earlier use of the file.
- * - `batches`: more batches of the log follow at `resumesAt`, so something before them is damaged.
- * - `unreadable`: anything else, such as a write that a crash has cut off.
+ * - `zeros`: space that was never written.
+ * - `recycled`: stale batches from before the file was recycled.
+ * - `batches`: valid batches resume at `resumesAt`, so the bytes before them are corrupt.
+ * - `unreadable`: anything else, such as a torn write.
  */
 export type FileTail =
   | { readonly kind: 'zeros' | 'recycled' | 'unreadable' }
   | { readonly kind: 'batches'; readonly resumesAt: number }
 
-/** Examines a file from `offset` on, where the scan has found no batch. */
+/** Examines the rest of a file, starting at the `offset` where the scan found no batch. */
 export async function examineTail(deps: LogToolParts, scan: LogFileScan, offset: number): Promise<FileTail> {
   const search = new BatchSearch(deps, scan, offset)
   let isZero = true
@@ -50,7 +50,7 @@ class BatchSearch {
   readonly #scan: LogFileScan
   readonly #reader: BatchReader
   #budgetBytes: number
-  /** True when a batch was found that is signed for a lower sequence, so it is from an earlier use of the file. */
+  /** True if a batch signed for a lower sequence was found, which means that the file was recycled. */
   hasFormerBatch = false
 
   constructor(deps: LogToolParts, scan: LogFileScan, offset: number) {
@@ -60,7 +60,7 @@ class BatchSearch {
     this.#budgetBytes = searchFactor * (scan.sizeBytes - offset)
   }
 
-  /** True when a batch that belongs to the file's present use begins at `offset`. */
+  /** True if a current (not stale) batch of this file starts at `offset`. */
   async isOwnBatch({ totalBytes, footerOffset, maxEntriesBytes }: BatchHeader, offset: number): Promise<boolean> {
     const { sizeBytes, signature: own, header } = this.#scan
     const footerBytes = totalBytes - footerOffset
@@ -82,7 +82,7 @@ class BatchSearch {
   }
 }
 
-/** A quick check that rules out most offsets. A header here must mean a batch that is shorter than 4 GiB and not empty. */
+/** A fast check that rules out most offsets: the header must describe a non-empty batch below 4 GiB. */
 function isPlausible(bytes: Uint8Array, at: number): boolean {
   return (
     bytes[at] === 0 &&

@@ -1,6 +1,6 @@
 /**
- * Tools for a log that no engine has open: they show its contents, check it, repair it, and convert it to the other format
- * version. There is also a stress test for an open engine.
+ * Offline tools to dump, check and repair a log and to convert its format version, plus a stress test for an open
+ * engine.
  *
  * @packageDocumentation
  */

@@ -9,7 +9,9 @@ export type LogItem =
       readonly regionId: RegionId
       readonly firstIndex: LogIndex
       readonly count: number
-      /** In the batch's uncompressed entries, the first entry begins at `begin`, and `ends` has the end of each. */
+      /**
+       * Within the batch's uncompressed entries, the first starts at `begin`, and `ends` holds the end offset of each.
+       */
       readonly begin: number
       readonly ends: Uint32Array
     }
@@ -52,12 +54,15 @@ export class ItemList implements LogItemVisitor {
 
 export const nothingVisitor: LogItemVisitor = { entries() {}, clean() {}, compact() {}, put() {}, delete() {} }
 
-/** If the item is a mark, returns the batch's position in its atomic group. The region id of a mark is the number of the group. */
+/**
+ * If the item is an atomic group marker, returns the batch's position in the group. A marker's region id is the group
+ * id.
+ */
 export function groupPartOfItem(item: LogItem): GroupPart | undefined {
   return item.type === 'put' && isGroupMark(item.key) ? groupPartOf(item.value) : undefined
 }
 
-/** Payloads of the entries of an item, as views of `raw`. Entries that end beyond `raw` are left out. */
+/** Payloads of the entries of an item, as views of `raw`. Entries that end beyond `raw` are omitted. */
 export function payloadsOf(item: LogItem & { readonly type: 'entries' }, raw: Uint8Array): Uint8Array[] {
   const payloads: Uint8Array[] = []
   let begin = item.begin

@@ -2,7 +2,7 @@ import { assert } from '@stratakv/core'
 
 /** Number of buckets for each doubling of the duration. */
 const stepsPerDoubling = 64
-/** The buckets reach from 2^-4 to 2^36 microseconds, which is most of a day. */
+/** The buckets range from 2^-4 to 2^36 microseconds (about 19 hours). */
 const minDoubling = -4
 const doublingCount = 40
 
@@ -19,7 +19,7 @@ export interface LatencySummary {
   readonly maxUs: number
 }
 
-/** Counts durations in buckets. It takes 20 KiB, however many durations there are. */
+/** A latency histogram with a fixed size of 20 KiB. */
 export class Latencies {
   readonly #counts = new Float64Array(stepsPerDoubling * doublingCount)
   #count = 0
@@ -28,7 +28,7 @@ export class Latencies {
   #maxUs = 0
 
   add(us: number): void {
-    assert(us >= 0, 'a duration is not negative')
+    assert(us >= 0, 'duration must not be negative')
     this.#count++
     this.#sumUs += us
     this.#minUs = Math.min(this.#minUs, us)
@@ -50,7 +50,7 @@ export class Latencies {
     }
   }
 
-  /** The duration that this part of all durations did not exceed. */
+  /** Returns the percentile for a fraction between 0 and 1. */
   #percentile(part: number): number {
     const wanted = Math.ceil(this.#count * part)
     let seen = 0

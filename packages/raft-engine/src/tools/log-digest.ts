@@ -17,7 +17,7 @@ export class LogDigest {
     return `${this.#itemCount} items, ${this.#crc64.toString(16).padStart(16, '0')}`
   }
 
-  /** Adds the items of a batch, except marks of atomic groups. `raw` are the batch's uncompressed entries. */
+  /** Adds the items of a batch, except atomic group markers. `raw` holds the batch's uncompressed entries. */
   addBatch(items: readonly LogItem[], raw: Uint8Array): void {
     for (const item of items) {
       if (groupPartOfItem(item) === undefined) this.#add(item, raw)

@@ -1,9 +1,9 @@
 import type { File, FileSystem } from '@stratakv/core'
 
-/** Bytes are collected up to this size before they are written. */
+/** Writes are buffered up to this size. */
 const flushBytes = 1024 * 1024
 
-/** Writes a file from start to end. An existing file of this name is overwritten. */
+/** Writes a file sequentially, overwriting any existing file. */
 export class LogFileOutput {
   readonly #handle: File
   #chunks: Uint8Array[] = []

@@ -9,23 +9,23 @@ import { isPadding, paddingEnd } from '../format/padding.ts'
 import type { LogFile } from './log-folder.ts'
 import type { LogToolParts } from './tool-deps.ts'
 
-/** Size of one read. A longer batch is read by itself. */
+/** Size of one read. A larger batch is read on its own. */
 const windowBytes = 1024 * 1024
 
-/** A batch of a file. `bytes` never change, but keep the whole read that they came from in memory. */
+/** A batch of a file. `bytes` is immutable, but retains the whole read buffer that it came from. */
 export interface ScannedBatch {
   readonly offset: number
   readonly header: BatchHeader
   readonly bytes: Uint8Array
 }
 
-/** Why a scan has stopped: at the end of the file, at a damaged header, or at a damaged batch. */
+/** Why a scan stopped: end of file, corrupt header, or corrupt batch. */
 export type ScanStop =
   | { readonly kind: 'end' }
   | { readonly kind: 'header'; readonly offset: 0; readonly fault: HeaderFault }
   | { readonly kind: 'batch'; readonly offset: number; readonly fault: BatchFault }
 
-/** Reads the batches of a log file in order and changes nothing. Needs memory for the longest batch. */
+/** Read-only sequential scan over the batches of a log file. Needs memory for the largest batch. */
 export class LogFileScan {
   readonly #deps: LogToolParts
   readonly #handle: File
@@ -38,7 +38,7 @@ export class LogFileScan {
   readonly file: LogFile
   /** Size of the file when it was opened. */
   readonly sizeBytes: number
-  /** If the header is damaged, this says version 1. */
+  /** Reports version 1 if the header is corrupt. */
   readonly header: FileHeader
 
   private constructor(deps: LogToolParts, file: LogFile, handle: File, sizeBytes: number, start: Uint8Array) {
@@ -69,7 +69,7 @@ export class LogFileScan {
     }
   }
 
-  /** Offset of the next batch, or of the place where the scan has stopped. */
+  /** Offset of the next batch, or the offset at which the scan stopped. */
   get offset(): number {
     return this.#offset
   }
@@ -79,7 +79,7 @@ export class LogFileScan {
     return this.#stop
   }
 
-  /** What the file's batches are signed with. */
+  /** The signature of the file's batches. */
   get signature(): number {
     return batchSignature(this.header.version, this.file.seq)
   }
@@ -93,7 +93,7 @@ export class LogFileScan {
     if ('fault' in header) return this.#end(header)
     if (header.totalBytes > this.sizeBytes - this.#offset) {
       const rest = this.sizeBytes - this.#offset
-      return this.#end({ fault: 'short', offset: rest, detail: `${rest} bytes of a batch of ${header.totalBytes}` })
+      return this.#end({ fault: 'short', offset: rest, detail: `truncated batch: ${rest} of ${header.totalBytes} bytes` })
     }
     const bytes = await this.read(this.#offset, header.totalBytes)
     const footer = bytes.subarray(header.footerOffset)
@@ -104,7 +104,7 @@ export class LogFileScan {
     return batch
   }
 
-  /** Continues the scan after a damaged place. */
+  /** Resumes the scan after a corrupt range. */
   resumeAt(offset: number): void {
     this.#offset = offset
     this.#stop = undefined
@@ -137,7 +137,7 @@ export class LogFileScan {
     return offset >= this.#windowAt && offset + length <= this.#windowAt + this.#window.length
   }
 
-  /** Like {@link read}, but keeps the present window, so that the scan can go on without reading again. */
+  /** Like {@link read}, but keeps the current window so that the scan can continue without rereading. */
   async readAside(offset: number, length: number): Promise<Uint8Array> {
     if (this.isInWindow(offset, length)) return this.read(offset, length)
     const bytes = new Uint8Array(Math.min(length, Math.max(this.sizeBytes - offset, 0)))
@@ -148,7 +148,7 @@ export class LogFileScan {
     return this.#handle.close()
   }
 
-  /** Skips padding if there is some in place of a batch. */
+  /** Skips padding, if there is any at the current offset. */
   async #skipPadding(): Promise<BatchFault | undefined> {
     const end = paddingEnd(this.#offset, this.header.alignmentBytes)
     if (end === undefined || this.#offset === this.sizeBytes) return undefined

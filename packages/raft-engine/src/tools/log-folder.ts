@@ -2,7 +2,7 @@ import { type FileSystem, is } from '@stratakv/core'
 import { type LogQueue, logQueueCheck, parseFileName } from '../format/file-name.ts'
 import { RaftLogNotFoundError } from './tool-errors.ts'
 
-/** A log file, as its name describes it. */
+/** A log file found in a directory listing. */
 export interface LogFile {
   readonly path: string
   readonly queue: LogQueue
@@ -14,8 +14,8 @@ export interface LogDirectory {
   /** The files that recovery reads: in each queue, those after the last gap. Rewrite files come first; each queue is in order. */
   readonly files: readonly LogFile[]
   /**
-   * Files before a gap in the sequences, or before a sequence that is there twice. A lost file causes this, and so can recycling
-   * together with a crash. The Rust engine ignores these files. Ours refuses the log, unless it tolerates any corruption.
+   * Files before a sequence gap or a duplicated sequence. The cause is a lost file, or a crash during recycling. The
+   * Rust engine ignores these files. Ours rejects the log, except in `tolerate-any-corruption` mode.
    */
   readonly passedOver: readonly LogFile[]
   /** Total size of `files`. */
@@ -63,7 +63,7 @@ export function directoryOf(path: string): string {
   return end < 0 ? '.' : path.slice(0, Math.max(end, 1))
 }
 
-/** Splits files that are sorted by sequence at the last gap. If a sequence is there twice, the file from the path named last counts. */
+/** Splits files sorted by sequence at the last gap. For a duplicated sequence, the file from the later path wins. */
 function lastRun(files: readonly LogFile[]): { run: readonly LogFile[]; before: readonly LogFile[] } {
   let start = Math.max(files.length - 1, 0)
   while (start > 0 && files[start - 1]!.seq + 1 === files[start]!.seq) start--

@@ -12,12 +12,12 @@ import { type LogToolDeps, type LogToolOptions, type LogToolParts, logToolDepsCh
 import { ToolProgress } from './tool-progress.ts'
 
 /**
- * - `empty`: the file's header is damaged. The file becomes one without batches.
- * - `cut`: remove everything from `offset` on.
- * - `skip`: remove the damaged bytes between two batches.
- * - `drop-batch`: remove a batch whose entries are damaged.
+ * - `empty`: the file header is corrupt; replace the file with an empty log file.
+ * - `cut`: truncate the file at `offset`.
+ * - `skip`: remove the corrupt bytes between two batches.
+ * - `drop-batch`: remove a batch whose entries are corrupt.
  * - `drop-item`: remove one item of a batch.
- * - `drop-existing`: before an item, drop all entries that its region has so far.
+ * - `drop-existing`: before an item, drop all existing entries of its region.
  */
 export type RepairAction = { readonly offset: number; readonly detail: string } & (
   | { readonly kind: 'empty' | 'cut' | 'skip' | 'drop-batch'; readonly lengthBytes: number }
@@ -26,29 +26,26 @@ export type RepairAction = { readonly offset: number; readonly detail: string } 
 
 export interface FileRepair {
   readonly file: LogFile
-  /** Format version that the repaired file gets. It is the file's own, unless its header is damaged. */
+  /** Format version of the repaired file. Unchanged, unless the header is corrupt. */
   readonly version: FormatVersion
   /** Sorted by offset, and within a batch by item. */
   readonly actions: readonly RepairAction[]
 }
 
 export interface RepairPlan {
-  /** Files to change, in the order of recovery. */
+  /** Files to change, in recovery order. */
   readonly files: readonly FileRepair[]
-  /**
-   * Files to rename, so that they are no longer part of the log: they lie before a gap in the sequences, or their sequence is
-   * there twice.
-   */
+  /** Files to rename out of the log, because they precede a sequence gap or their sequence is duplicated. */
   readonly setAside: readonly LogFile[]
-  /** Holes for which there is no rule. A plan that has some cannot be applied. */
+  /** Holes that no rule covers. The plan can be applied only if this is empty. */
   readonly unresolved: readonly LogHole[]
 }
 
 export interface RepairPlanOptions extends LogToolOptions {
   readonly rules?: readonly RepairRule[]
   /**
-   * What to do when valid batches follow a damaged one: `cut` them off too, as recovery does, or `skip` only the damaged part.
-   * Default `cut`.
+   * What to do if valid batches follow a corrupt one: `cut` truncates them too, as recovery does, and `skip` removes
+   * only the corrupt range. Default: `cut`.
    */
   readonly damage?: 'cut' | 'skip'
 }
@@ -80,12 +77,13 @@ const repairPlanOptionsCheck = is.object<RepairPlanOptions>({
 })
 
 /**
- * Plans the changes after which recovery will accept the log. Changes nothing.
+ * Plans the changes that make the log recoverable. Read-only.
  *
- * Bytes that preallocation or recycling left at the end are no problem for recovery, so the plan leaves them alone.
+ * Trailing bytes left by preallocation or recycling do not affect recovery, so the plan leaves them alone.
  *
- * @throws RaftLogRepairRuleError, RaftLogNotFoundError, FileNotFoundError, FileIoError; RaftLogCorruptionError when no file has a
- * readable header, as with an encrypted log, or when a file has an unknown format version. Such files must not be emptied
+ * @throws RaftLogRepairRuleError, RaftLogNotFoundError, FileNotFoundError, FileIoError; RaftLogCorruptionError if no
+ * file has a readable header (as with an encrypted log) or a file has an unknown format version, because such files
+ * must not be emptied
  */
 export async function planRepair(deps: LogToolDeps, options: RepairPlanOptions): Promise<RepairPlan> {
   checkArgument('deps', deps, logToolDepsCheck)
@@ -141,7 +139,7 @@ class RepairPlanner {
 
   plan(): Omit<RepairPlan, 'setAside'> {
     if (this.#readableCount === 0 && this.#unreadable !== undefined) {
-      throw new RaftLogCorruptionError(this.#unreadable.path, 0, 'no file of the log has a header that can be read')
+      throw new RaftLogCorruptionError(this.#unreadable.path, 0, 'no log file has a readable header')
     }
     return { files: this.#files, unresolved: this.#unresolved }
   }

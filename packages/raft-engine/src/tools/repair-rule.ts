@@ -18,7 +18,9 @@ export type RepairCase = 'hole' | 'overlap' | 'below-first' | 'entries' | 'compa
 /** `drop-incoming`: ignore the item. `drop-existing`: first drop the entries that the region has so far. */
 export type RepairVerdict = 'keep' | 'drop-incoming' | 'drop-existing'
 
-/** The first rule that fits an item applies. Items without a rule are kept. Only holes of the append queue must have a rule. */
+/**
+ * The first matching rule applies. Items that match no rule are kept. Only holes in the append queue require a rule.
+ */
 export interface RepairRule {
   readonly on: RepairCase
   readonly verdict: RepairVerdict
@@ -49,8 +51,8 @@ export const repairRuleCheck = is.having<RepairRule>({
 })
 
 /**
- * Parses a rule such as `hole:drop-incoming queue=append regions=1,2,3`: a case and a verdict, then optional limits, separated by
- * blanks.
+ * Parses a rule such as `hole:drop-incoming queue=append regions=1,2,3`: a case and a verdict, then optional filters,
+ * separated by spaces.
  *
  * @throws RaftLogRepairRuleError
  */
@@ -61,16 +63,16 @@ export function parseRepairRule(text: string): RepairRule {
   }
   const [head = '', ...rest] = text.trim().split(/\s+/)
   const [on, verdict, ...more] = head.split(':')
-  if (more.length > 0 || verdict === undefined) fail('a rule begins with CASE:VERDICT')
+  if (more.length > 0 || verdict === undefined) fail('a rule must start with CASE:VERDICT')
   const rule: { -readonly [Key in keyof RepairRule]: RepairRule[Key] } = {
-    on: oneOf(cases, on!) ?? fail(`cases are ${cases.join(', ')}`),
-    verdict: oneOf(verdicts, verdict!) ?? fail(`verdicts are ${verdicts.join(', ')}`),
+    on: oneOf(cases, on!) ?? fail(`the case must be one of ${cases.join(', ')}`),
+    verdict: oneOf(verdicts, verdict!) ?? fail(`the verdict must be one of ${verdicts.join(', ')}`),
   }
   for (const part of rest) {
     const [name, value = ''] = part.split('=', 2)
-    if (name === 'queue') rule.queue = oneOf(queues, value) ?? fail(`queues are ${queues.join(', ')}`)
+    if (name === 'queue') rule.queue = oneOf(queues, value) ?? fail(`the queue must be one of ${queues.join(', ')}`)
     else if (name === 'regions')
-      rule.regions = value.split(',').map((id) => regionOf(id) ?? fail(`${id} is no region id`))
+      rule.regions = value.split(',').map((id) => regionOf(id) ?? fail(`${id} is not a valid region id`))
     else fail(`${part} is neither queue=... nor regions=...`)
   }
   assertRepairRule(rule)
@@ -80,11 +82,11 @@ export function parseRepairRule(text: string): RepairRule {
 /** @throws RaftLogRepairRuleError */
 export function assertRepairRule(rule: RepairRule): void {
   if ((rule.on === 'compact' || rule.on === 'clean') && rule.verdict === 'drop-existing') {
-    throw new RaftLogRepairRuleError(`${rule.on}:${rule.verdict}`, 'a command does not replace entries')
+    throw new RaftLogRepairRuleError(`${rule.on}:${rule.verdict}`, 'drop-existing applies only to entries')
   }
 }
 
-/** The verdict of the first rule that fits the item. Undefined when there is none. `fit` is given for entries only. */
+/** Returns the verdict of the first matching rule, or undefined if none matches. `fit` is set only for entries. */
 export function verdictOn(
   rules: readonly RepairRule[],
   queue: LogQueue,

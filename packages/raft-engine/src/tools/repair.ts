@@ -22,14 +22,14 @@ export interface RepairReport {
 const optionsCheck = is.having({ signal: is.optional(is.abortSignal), onProgress: is.optional(is.function) })
 
 /**
- * Applies a repair plan. Holds the engine's lock on the log's directories meanwhile.
+ * Applies a repair plan while holding the engine's lock on the log's directories.
  *
- * First a new version of every changed file is written next to the old one and made durable. Then, in the order of recovery, each
- * old file gets a second name that ends in `.bak`, and the new file replaces it in one step. So each file of the log exists at
- * every moment, old or new.
+ * First, a new version of every changed file is written next to the old one and synced. Then, in recovery order, each
+ * old file is hard-linked to a `.bak` name and atomically replaced by the new file. So every log file exists at all
+ * times, old or new.
  *
- * If anything fails, all old files are put back. After a crash some files may be new and some old; planning again finds what is
- * left to do.
+ * On failure, all old files are restored. After a crash some files may be new and some old; planning again finds the
+ * remaining work.
  *
  * @throws RaftLogRepairUnresolvedError, RaftLogChangedError, FileLockedError, FileIoError, NoSpaceError
  */
@@ -70,7 +70,7 @@ export async function applyRepair(
   }
 }
 
-/** Name of the new file until it replaces the old one. A file that a crash left under this name is overwritten. */
+/** Temporary path of the repaired file. A leftover from a crash is overwritten. */
 function draftOf(path: string): string {
   return `${path}.repair`
 }
@@ -169,7 +169,7 @@ function repaired(
   return rewriter.assembled(kept, raw, batch.header.compression, scan.header.version, scan.file.seq)
 }
 
-/** Replaces the old files by the new ones, and renames the files that are set aside. If anything fails, everything is put back. */
+/** Replaces the old files with the new ones, and renames the files that are set aside. Rolls back on failure. */
 async function exchange(fs: FileSystem, { files, setAside }: RepairPlan): Promise<RepairReport['changed']> {
   const changed: { path: string; backup: string }[] = []
   try {
@@ -198,7 +198,7 @@ async function exchange(fs: FileSystem, { files, setAside }: RepairPlan): Promis
   }
 }
 
-/** Gives a file a second name, or makes a durable copy if the file system has no links. */
+/** Hard-links a file, or makes a durable copy if the file system does not support links. */
 async function keep(fs: FileSystem, path: string, backup: string): Promise<void> {
   if (fs.supports.link) return fs.link(path, backup)
   const source = await fs.open(path, 'read')
@@ -222,10 +222,10 @@ async function keep(fs: FileSystem, path: string, backup: string): Promise<void>
   }
 }
 
-/** Finds a name that is not taken, so that copies of earlier repairs are kept. */
+/** Finds an unused name, so that backups from earlier repairs are kept. */
 async function freeName(fs: FileSystem, wanted: string): Promise<string> {
   for (let number = 1; ; number++) {
-    assert(number < 10_000, 'there are fewer than ten thousand copies of a file')
+    assert(number < 10_000, 'a file must have fewer than 10,000 backups')
     const name = number === 1 ? wanted : `${wanted}.${number}`
     if ((await fs.stat(name)) === undefined) return name
   }

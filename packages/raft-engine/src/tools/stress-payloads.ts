@@ -2,10 +2,10 @@ import { below, is, type Random } from '@stratakv/core'
 
 export type StressPayloads = 'unique' | 'repeated'
 
-/** Size of the random bytes from which entries are cut. It is much more than LZ4 looks back, and than a batch holds. */
+/** Size of the random pool that entries are sliced from. It is much larger than LZ4's window and than a batch. */
 const minPoolBytes = 4 * 1024 * 1024
 
-/** Returns a function that makes the entries for one region of a batch. The entries are never changed. */
+/** Returns a function that generates the entries for one region of a batch. The entries are never modified. */
 export function stressPayloads(
   random: Random,
   options: { readonly payloads: StressPayloads; readonly entryBytes: number; readonly entryCount: number },
@@ -16,7 +16,8 @@ export function stressPayloads(
   const pool = noise(random, isRepeated ? bytes : Math.max(minPoolBytes, 4 * bytes))
   let at = 0
   return () => {
-    // Take one piece after another. After the end, start again at a random offset, so that batches close to each other share no bytes.
+    // Take consecutive slices. At the end of the pool, restart at a random offset so that nearby batches share no
+    // bytes.
     if (at + bytes > pool.length) at = isRepeated ? 0 : below(random, bytes + 1)
     const stretch = pool.subarray(at, at + bytes)
     at += bytes

@@ -27,7 +27,7 @@ export interface StressOptions {
   readonly writerCount?: number
   /** Batches per second and writer. 0: no limit. Default: 0. */
   readonly writeRate?: number
-  /** Number of readers. Each reads the newest entry of a random region, again and again. Default: 0. */
+  /** Number of readers. Each reads the newest entry of a random region in a loop. Default: 0. */
   readonly readerCount?: number
   /** Entries per second and reader. 0: no limit. Default: 0. */
   readonly readRate?: number
@@ -46,18 +46,18 @@ export interface StressOptions {
    * Default: `unique`.
    */
   readonly payloads?: StressPayloads
-  /** Compact each region's log to this many entries with every batch. Default: only when `purge` asks for it. */
+  /** Compact each region's log to this many entries with every batch. Default: only when `purge` requests it. */
   readonly compactCount?: number
   /** Time between two purges. 0: never. Default: 10 s. */
   readonly purgeIntervalMs?: number
-  /** Part of a region's entries that is dropped when `purge` asks for a compaction, between 0 and 1. Default: 0.5. */
+  /** Fraction of a region's entries to drop when `purge` requests a compaction, between 0 and 1. Default: 0.5. */
   readonly compactFactor?: number
   readonly signal?: AbortSignal
   readonly onProgress?: (done: { readonly elapsedMs: number; readonly batchCount: number }) => void
 }
 
 export interface StressDeps {
-  /** May have any contents. The test writes to the regions from 1 on. */
+  /** Need not be empty. The test writes to regions 1 and up. */
   readonly engine: RaftLogEngine
   readonly clock: Clock
   readonly random: Random
@@ -84,12 +84,12 @@ export interface StressReport {
   readonly purge: {
     readonly count: number
     readonly maxMs: number
-    /** Compactions that `purge` asked for. */
+    /** Number of compactions that `purge` requested. */
     readonly compactedCount: number
   }
 }
 
-/** An option is invalid, or does not fit the others. */
+/** An option is invalid, or conflicts with another. */
 export class StressOptionsError extends StrataError {
   readonly code = 'RAFT_ENGINE_STRESS_OPTIONS'
   readonly option: keyof StressOptions
@@ -119,7 +119,7 @@ const defaults = {
   compactFactor: 0.5,
 } as const
 
-/** A reader without a rate, whose entries are all in memory, gives up the event loop after this time. */
+/** An unthrottled reader whose entries are all in memory yields to the event loop after this time. */
 const maxBusyMs = 1
 /** Time between two progress reports. */
 const progressIntervalMs = 100
@@ -146,10 +146,10 @@ const stressOptionsCheck = is.options<StressOptions>({
 const stressDepsCheck = is.object<StressDeps>({ engine: is.raftLogEngine, clock: is.clock, random: is.random })
 
 /**
- * Writes to a log, reads from it and purges it, at full speed or at the given rates, and returns how fast that was. Stops at the
- * first error.
+ * Runs concurrent writes, reads and purges against a log, at full speed or at the given rates, and reports throughput
+ * and latency. Stops at the first error.
  *
- * @throws StressOptionsError, and errors of the engine
+ * @throws StressOptionsError, and the engine's errors
  */
 export async function stressRaftLog(deps: StressDeps, options: StressOptions = {}): Promise<StressReport> {
   checkArgument('deps', deps, stressDepsCheck)
@@ -212,7 +212,7 @@ class Stress {
       if (--writersLeft === 0) this.#isOver = true
     })
     const readers = this.#readerCounts.map((_, reader) => this.#read(reader))
-    // The first failure ends all parts. Each still finishes what it has begun.
+    // The first failure stops all tasks. Each still finishes its current operation.
     const parts = [...writers, ...readers, this.#purge()].map((part) =>
       part.catch((error: unknown) => {
         this.#isOver = true
@@ -288,7 +288,7 @@ class Stress {
         this.#reads.add((this.#clock.now() - startedAt) * 1000)
         this.#readerCounts[reader]!++
       }
-      // An entry in memory is read without waiting. This await gives the writers their turn.
+      // A cached entry is returned synchronously. This await lets the writers run.
       await (index === undefined ? sleep(this.#clock, 1) : pace())
     }
   }
@@ -327,7 +327,10 @@ class Stress {
     return this.#clock.now() - this.#startedAt
   }
 
-  /** Returns a function that waits until the next operation is due. Without a rate, it only gives up the event loop now and then. */
+  /**
+   * Returns a function that waits until the next operation is due. Without a rate, it only yields to the event loop
+   * periodically.
+   */
   #pace(perSecond: number): () => Promise<void> {
     let due = this.#elapsedMs()
     let yieldedAt = due
@@ -364,7 +367,7 @@ function assertOptions(options: Settled): void {
   for (const [name, min] of Object.entries(wholes) as [keyof typeof wholes, number][]) {
     const value = options[name]
     if (value !== undefined && !(Number.isSafeInteger(value) && value >= min)) {
-      throw new StressOptionsError(name, `${value} is not a whole number of at least ${min}`)
+      throw new StressOptionsError(name, `${value} is not an integer of at least ${min}`)
     }
   }
   for (const name of ['timeMs', 'writeRate', 'readRate', 'purgeIntervalMs', 'maxBatchCount'] as const) {

@@ -1,9 +1,9 @@
 import { type Checksum, type Compressor, type FileSystem, is } from '@stratakv/core'
 import { createChecksum, createCompressor, createKernels, findNativeChecksum, type Kernels } from '@stratakv/wasm'
 
-/** What a tool needs from its caller. */
+/** Dependencies of the log tools. */
 export interface LogToolDeps {
-  /** The disk with the log. */
+  /** The file system that holds the log. */
   readonly fileSystem: FileSystem
 }
 
@@ -14,7 +14,7 @@ export interface LogToolProgress {
   readonly totalBytes: number
 }
 
-/** Options that all tools have. */
+/** Options common to all tools. */
 export interface LogToolOptions {
   /**
    * The directories of one log, with its spill directory if there is one, or single files. If an engine has the log open, a tool may see
@@ -22,14 +22,14 @@ export interface LogToolOptions {
    */
   readonly paths: readonly string[]
   readonly onProgress?: (progress: LogToolProgress) => void
-  /** Stops the work after the present batch and throws the signal's reason. */
+  /** Aborts after the current batch with the signal's reason. */
   readonly signal?: AbortSignal
 }
 
-/** Limit for the memory in which a batch is assembled again: as much as 32-bit pointers reach, which is enough for any batch of a log. */
+/** Maximum memory for rebuilding a batch: the whole 32-bit address space, which is enough for any batch. */
 const maxRewriteBytes = 2 ** 32 - 65536
 
-/** What all tools use internally. */
+/** Internal state shared by the tools. */
 export interface LogToolParts {
   readonly fs: FileSystem
   readonly checksum: Checksum

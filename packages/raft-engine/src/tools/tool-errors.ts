@@ -10,7 +10,7 @@ export class RaftLogNotFoundError extends StrataError {
   }
 }
 
-/** A repair rule is malformed or asks for something impossible. */
+/** A repair rule is malformed or cannot be applied. */
 export class RaftLogRepairRuleError extends StrataError {
   readonly code = 'RAFT_ENGINE_REPAIR_RULE'
   readonly rule: string
@@ -20,12 +20,12 @@ export class RaftLogRepairRuleError extends StrataError {
   }
 }
 
-/** Some holes need a repair rule, because somebody has to decide what is dropped. Nothing was changed. */
+/** Some holes need a repair rule, because the operator must decide what to drop. Nothing was changed. */
 export class RaftLogRepairUnresolvedError extends StrataError {
   readonly code = 'RAFT_ENGINE_REPAIR_UNRESOLVED'
   readonly unresolvedCount: number
   constructor(unresolvedCount: number, first: string) {
-    super(`${unresolvedCount} holes need a repair rule, the first: ${first}`)
+    super(`${unresolvedCount} holes need a repair rule; first hole: ${first}`)
     this.unresolvedCount = unresolvedCount
   }
 }

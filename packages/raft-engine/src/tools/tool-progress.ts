@@ -11,7 +11,7 @@ export class ToolProgress {
     this.#totalBytes = totalBytes
   }
 
-  /** Reports the progress within the present file. Throws if the work was cancelled. */
+  /** Reports progress within the current file. Throws if the operation was aborted. */
   at(phase: LogToolProgress['phase'], offset: number): void {
     this.#options.signal?.throwIfAborted()
     this.#tell(phase, this.#behindBytes + offset)

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { openRaftEngine } from '../../src/index.ts'
 import { anyOptions, clock, newDisk } from './log-workload.ts'
 
-/** Seeds of one test run. More by hand: STRATA_SEED=1..5000. */
+/** Seeds per test run. To run more: STRATA_SEED=1..5000. */
 const seedCount = 80
 const writeCount = 60
 
@@ -24,8 +24,8 @@ const failing: readonly FileOperation[] = [
 const isTyped = (error: unknown): boolean =>
   error instanceof NoSpaceError || error instanceof FileIoError || error instanceof RaftLogPoisonedError
 
-describe('a disk that fails at any call', () => {
-  it('leaves the log readable, the error typed, and what was acknowledged there', { timeout: 3_600_000 }, async () => {
+describe('an I/O error at any call', () => {
+  it('leaves the log readable, throws a typed error, and keeps acknowledged writes', { timeout: 3_600_000 }, async () => {
     await forSeeds(seedCount, async (seed, random) => {
       const options = anyOptions(random.fork('options'))
       const faults = random.fork('faults')
@@ -76,13 +76,13 @@ describe('a disk that fails at any call', () => {
     })
   })
 
-  it('fails those of a group that do not fit on the disk, and no others', async () => {
+  it('fails only those writes of a group that do not fit on the disk', async () => {
     await forSeeds(20, async (seed, random) => {
       const disk = newDisk(seed)
       const fileSystem = faultyFileSystem(disk, { random })
       const options = { directory: '/log', batchCompressionThreshold: 0 }
       const engine = await openRaftEngine({ fileSystem, clock }, options)
-      // The group's write fails, then the second of those that are tried by themselves.
+      // The group's write fails, then the second of the individual retries.
       fileSystem.arm({ on: 'write', nth: 1, times: 1, fault: { type: 'error', errno: 'ENOSPC' } })
       const second = 1 + below(random, 5)
       fileSystem.arm({ on: 'write', nth: second, times: 1, fault: { type: 'error', errno: 'ENOSPC' } })

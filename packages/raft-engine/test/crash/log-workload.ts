@@ -44,7 +44,7 @@ export class WrittenStates {
       const count = this.states.slice(0, bounds.knownCount).lastIndexOf(found)
       if (count >= bounds.syncedCount) return count
       throw new Error(
-        `of ${bounds.knownCount - 1} writes, ${bounds.syncedCount} synced; found as behind ${count}:\n${found}\n-- when synced:\n${this.states[bounds.syncedCount]}`,
+        `${bounds.knownCount - 1} writes, ${bounds.syncedCount} synced; recovered the state after write ${count}:\n${found}\n-- last synced state:\n${this.states[bounds.syncedCount]}`,
       )
     } finally {
       await engine.close()
@@ -59,12 +59,13 @@ export interface StateBounds {
 }
 
 /**
- * Makes random writes, several at a time, with purges and syncs in between. A simple model of the log (the twin) gets the same writes.
+ * Issues random concurrent writes, interleaved with purges and syncs. A reference model of the log receives the same
+ * writes.
  */
 export class LogWorkload {
   readonly written = new WrittenStates()
   #twin = new NaiveRaftLog()
-  /** The twin after each write. */
+  /** The model after each write. */
   readonly #twins = [new NaiveRaftLog()]
   readonly #dice: RaftLogDice
 
@@ -72,7 +73,9 @@ export class LogWorkload {
     this.#dice = new RaftLogDice(seed)
   }
 
-  /** Makes some writes at the same time, perhaps with a purge or a sync. Throws if a write fails that the twin accepts. */
+  /**
+   * Issues a few concurrent writes, possibly with a purge or a sync. Throws if a write fails that the model accepts.
+   */
   async round(engine: RaftEngine): Promise<void> {
     const { written } = this
     const running: Promise<unknown>[] = []
@@ -100,7 +103,7 @@ export class LogWorkload {
     }
   }
 
-  /** After a power cut that left `count` writes: continues as if there had been no others. */
+  /** Resumes after a power failure that preserved only the first `count` writes. */
   goOnBehind(count: number): void {
     this.written.states.length = count + 1
     this.written.syncedCount = count

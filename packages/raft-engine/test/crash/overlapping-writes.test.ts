@@ -16,11 +16,13 @@ import { describe, expect, it } from 'vitest'
 import { openRaftEngine } from '../../src/index.ts'
 import { anyOptions, LogWorkload, newDisk } from './log-workload.ts'
 
-/** Seeds of one test run. More by hand: STRATA_SEED=1..5000. */
+/** Seeds per test run. To run more: STRATA_SEED=1..5000. */
 const seedCount = 40
 const writeCount = 150
 
-/** A clock that makes sometimes the disk look slow and sometimes the assembly of writes, so that the engine splits some groups. */
+/**
+ * A clock that randomly makes either the disk or batch assembly look slow, so that the engine pipelines some groups.
+ */
 function unsteadyClock(random: Random): Clock {
   let now = 0
   return { ...systemClock(), now: () => (now += below(random, 2) * (1 + below(random, 100))) }
@@ -30,8 +32,8 @@ async function turns(count: number): Promise<void> {
   for (let turn = 0; turn < count; turn++) await undefined
 }
 
-describe('writes that come while others are written', () => {
-  it('are done in the order of their calls, whichever fail', { timeout: 3_600_000 }, async () => {
+describe('concurrent writes', () => {
+  it('are applied in call order, whichever of them fail', { timeout: 3_600_000 }, async () => {
     await forSeeds(seedCount, async (seed, random) => {
       const options = anyOptions(random.fork('options'))
       const faults = random.fork('faults')
@@ -91,7 +93,7 @@ describe('writes that come while others are written', () => {
     })
   })
 
-  it('leave the log as it was behind one of them when the power is cut', { timeout: 3_600_000 }, async () => {
+  it('recover to a prefix of the writes after a power failure', { timeout: 3_600_000 }, async () => {
     await forSeeds(seedCount / 2, async (seed, random) => {
       const options = anyOptions(random.fork('options'))
       const cuts = random.fork('cuts')
@@ -104,7 +106,7 @@ describe('writes that come while others are written', () => {
       }
       const fileSystem = new InterceptedFileSystem(disk, async (_call, run) => {
         const result = await run()
-        // Some calls take longer than others come in.
+        // Delay some disk calls so that more writes arrive meanwhile.
         await turns(below(cuts, 30))
         if (below(cuts, 10) === 0) cut()
         return result
@@ -124,7 +126,7 @@ describe('writes that come while others are written', () => {
   })
 })
 
-describe('a group that fails while the next is assembled behind it', () => {
+describe('a group that fails while the next is being assembled', () => {
   const append = (regionId: number, firstIndex: number, count = 1) =>
     ({
       type: 'append',
@@ -154,7 +156,7 @@ describe('a group that fails while the next is assembled behind it', () => {
     return { engine, go }
   }
 
-  it('takes along what only fitted behind it', async () => {
+  it('revalidates the writes that depended on it', async () => {
     const { engine, go } = await held(true)
     const first = engine.write([append(1, 1)], synced)
     await turns(20)
@@ -165,13 +167,13 @@ describe('a group that fails while the next is assembled behind it', () => {
     ])
     await turns(20)
     go()
-    // An empty log may begin anywhere: what failed is not a gap.
+    // An empty log may start at any index, so the failed write leaves no gap.
     expect((await outcomes).map(({ status }) => status)).toEqual(['rejected', 'fulfilled', 'fulfilled'])
     expect([engine.firstIndex(1), engine.lastIndex(1), engine.lastIndex(2)]).toEqual([2, 2, 1])
     await engine.close()
   })
 
-  it('makes a gap of what would have followed it', async () => {
+  it('causes a gap error for the append that would have followed it', async () => {
     const { engine, go } = await held(true)
     const first = engine.write([append(1, 1, 3), append(2, 1)], synced)
     await turns(20)
@@ -184,11 +186,11 @@ describe('a group that fails while the next is assembled behind it', () => {
     await engine.close()
   })
 
-  it('and does not decide what does not fit yet', async () => {
+  it('defers validation of a write that is not valid yet', async () => {
     const { engine, go } = await held(true)
     const first = engine.write([append(1, 1, 9), { type: 'compact', regionId: 1, index: 9 }], synced)
     await turns(20)
-    // Behind a compaction that will not be.
+    // The write is queued behind a compaction that will fail.
     const next = engine.write([append(1, 5)], synced)
     await turns(20)
     go()
@@ -197,7 +199,7 @@ describe('a group that fails while the next is assembled behind it', () => {
     await engine.close()
   })
 
-  it('when it succeeds, what does not fit behind it is refused', async () => {
+  it('rejects a conflicting later write if it succeeds instead', async () => {
     const { engine, go } = await held(false)
     const first = engine.write([append(1, 1, 9), { type: 'compact', regionId: 1, index: 9 }], synced)
     await turns(20)

@@ -5,12 +5,12 @@ import { describe, it } from 'vitest'
 import { openRaftEngine } from '../../src/index.ts'
 import { anyOptions, clock, LogWorkload, newDisk } from './log-workload.ts'
 
-/** Seeds of one test run. More by hand: STRATA_SEED=1..5000. */
+/** Seeds per test run. To run more: STRATA_SEED=1..5000. */
 const seedCount = 40
 const roundCount = 40
 
-describe('a power cut', () => {
-  it('between any two calls leaves the log as it was behind some write, the last synced one at least', {
+describe('a power failure', () => {
+  it('between any two calls recovers a prefix of the writes that includes the last synced one', {
     timeout: 600_000,
   }, async () => {
     await forSeeds(seedCount, async (seed, random) => {
@@ -23,7 +23,7 @@ describe('a power cut', () => {
         const { syncedCount, states } = workload.written
         clones.push({ disk: disk.clonePowerCut(cuts), syncedCount, knownCount: states.length })
       }
-      // Between any two calls, and within a sync before and after it settles something.
+      // Between any two calls, and within a sync both before and after it persists the data.
       const fileSystem = new InterceptedFileSystem(disk, async (_call, run) => {
         const result = await run()
         if (below(cuts, 12) === 0) cut()
@@ -37,7 +37,7 @@ describe('a power cut', () => {
         await workload.round(engine)
         for (const { disk: clone, syncedCount, knownCount } of clones.splice(0)) {
           await workload.written.check(clone, options, { syncedCount, knownCount })
-          // What was recovered is durable: cut again, it is the same.
+          // The recovered state is durable: a second power failure does not change it.
           if (below(cuts, 4) === 0) {
             const count = await workload.written.check(clone, options, { syncedCount, knownCount })
             await workload.written.check(clone.clonePowerCut(cuts), options, {
@@ -55,7 +55,7 @@ describe('a power cut', () => {
     })
   })
 
-  it('in the middle of a recovery, and again, loses nothing more', { timeout: 3_600_000 }, async () => {
+  it('during recovery, even repeatedly, loses no further data', { timeout: 3_600_000 }, async () => {
     await forSeeds(seedCount / 2, async (seed, random) => {
       const options = anyOptions(random.fork('options'))
       const cuts = random.fork('cuts')

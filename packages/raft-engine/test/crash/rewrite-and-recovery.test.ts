@@ -39,7 +39,7 @@ async function openBeforeRewrite(fileSystem: FileSystem): Promise<RaftEngine> {
   return engine
 }
 
-it('a power cut during a rewrite of the rewrite queue loses no entry', async () => {
+it('a power failure during a rewrite of the rewrite queue loses no entry', async () => {
   const disk = newDisk()
   const engine = await openBeforeRewrite(disk)
   const [, lastOld] = engine.stats.rewriteSpan
@@ -109,7 +109,7 @@ it.each(['ENOSPC', 'EIO'] as const)('a write succeeds when only preallocation fa
   expect(await read(await open(disk.clonePowerCut()), 1, 2)).toEqual([1])
 })
 
-it('unsynced entries that were recovered after a process crash survive a power cut', async () => {
+it('unsynced entries that were recovered after a process crash survive a power failure', async () => {
   const disk = newDisk()
   // A crashed process holds no lock.
   const lock = disk.lock.bind(disk)

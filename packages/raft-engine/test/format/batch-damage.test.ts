@@ -6,25 +6,25 @@ import { goldenBatches } from './golden-batches.ts'
 import { fromHex } from './hex.ts'
 import { crc32, littleEndian, varint } from './naive-batch.ts'
 
-describe.each(goldenBatches)('damage to a batch: $name', ({ bytes }) => {
-  it('is seen wherever it is cut off', () => {
+describe.each(goldenBatches)('corruption of a batch: $name', ({ bytes }) => {
+  it('is detected for truncation at any offset', () => {
     for (let length = 0; length < bytes.length; length++) {
       expect(readBatch(bytes.subarray(0, length)), `${length} bytes`).toMatchObject({ fault: 'short' })
     }
   })
 
-  it('is seen whichever bit flips', () => {
+  it('is detected for any bit flip', () => {
     for (let bit = 0; bit < bytes.length * 8; bit++) {
       const flipped = bytes.slice()
       flipped[bit >> 3]! ^= 1 << (bit & 7)
-      // A batch without entries is the same whether they are said to be compressed or not.
+      // The compression type is irrelevant for a batch without entries.
       const isHarmless = bit === 7 * 8 && bytes[15] === 16
       if (isHarmless) expect(readBatch(flipped)).toEqual(readBatch(bytes))
       else expect(readBatch(flipped), `bit ${bit & 7} of byte ${bit >> 3}`).toHaveProperty('fault')
     }
   })
 
-  it('is seen whichever byte changes to whatever', () => {
+  it('is detected for any single-byte change', () => {
     for (let at = 0; at < bytes.length; at++) {
       for (const value of [0, 1, 0x7f, 0x80, 0xff]) {
         if (bytes[at] === value || (at === 7 && value === 1)) continue
@@ -45,7 +45,7 @@ describe('a batch header', () => {
     return decodeBatchHeader(bytes, 0)
   }
 
-  it('is not one of zeros, which preallocation leaves behind', () => {
+  it('is invalid if it is all zeros, as in preallocated space', () => {
     expect(decodeBatchHeader(new Uint8Array(64), 0)).toMatchObject({ fault: 'length' })
   })
 
@@ -65,7 +65,7 @@ describe('a batch header', () => {
     [100n, 0, 2n ** 64n - 1n, 'footer-offset'],
     [100n, 0, 2n ** 63n + 16n, 'footer-offset'],
     [100n, 0, 2n ** 56n + 16n, 'footer-offset'],
-  ])('of %d bytes, type %d and footer at %d is refused for its %s', (totalBytes, type, footerOffset, fault) => {
+  ])('of %d bytes, type %d and footer at %d is rejected for its %s', (totalBytes, type, footerOffset, fault) => {
     expect(header(totalBytes, type, footerOffset)).toMatchObject({ fault })
   })
 
@@ -77,7 +77,7 @@ describe('a batch header', () => {
     [2n ** 40n, 0, 2n ** 39n, 2 ** 31 - 1],
     [2n ** 53n - 1n, 0, 16n, 0],
   ])(
-    'of %d bytes, type %d and footer at %d leaves room for entries of %d bytes',
+    'of %d bytes, type %d and footer at %d allows entries of %d bytes',
     (totalBytes, type, footerOffset, max) => {
       expect(header(totalBytes, type, footerOffset)).toEqual({
         totalBytes: Number(totalBytes),
@@ -88,7 +88,7 @@ describe('a batch header', () => {
     },
   )
 
-  it('stands anywhere in a buffer, and is short at its end', () => {
+  it('is decoded at any buffer offset, and reported as short at the end', () => {
     const page = new Uint8Array(100)
     page.set(goldenBatches[0]!.bytes, 42)
     expect(decodeBatchHeader(page, 42)).toMatchObject({ totalBytes: 58 })
@@ -125,7 +125,7 @@ describe('items that pass the checksum', () => {
     ['item-type', [1, 5, 0]],
     ['command-type', [1, 5, 2, 3, 0]],
     ['command-type', [1, 5, 2, 0]],
-    // Passes the Rust engine's check and then means nothing.
+    // The Rust engine accepts this and then ignores it.
     ['key-operation', [1, 5, 3, 0, 1, 0x6b]],
     ['key-operation', [1, 5, 3, 3, 1, 0x6b]],
     ['trailing', [1, clean, 0]],
@@ -160,23 +160,23 @@ describe('items that pass the checksum', () => {
     ['entry-end', [1, 5, 1, 1, 1, varint(2n ** 63n)]],
     ['varint', [1, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 2, 2, 1]],
     ['varint', [1, 5, 2, 2, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x81, 0]],
-  ] as [string, (number | number[])[]][])('are refused as %s: %j', (fault, items) => {
-    // Each behind an item that is fine: nothing of the batch is applied.
+  ] as [string, (number | number[])[]][])('are rejected as %s: %j', (fault, items) => {
+    // Each follows a valid item: no part of the batch may be applied.
     expect(read(footerOf(...items))).toMatchObject({ fault })
     expect(calls).toEqual([])
   })
 
-  it('half way through a batch apply nothing', () => {
+  it('are not partially applied if a later item is malformed', () => {
     expect(read(footerOf(2, clean, 5, 9))).toMatchObject({ fault: 'item-type', offset: 6 })
     expect(calls).toEqual([])
   })
 
-  it('without any items are a batch', () => {
+  it('form a valid batch even if there are none', () => {
     expect(read(footerOf(0))).toBeUndefined()
     expect(calls).toEqual([])
   })
 
-  it('name no entries when they count none', () => {
+  it('report no entries if the entry count is 0', () => {
     expect(read(footerOf(2, [5, 1, 0], clean))).toBeUndefined()
     expect(calls).toEqual(['clean 5'])
   })
@@ -186,12 +186,12 @@ describe('items that pass the checksum', () => {
     expect(calls).toEqual([`compact 5 ${Number.MAX_SAFE_INTEGER}`, `compact 6 ${Number.MAX_SAFE_INTEGER}`])
   })
 
-  it('are read when their numbers are longer than they need to be', () => {
+  it('are decoded with overlong varints', () => {
     expect(read(footerOf([0x81, 0], [0x85, 0x80, 0], 2, 1))).toBeUndefined()
     expect(calls).toEqual(['clean 5'])
   })
 
-  it('bring more ends than any batch before', () => {
+  it('may have more entries than any previous batch', () => {
     const reader = new BatchReader(checksum)
     for (const count of [1, 100, 70_000, 3]) {
       const ends = Array.from({ length: count }, (_, at) => varint(BigInt(at))).flat()
@@ -202,7 +202,7 @@ describe('items that pass the checksum', () => {
     }
   })
 
-  it('are short when there is nothing but a checksum', () => {
+  it('are reported as short if the footer holds only a checksum', () => {
     for (let length = 0; length < 5; length++) {
       expect(read(new Uint8Array(length))).toMatchObject({ fault: 'short', offset: length })
     }
@@ -226,7 +226,7 @@ describe('a block of entries', () => {
     expect((raw as Uint8Array).buffer).toBe(stored.buffer)
   })
 
-  it.each([1, 2, 3, 4])('of %d bytes is no LZ4', (length) => {
+  it.each([1, 2, 3, 4])('of %d bytes is not valid LZ4', (length) => {
     expect(read(new Uint8Array(length), 'lz4')).toMatchObject({ fault: 'lz4' })
   })
 
@@ -234,7 +234,7 @@ describe('a block of entries', () => {
     expect(readEntriesBlock(fromHex(hex), 'none', checksum, compressor)).toMatchObject({ fault: 'short' })
   })
 
-  it('decompresses to what it says and to nothing else', () => {
+  it('must decompress to exactly its recorded length', () => {
     for (const rawLength of ['27', '29', '00', 'FF']) {
       expect(read(fromHex(`${rawLength} 00 00 00 1F 61 01 00 0F 50 61 61 61 61 61`), 'lz4')).toMatchObject({
         fault: 'lz4',
@@ -242,7 +242,7 @@ describe('a block of entries', () => {
     }
   })
 
-  it('makes nobody allocate what it cannot hold', () => {
+  it('cannot force an allocation larger than it can decompress to', () => {
     for (const rawLength of ['FF FF FF 7F', '00 00 00 80', 'FF FF FF FF', '00 00 00 7E']) {
       expect(read(fromHex(`${rawLength} 1F 61 01 00 0F 50 61 61 61 61 61`), 'lz4')).toMatchObject({ fault: 'lz4' })
     }

@@ -74,7 +74,7 @@ export function readBatch(batch: Uint8Array, signature = 0): Item[] | BatchFault
   const collector = new Collector()
   const fault = new BatchReader(checksum).readItems(footer, signature, header.maxEntriesBytes, collector)
   if (fault !== undefined) {
-    if (collector.items.length > 0) throw new Error(`half applied before ${fault.detail}`)
+    if (collector.items.length > 0) throw new Error(`partially applied before ${fault.detail}`)
     return fault
   }
   let raw: Uint8Array | BatchFault = new Uint8Array(0)
@@ -85,7 +85,7 @@ export function readBatch(batch: Uint8Array, signature = 0): Item[] | BatchFault
   for (const { item, begin, ends } of collector.spans) {
     let at = begin
     for (const end of ends) {
-      if (end > raw.length) return { fault: 'entry-end', offset: end, detail: `behind ${raw.length} bytes` }
+      if (end > raw.length) return { fault: 'entry-end', offset: end, detail: `past ${raw.length} bytes` }
       item.payloads.push(raw.slice(at, end))
       at = end
     }

@@ -37,7 +37,7 @@ function noise(length: number): Uint8Array {
 }
 
 describe('a batch writer', () => {
-  it('leaves a batch as it was when an add does not fit into memory', () => {
+  it('leaves the batch unchanged if an add does not fit in memory', () => {
     const { writer } = writerOf(1 * MiB)
     const items: Item[] = [entry(100), { type: 'put', regionId: 1, key: Uint8Array.of(1), value: noise(50) }]
     writer.begin()
@@ -56,7 +56,7 @@ describe('a batch writer', () => {
     expect(writer.bytes(offset, totalBytes)).toEqual(naiveBatch(items))
   })
 
-  it('seals whatever it took, to the last byte of its memory', () => {
+  it('can seal everything it accepted, even with full memory', () => {
     const { writer, made } = writerOf(1 * MiB)
     writer.begin()
     const one = Uint8Array.of(7)
@@ -74,7 +74,7 @@ describe('a batch writer', () => {
     expect(made[0]!.view().length).toBe(1 * MiB)
   })
 
-  it('counts the limit of entries before it copies one', () => {
+  it('checks the size limit before copying any entry', () => {
     const { writer } = writerOf(1 * MiB)
     writer.begin()
     writer.addClean(9)
@@ -90,7 +90,7 @@ describe('a batch writer', () => {
     expect(writer.memoryBytes).toBeLessThan(1 * MiB)
   })
 
-  it('stores raw what does not get shorter', () => {
+  it('stores incompressible entries uncompressed', () => {
     const { writer } = writerOf(8 * MiB, 1)
     const items = [entry(1000)]
     writer.begin()
@@ -100,7 +100,7 @@ describe('a batch writer', () => {
     expect(writer.bytes(sealed.offset, sealed.totalBytes)).toEqual(naiveBatch(items))
   })
 
-  it('stores raw what it has no memory to compress', () => {
+  it('stores entries uncompressed if there is no memory for compression', () => {
     const { writer } = writerOf(1 * MiB, 1)
     const zeros: Item = { type: 'entries', regionId: 1, firstIndex: 5, payloads: [new Uint8Array(600 * KiB)] }
     writer.begin()
@@ -111,7 +111,7 @@ describe('a batch writer', () => {
     expect(equalBytes((item as { payloads: Uint8Array[] }).payloads[0]!, new Uint8Array(600 * KiB))).toBe(true)
   })
 
-  it('compresses from the threshold on', () => {
+  it('compresses at or above the threshold', () => {
     const { writer } = writerOf(8 * MiB, 500)
     for (const [bytes, compression] of [
       [499, 'none'],
@@ -127,7 +127,7 @@ describe('a batch writer', () => {
     expect(off.seal().compression).toBe('none')
   })
 
-  it('keeps 8 MiB and gives the rest back', () => {
+  it('releases memory above 8 MiB on reset', () => {
     const { writer, made } = writerOf(64 * MiB)
     for (const [bytes, instances] of [
       [4 * MiB, 1],
@@ -145,7 +145,7 @@ describe('a batch writer', () => {
     }
   })
 
-  it('keeps sealed batches when memory grows under them', () => {
+  it('preserves sealed batches when memory grows', () => {
     const { writer } = writerOf(64 * MiB)
     const first = [entry(1000)]
     writer.begin()
@@ -160,7 +160,7 @@ describe('a batch writer', () => {
     expect(writer.bytes(sealed.offset, sealed.totalBytes)).toEqual(naiveBatch(first, 3))
   })
 
-  it('forgets a batch that was begun and not sealed', () => {
+  it('discards a batch that was begun but not sealed', () => {
     const { writer } = writerOf(1 * MiB)
     writer.begin()
     addItems(writer, [entry(500)])
@@ -175,10 +175,10 @@ describe('a batch writer', () => {
     writer.begin()
     writer.addEntries(1, 1, [])
     expect(writer.itemCount).toBe(0)
-    expect(() => writer.seal()).toThrow('an item at least')
+    expect(() => writer.seal()).toThrow('at least one item')
   })
 
-  it('is not added to out of turn, nor what is no id or index', () => {
+  it('rejects calls out of order, and invalid ids or indexes', () => {
     const { writer } = writerOf(1 * MiB)
     expect(() => writer.addClean(1)).toThrow('begun')
     expect(() => writer.seal()).toThrow('begun')

@@ -47,7 +47,7 @@ describe.each(goldenBatches)('golden batch: $name', ({ items, bytes, signed, com
     expect(writer.bytes(sealed.offset, sealed.totalBytes)).toEqual(bytes)
   })
 
-  it('is what the naive twin makes of it', () => {
+  it('matches the reference encoder', () => {
     if (bytes[7] === 0) expect(naiveBatch(items)).toEqual(bytes)
   })
 })
@@ -80,7 +80,7 @@ const anyItems = fc
   .filter((items) => items.some(isItem))
 
 describe('any batch', () => {
-  it('is written as the naive twin writes it, and read back', () => {
+  it('is written as by the reference encoder, and read back', () => {
     const writer = writerOf(0)
     fc.assert(
       fc.property(anyItems, fc.integer({ min: 1 }), (items, seq) => {
@@ -105,7 +105,7 @@ describe('any batch', () => {
     )
   })
 
-  it('is read back when it is compressed, and never longer for it', () => {
+  it('round-trips with compression, which never makes it longer', () => {
     const [plain, lz4] = [writerOf(0), writerOf(1)]
     fc.assert(
       fc.property(anyItems, (items) => {
@@ -122,7 +122,7 @@ describe('any batch', () => {
     )
   })
 
-  it('lies behind the one that was sealed before it', () => {
+  it('directly follows the previously sealed batch', () => {
     const writer = writerOf(64)
     fc.assert(
       fc.property(fc.array(anyItems, { minLength: 1, maxLength: 6 }), (batches) => {

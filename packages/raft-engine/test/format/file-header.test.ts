@@ -28,19 +28,19 @@ describe.each(versions)('version %d', (version) => {
     expect(decodeFileHeader(golden[version])).toEqual({ version, lengthBytes, alignmentBytes: 0 })
   })
 
-  it('looks at nothing behind the header', () => {
+  it('ignores bytes after the header', () => {
     const file = new Uint8Array(200).fill(0xee)
     file.set(golden[version])
     expect(decodeFileHeader(file)).toEqual(decodeFileHeader(golden[version]))
   })
 
-  it('calls every cut short', () => {
+  it('reports any truncation as short', () => {
     for (let length = 0; length < golden[version].length; length++) {
       expect(decodeFileHeader(golden[version].subarray(0, length)), `${length} bytes`).toMatchObject({ fault: 'short' })
     }
   })
 
-  it('sees every flipped bit but those of the alignment', () => {
+  it('detects every bit flip outside the alignment field', () => {
     for (let bit = 0; bit < 61 * 8; bit++) {
       const flipped = golden[version].slice()
       flipped[bit >> 3]! ^= 1 << (bit & 7)
@@ -49,11 +49,11 @@ describe.each(versions)('version %d', (version) => {
   })
 })
 
-it('needs the longest header to tell', () => {
+it('exposes the size of the longest header', () => {
   expect(maxFileHeaderBytes).toBe(69)
 })
 
-it.each([0n, 3n, 256n, 2n ** 32n + 1n, 2n ** 64n - 1n])('knows no version %d', (version) => {
+it.each([0n, 3n, 256n, 2n ** 32n + 1n, 2n ** 64n - 1n])('rejects unknown version %d', (version) => {
   const header = golden[2].slice()
   new DataView(header.buffer).setBigUint64(53, version)
   expect(decodeFileHeader(header)).toEqual({ fault: 'version', detail: `format version ${version}` })
@@ -65,7 +65,7 @@ it.each([1n, 16n, 4096n, 2n ** 40n])('reads an alignment of %d', (alignment) => 
   expect(decodeFileHeader(header)).toEqual({ version: 2, lengthBytes: 69, alignmentBytes: Number(alignment) })
 })
 
-it('refuses an alignment that is no safe integer', () => {
+it('rejects an alignment that is not a safe integer', () => {
   const header = golden[2].slice()
   new DataView(header.buffer).setBigUint64(61, 2n ** 53n)
   expect(decodeFileHeader(header)).toEqual({ fault: 'alignment', detail: 'alignment 9007199254740992' })

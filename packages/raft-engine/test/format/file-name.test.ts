@@ -35,11 +35,11 @@ it.each([
   '0000000000000001.rewrite.reserved',
   '0000000000000001.RAFTLOG',
   '0000000000000001.raftlog\n',
-])('takes %j for none of ours', (name) => {
+])('does not parse %j as a log file', (name) => {
   expect(parseFileName(name)).toBeUndefined()
 })
 
-it.each([0, -1, 1.5, Number.NaN, 2 ** 53])('names no file of sequence %d', (seq) => {
+it.each([0, -1, 1.5, Number.NaN, 2 ** 53])('rejects sequence %d', (seq) => {
   expect(() => logFileName('append', seq)).toThrow(/^seq |sequence/)
   expect(() => reservedFileName(seq)).toThrow(/^seq |sequence/)
 })

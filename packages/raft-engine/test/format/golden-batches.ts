@@ -33,7 +33,7 @@ export const goldenBatches: readonly GoldenBatch[] = [
     compressionThresholdBytes: 8192,
   },
   {
-    name: 'two regions, whose ends run on',
+    name: 'two regions with cumulative end offsets',
     items: [
       { type: 'entries', regionId: 1, firstIndex: 1, payloads: [fromHex('10 01 18 01 22 01 61')] },
       { type: 'entries', regionId: 300, firstIndex: 9, payloads: [fromHex('10 01 18 09 22 01 7A')] },
@@ -61,7 +61,7 @@ export const goldenBatches: readonly GoldenBatch[] = [
     compressionThresholdBytes: 1,
   },
   {
-    name: 'a region that is gone',
+    name: 'a cleaned region',
     items: [{ type: 'clean', regionId: 300 }],
     bytes: fromHex('00 00 00 00 00 00 19 00 | 00 00 00 00 00 00 00 10 | 01 AC 02 02 01 | 6A FE 4A BA'),
     signed: { 1: fromHex('6B FE 4A BA') },

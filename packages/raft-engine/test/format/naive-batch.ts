@@ -1,6 +1,6 @@
 import type { Item } from './batch-items.ts'
 
-/** The format again, written as plainly as possible. The tests compare reader and writer with it. */
+/** A minimal reference encoder for the format. The tests compare the reader and the writer with it. */
 
 export function naiveBatch(items: readonly Item[], signature = 0): Uint8Array {
   const entries = items.flatMap((item) => (item.type === 'entries' ? item.payloads : [])).flatMap((bytes) => [...bytes])

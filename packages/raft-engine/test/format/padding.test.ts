@@ -9,7 +9,7 @@ it('ends at the next multiple of the alignment', () => {
   expect(paddingEnd(2 ** 40 + 1, 4096)).toBe(2 ** 40 + 4096)
 })
 
-it('does not begin at a multiple, nor where nothing is aligned', () => {
+it('is absent at an aligned offset, and in a file without alignment', () => {
   expect(paddingEnd(80, 16)).toBeUndefined()
   expect(paddingEnd(69, 0)).toBeUndefined()
   expect(paddingEnd(69, 1)).toBeUndefined()

@@ -24,7 +24,7 @@ function cursorOver(bytes: readonly number[], end = bytes.length): VarintCursor 
 }
 
 describe('varints', () => {
-  it('are written as the naive twin writes them, and read back', () => {
+  it('are written as by the reference encoder, and read back', () => {
     fc.assert(
       fc.property(safe, (value) => {
         const expected = varint(BigInt(value))
@@ -42,14 +42,14 @@ describe('varints', () => {
     )
   })
 
-  it('are truncated wherever they are cut', () => {
+  it('report truncation at any offset', () => {
     for (const value of [128n, 2n ** 28n, 2n ** 53n - 1n, 2n ** 64n - 1n]) {
       const bytes = varint(value)
       for (let end = 0; end < bytes.length; end++) expect(cursorOver(bytes, end).next()).toBe(varintTruncated)
     }
   })
 
-  it('past 2^53 - 1 are passed over and said to be', () => {
+  it('above 2^53 - 1 are skipped and reported as unsafe', () => {
     for (const value of [2n ** 53n, 2n ** 53n + 1n, 2n ** 63n, 2n ** 64n - 1n]) {
       const cursor = cursorOver([...varint(value), 7])
       expect(cursor.next()).toBe(varintUnsafe)
@@ -63,7 +63,7 @@ describe('varints', () => {
     for (const last of [2, 0x7f, 0x80, 0x81, 0xff]) expect(cursorOver([...nine, last, 0]).next()).toBe(varintOverflow)
   })
 
-  it('may be longer than they need to be, up to ten bytes', () => {
+  it('may be overlong, up to ten bytes', () => {
     expect(cursorOver([0x85, 0]).next()).toBe(5)
     expect(cursorOver([0x85, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0]).next()).toBe(5)
     expect(cursorOver([0x85, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0]).next()).toBe(varintOverflow)

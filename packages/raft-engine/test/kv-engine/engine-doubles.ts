@@ -1,7 +1,7 @@
 import type { KeyChange, KvEngine } from '@stratakv/core'
 import { createMemoryEngine } from '@stratakv/memory'
 
-/** What a Raft log asked its engine to change. */
+/** An engine operation issued by a Raft log. */
 export type EngineOperation =
   | { readonly type: 'write'; readonly batch: readonly KeyChange[]; readonly sync: boolean }
   | { readonly type: 'deleteRange'; readonly start: Uint8Array; readonly end: Uint8Array }
@@ -83,7 +83,7 @@ export function recordingEngine(
   }
 }
 
-/** A new engine after these operations. With `half`, the last operation, if it deletes a range, was cut off in the middle by a crash. */
+/** Replays these operations into a new engine. With `half`, a final range delete is interrupted by a crash. */
 export async function replayed(
   operations: readonly EngineOperation[],
   part: 'all' | 'half' = 'all',
@@ -99,7 +99,7 @@ export async function replayed(
     for (let found = await iterator.seekToFirst(); found; found = await iterator.next()) keys.push(iterator.key)
     iterator.close()
     const isCut = part === 'half' && at === operations.length - 1
-    // Every second one: a crash may leave any of them.
+    // Delete every second key: a crash may leave any subset.
     const gone = keys.filter((_, index) => !isCut || index % 2 === 0)
     await engine.write(
       gone.map((key) => ({ type: 'delete', cf: 'raft', key })),

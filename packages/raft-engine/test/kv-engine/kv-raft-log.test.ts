@@ -63,7 +63,7 @@ it('writes the bytes that FORMAT.md shows', async () => {
 })
 
 describe('groups', () => {
-  it('are one batch of the engine for the calls of one tick, synced if one asks', async () => {
+  it('merge the calls of one tick into one engine batch, synced if any requests it', async () => {
     const engine = recordingEngine()
     const log = await openKvRaftLog({ engine })
     const written = await Promise.all([
@@ -76,7 +76,7 @@ describe('groups', () => {
     await log.close()
   })
 
-  it('show readers what was before until the engine has all of them, and let go of it then', async () => {
+  it('serve reads from a snapshot until the write completes, then release it', async () => {
     let open = (): void => {}
     let isGated = false
     const engine = recordingEngine(() => (isGated ? new Promise<void>((resolve) => (open = resolve)) : undefined))
@@ -90,7 +90,7 @@ describe('groups', () => {
     )
     await Promise.resolve()
     await Promise.resolve()
-    // The engine itself shows it already, as it may.
+    // The engine itself may already expose the write.
     await Promise.resolve()
     expect(engine.openSnapshots.size).toBe(1)
     expect((await log.entries(1, 1, 4)).map((entry) => String.fromCharCode(...entry))).toEqual(['a', 'b', 'c'])
@@ -105,7 +105,7 @@ describe('groups', () => {
 })
 
 describe('long logs', () => {
-  it('are read in parts of one moment, within a limit of bytes', async () => {
+  it('are read in chunks from one snapshot, within a byte limit', async () => {
     const engine = recordingEngine()
     const log = await openKvRaftLog({ engine })
     await log.write([many(1, 1, 5000)], unsynced)
@@ -118,7 +118,7 @@ describe('long logs', () => {
     await log.close()
   })
 
-  it('are dropped behind the write, by one range', async () => {
+  it('are compacted after the write, by one range delete', async () => {
     const engine = recordingEngine()
     const log = await openKvRaftLog({ engine })
     await log.write([many(1, 1, 9000)], unsynced)
@@ -130,7 +130,7 @@ describe('long logs', () => {
     await log.close()
   })
 
-  it('that were dropped may begin anew below, in the same write', async () => {
+  it('may restart at a lower index after a compaction in the same write', async () => {
     const engine = recordingEngine()
     const log = await openKvRaftLog({ engine }, { maxInlineDropCount: 3 })
     await log.write([many(1, 10, 20)], unsynced)
@@ -156,7 +156,7 @@ describe('opening', () => {
     await log.close()
   })
 
-  it('leaves keys of others alone', async () => {
+  it('leaves foreign keys alone', async () => {
     const engine = createMemoryEngine()
     // TiKV's apply state, and two that only look like ours.
     const foreign = ['01020000000000000001' + '03', '0102', '0102000000000000000101FF', '0103000000000000000101']
@@ -173,7 +173,7 @@ describe('opening', () => {
   })
 
   for (const maxInlineDropCount of [2, 4096]) {
-    it(`finds, wherever the engine's operations end, the state of a whole write (drops of ${maxInlineDropCount})`, async () => {
+    it(`recovers whole writes after a crash at any engine operation (inline drop limit ${maxInlineDropCount})`, async () => {
       for (const seed of [3, 7, 31, 127]) {
         const dice = new RaftLogDice(seed)
         const twin = new NaiveRaftLog()
@@ -189,7 +189,7 @@ describe('opening', () => {
             continue
           }
           await log.write(changes, unsynced)
-          // Behind what the write drops.
+          // The write takes effect before its range deletes run.
           await log.sync()
           states.push({ operationCount: before, state: states.at(-1)?.state ?? [] })
           states.push({ operationCount: before + 1, state: twin.describe() })
@@ -201,7 +201,7 @@ describe('opening', () => {
             const after = await openKvRaftLog({ engine: crashed }, { maxInlineDropCount })
             const where = `seed ${seed}, after ${count} operations, ${part} of the last`
             expect([where, ...(await describeRaftLog(after))]).toEqual([where, ...expected])
-            // What opening finished is finished, and nothing of what was dropped is left.
+            // Recovery completed any pending compaction, and no compacted entry remains.
             const keyCount = (await keysOf(crashed)).length
             let liveCount = 0
             for (const id of after.regions()) liveCount += (await after.values(id)).length + lengthOf(after, id)
@@ -223,8 +223,8 @@ function lengthOf(
   return first === undefined ? 0 : log.lastIndex(id)! - first + 1
 }
 
-describe('faults', () => {
-  it('of a write poison, and readers go on with what was before it', async () => {
+describe('errors', () => {
+  it('in a write poison the log, and readers keep seeing the previous state', async () => {
     let failure: Error | undefined
     const engine = recordingEngine(() => {
       if (failure !== undefined) throw failure
@@ -246,7 +246,7 @@ describe('faults', () => {
     expect(engine.openSnapshots.size).toBe(0)
   })
 
-  it('of the drop behind a write leave the write done, and poison the next', async () => {
+  it('in a deferred range delete do not fail the write, but poison the next one', async () => {
     const engine = recordingEngine((operation) => {
       if (operation.type === 'deleteRange') throw new NoSpaceError('/disk')
     })
@@ -258,7 +258,7 @@ describe('faults', () => {
     await log.close()
   })
 
-  it('of the engine are told as the log says it', async () => {
+  it('of the engine are translated into Raft log errors', async () => {
     const engine = createMemoryEngine()
     const log = await openKvRaftLog({ engine: { ...recordingEngine(undefined, engine) } }, { name: '/logs' })
     await log.write([append(1, 1, 'a', 'b', 'c')], unsynced)
@@ -291,7 +291,7 @@ describe('faults', () => {
     await unreadable.close()
   })
 
-  it('refuses a write over the limit, whole, and goes on', async () => {
+  it('rejects an oversized write entirely, and remains usable', async () => {
     const log = await openKvRaftLog({ engine: createMemoryEngine() })
     const entry = new Uint8Array(1024 * 1024)
     const tooLarge: RaftLogChange = { type: 'append', regionId: 1, firstIndex: 1, entries: Array(512).fill(entry) }

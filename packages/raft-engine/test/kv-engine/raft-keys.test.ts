@@ -16,7 +16,7 @@ import {
 const id = fc.oneof(fc.maxSafeNat(), fc.constantFrom(0, 1, 2 ** 32 - 1, 2 ** 32, Number.MAX_SAFE_INTEGER))
 const name = fc.uint8Array({ minLength: 1, maxLength: 12 })
 
-it('come back as they were, between the bounds', () => {
+it('round-trip and stay within the bounds', () => {
   fc.assert(
     fc.property(id, id, name, (regionId, index, key) => {
       expect(decodeKey(entryKey(regionId, index))).toEqual({ kind: 'entry', regionId, index })
@@ -43,10 +43,10 @@ it('order by region, then entries by index, then all else', () => {
   )
 })
 
-it('of any bytes are read as a key that has these bytes, or as foreign', () => {
+it('decode from arbitrary bytes to a key with the same encoding, or as foreign', () => {
   const prefixed = fc
     .tuple(fc.constantFrom(1, 2, 3, 0x80, 0x81), fc.uint8Array({ maxLength: 20 }))
-    // "R" has a place of its own, and is not one of ours where others lie.
+    // "R" has its own key, so it is foreign under the suffix of ordinary values.
     .chain(([suffix, rest]) => fc.constantFrom([suffix, rest] as const, [suffix, Uint8Array.of(0x52)] as const))
     .map(([suffix, rest]) => Uint8Array.of(1, 2, 0, 0, 0, 0, 0, 0, 0, 7, suffix, ...rest))
   fc.assert(

@@ -24,7 +24,7 @@ async function check(disk: Awaited<ReturnType<typeof diskWith>>) {
   const before = await contentsOf(disk)
   const watched = countingFileSystem(disk)
   const report = await checkLog({ fileSystem: watched }, { paths: [directory] })
-  // Whatever is wrong with a log, looking at it changes nothing.
+  // Checking never modifies a log, however corrupt it is.
   expect(await contentsOf(disk)).toEqual(before)
   const { counts } = watched
   const { write, append, truncate, allocate, rename, link, remove, lock, createDirectory } = counts
@@ -42,8 +42,8 @@ async function check(disk: Awaited<ReturnType<typeof diskWith>>) {
   return report
 }
 
-describe('a check', () => {
-  it('finds nothing in a log that is whole', async () => {
+describe('checkLog', () => {
+  it('finds nothing in an intact log', async () => {
     const rewritten: FixtureFile = { queue: 'rewrite', seq: 5, batches: [[entries(3, 1, 2)], [entries(3, 9, 9)]] }
     const report = await check(await diskWith(first, second, rewritten))
     expect(report).toEqual({
@@ -57,7 +57,7 @@ describe('a check', () => {
     })
   })
 
-  it('tells of progress up to the last byte', async () => {
+  it('reports progress up to the last byte', async () => {
     const seen: number[] = []
     const disk = await diskWith(first, second)
     const { totalBytes } = await checkLog(
@@ -68,14 +68,14 @@ describe('a check', () => {
     expect(seen).toEqual(seen.toSorted((left, right) => left - right))
   })
 
-  it('can be called off', async () => {
+  it('can be aborted', async () => {
     const disk = await diskWith(first, second)
     const reason = new Error('enough')
     const work = checkLog({ fileSystem: disk }, { paths: [directory], signal: AbortSignal.abort(reason) })
     await expect(work).rejects.toBe(reason)
   })
 
-  it('takes what preallocation left for what it is', async () => {
+  it('recognizes preallocated space', async () => {
     const report = await check(await diskWith(first, { ...second, tail: new Uint8Array(5000) }))
     expect(report.findings).toEqual([
       {
@@ -88,14 +88,14 @@ describe('a check', () => {
     ])
   })
 
-  it('takes what recycling left for what it is, also behind half of an old batch', async () => {
+  it('recognizes stale data in a recycled file, even after a partial stale batch', async () => {
     const old = naiveBatch([entries(5, 1, 40)], 1)
     const tail = Uint8Array.from([...old.subarray(100), ...naiveBatch([entries(5, 41, 44)], 1)])
     const report = await check(await diskWith(first, { ...second, tail }))
     expect(report.findings).toMatchObject([{ severity: 'info', code: 'tail', offset: batchOffsets(second).at(-1) }])
   })
 
-  it('warns of a last write that was cut off', async () => {
+  it('warns about a torn last write', async () => {
     const whole = fileBytes(second)
     const disk = await diskWith(first)
     await writeFile(disk, pathOf(second), whole.subarray(0, whole.length - 1))
@@ -103,7 +103,7 @@ describe('a check', () => {
     expect(report.findings).toMatchObject([{ severity: 'warning', code: 'tail', offset: batchOffsets(second)[2] }])
   })
 
-  it('sees damage with batches behind it, and the hole that it makes', async () => {
+  it('detects corruption followed by valid batches, and the resulting hole', async () => {
     const disk = await diskWith(first, second)
     const offsets = batchOffsets(second)
     await damage(disk, pathOf(second), offsets[1]! - 2)
@@ -119,17 +119,17 @@ describe('a check', () => {
     expect(report.batchCount).toBe(4)
   })
 
-  it('sees damage at the end of a file that is not the last', async () => {
+  it('detects corruption at the end of a file that is not the last', async () => {
     const whole = fileBytes(first)
     const disk = await diskWith(second)
     await writeFile(disk, pathOf(first), whole.subarray(0, whole.length - 3))
     const report = await check(disk)
     expect(report.findings).toMatchObject([{ severity: 'error', code: 'batch', offset: batchOffsets(first)[1] }])
-    // Of region 2 all that is left begins behind what was lost: no hole can be seen.
+    // All remaining entries of region 2 follow the lost ones, so no hole is detectable.
     expect(report.holes).toEqual([])
   })
 
-  it('checks the entries of every batch, not of the last alone', async () => {
+  it('verifies the entries of every batch, not only the last', async () => {
     const disk = await diskWith(first, second)
     await damage(disk, pathOf(first), batchOffsets(first)[0]! + 20)
     const report = await check(disk)
@@ -137,41 +137,41 @@ describe('a check', () => {
     expect(report.batchCount).toBe(5)
   })
 
-  it('warns where recovery cuts off the last batch for its entries', async () => {
+  it('warns if recovery would truncate the last batch because of corrupt entries', async () => {
     const disk = await diskWith(first, second)
     const at = batchOffsets(second)[2]!
     await damage(disk, pathOf(second), at + 20)
     expect((await check(disk)).findings).toMatchObject([{ severity: 'warning', code: 'entries', offset: at }])
   })
 
-  it('sees headers that are none', async () => {
+  it('detects invalid file headers', async () => {
     const disk = await diskWith(first, second)
     await damage(disk, pathOf(first), 3)
     await writeFile(disk, pathOf({ seq: 3, batches: [] }), new Uint8Array(0))
     expect((await check(disk)).findings).toMatchObject([
       { severity: 'error', code: 'header', path: pathOf(first) },
-      // A file that was made just before the power went.
+      // A file created just before a power failure.
       { severity: 'info', code: 'header', path: pathOf({ seq: 3, batches: [] }) },
     ])
   })
 
-  it('warns of files that recovery passes over', async () => {
+  it('warns about files that recovery skips', async () => {
     const report = await check(await diskWith(first, { ...second, seq: 3 }))
     expect(report.findings).toMatchObject([{ severity: 'warning', code: 'passed-over', path: pathOf(first) }])
     expect(report.fileCount).toBe(1)
   })
 
-  it('knows what leaves no hole', async () => {
+  it('reports no hole for valid index jumps', async () => {
     const log: FixtureFile = {
       seq: 1,
       batches: [
         [entries(1, 1, 9)],
-        // Behind the end, so that any index may follow.
+        // Compacted past the end, so any index may follow.
         [{ type: 'compact', regionId: 1, index: 50 }],
         [entries(1, 70, 71)],
         [{ type: 'compact', regionId: 1, index: 71 }, entries(1, 72, 72)],
         [{ type: 'clean', regionId: 1 }, entries(1, 5, 6)],
-        // Over what is there, as Raft does when a leader changes.
+        // Overwrites existing entries, as Raft does after a leader change.
         [entries(1, 6, 7), entries(1, 8, 8)],
       ],
     }
@@ -200,8 +200,8 @@ describe('a check', () => {
     expect(report).toMatchObject({ batchCount: 2, entryCount: 2, findings: [] })
   })
 
-  it('does not read a tail over and over for headers that somebody made up', async () => {
-    // Every 16 bytes one of a batch that would reach to the end of the tail, where its items are.
+  it('bounds the bytes read for a tail of crafted headers', async () => {
+    // Every 16 bytes, a header of a batch whose footer would be at the end of the tail.
     const tail = new Uint8Array(3 << 20)
     const view = new DataView(tail.buffer)
     for (let at = 0; at + 16 <= tail.length; at += 16) {
@@ -218,7 +218,7 @@ describe('a check', () => {
     expect(counting.counts.read).toBeLessThan(4000)
   })
 
-  it('has nothing to say of a folder without a log', async () => {
+  it('throws for a directory without a log', async () => {
     const disk = await diskWith()
     await expect(checkLog({ fileSystem: disk }, { paths: [directory] })).rejects.toThrow(RaftLogNotFoundError)
     await expect(checkLog({ fileSystem: disk }, { paths: ['/nowhere'] })).rejects.toMatchObject({

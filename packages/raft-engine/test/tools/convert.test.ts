@@ -32,8 +32,8 @@ async function convert(fileSystem: FileSystem, version: 1 | 2) {
   return convertLog({ fileSystem }, { paths: [directory], target, version })
 }
 
-describe('a conversion', () => {
-  it('is refused while the source is locked', async () => {
+describe('convertLog', () => {
+  it('is rejected while the source is locked', async () => {
     const disk = await diskWith(...log)
     await writeFile(disk, `${directory}/LOCK`, new Uint8Array(0))
     const lock = await disk.lock(`${directory}/LOCK`)
@@ -62,23 +62,23 @@ describe('a conversion', () => {
       bytes: [...wanted.values()].reduce((sum, { length }) => sum + length, 0),
       leftOutCount: 0,
     })
-    // Durable, under its name.
+    // The result is durable under its final name.
     expect(await contentsOf(disk.clonePowerCut(seededRandom(9)), target)).toEqual(wanted)
   })
 
-  it('brings together files of both versions', async () => {
+  it('converts a log with files of both versions', async () => {
     const disk = await diskWith(...log.map((file, place): FixtureFile => ({ ...file, version: place === 1 ? 1 : 2 })))
     await convert(disk, 1)
     const wanted = new Map(inVersion(1).map((file) => [pathOf(file).slice(directory.length + 1), fileBytes(file)]))
     expect(await contentsOf(disk, target)).toEqual(wanted)
   })
 
-  it('leaves out the marks of atomic groups and groups that are not complete, for readers that do not know them', async () => {
+  it('omits atomic group markers and incomplete groups for version 1 readers', async () => {
     const rewritten: FixtureFile = {
       queue: 'rewrite',
       seq: 4,
       batches: [
-        // A begin that was begun again.
+        // A group that was restarted.
         [groupMark(70, 0), entries(1, 1, 1)],
         [groupMark(70, 0), entries(1, 1, 2)],
         // Another group in between.
@@ -101,7 +101,7 @@ describe('a conversion', () => {
     expect(await readFile(disk, `${target}/0000000000000004.rewrite`)).toEqual(fileBytes(rewritten))
   })
 
-  it('takes the marks out of compressed batches too', async () => {
+  it('removes markers from compressed batches too', async () => {
     const raw = new Uint8Array(300).fill(7)
     const disk = await diskWith()
     const marked = naiveBatch([groupMark(70, 0), { type: 'entries', regionId: 1, firstIndex: 1, payloads: [raw] }])
@@ -121,7 +121,7 @@ describe('a conversion', () => {
     expect(records).toMatchObject([{ type: 'file' }, { type: 'entries', compression: 'lz4', payloads: [raw] }])
   })
 
-  it('leaves behind what a crash left behind', async () => {
+  it('does not copy the leftovers of a crash', async () => {
     const tail = new Uint8Array(3000)
     const disk = await diskWith(log[1]!, { ...log[2]!, tail })
     await convert(disk, 1)
@@ -129,7 +129,7 @@ describe('a conversion', () => {
     expect((await checkLog({ fileSystem: disk }, { paths: [target] })).findings).toEqual([])
   })
 
-  it('refuses a log that must be repaired first, and a target that is there', async () => {
+  it('rejects a log that needs repair, and an existing target', async () => {
     for (const [place, offset] of [
       [1, 90],
       [1, 3],
@@ -145,7 +145,7 @@ describe('a conversion', () => {
     await expect(convert(disk, 1)).rejects.toMatchObject({ code: 'FS_EXISTS', path: target })
   })
 
-  it('begins anew where one was cut off', async () => {
+  it('restarts after an interrupted conversion', async () => {
     const disk = await diskWith(...log)
     const broken = faultyFileSystem(disk, {
       random: seededRandom(2),
@@ -159,7 +159,7 @@ describe('a conversion', () => {
     expect(await disk.stat(`${target}.part`)).toBeUndefined()
   })
 
-  it('notices when the copy is not what the source is', async () => {
+  it('detects a copy that differs from the source', async () => {
     const disk = await diskWith(...log)
     const lying = faultyFileSystem(disk, {
       random: seededRandom(2),

@@ -37,8 +37,8 @@ async function dump(disk: Awaited<ReturnType<typeof diskWith>>, options: Partial
   return records
 }
 
-describe('a dump', () => {
-  it('has every item in the order of recovery', async () => {
+describe('dumpLog', () => {
+  it('yields every item in recovery order', async () => {
     const [at, rewriteAt] = [batchOffsets(append), batchOffsets(rewrite)]
     const [path, rewritePath] = [pathOf(append), pathOf(rewrite)]
     const bytes = payload(1, 1).length + payload(1, 2).length
@@ -66,21 +66,21 @@ describe('a dump', () => {
     ])
   })
 
-  it('has the payloads when they are asked for, and only the regions that are', async () => {
+  it('includes payloads on request, and filters by region', async () => {
     const disk = await diskWith(append, rewrite)
     const records = await dump(disk, { payloads: true, regions: [1] })
     expect(records.map(({ type }) => type)).toEqual(['file', 'file', 'entries', 'put', 'delete', 'compact'])
     expect(records[2]).toMatchObject({ payloads: [payload(1, 1), payload(1, 2)] })
   })
 
-  it('takes a file alone', async () => {
+  it('accepts a single file', async () => {
     const disk = await diskWith(append, rewrite)
     const records = await dump(disk, { paths: [pathOf(rewrite)] })
     expect(records.every(({ path }) => path === pathOf(rewrite))).toBe(true)
     expect(records).toHaveLength(4)
   })
 
-  it('goes on behind entries that are damaged, and in the next file behind anything else', async () => {
+  it('continues after corrupt entries, and skips to the next file after other corruption', async () => {
     const disk = await diskWith(append, rewrite)
     await damage(disk, pathOf(append), 69 + 17)
     await damage(disk, pathOf(rewrite), batchOffsets(rewrite)[1]! + 18)

@@ -67,7 +67,7 @@ async function stateAt(disk: FileSystem, options: Partial<RaftEngineOptions> = {
 }
 
 describe('a log that the engine wrote', () => {
-  it('has nothing wrong with it, and a dump with every entry', async () => {
+  it('passes the check, and dumps every entry', async () => {
     await forSeeds(5, async (_, random) => {
       const disk = await someLog(random)
       const report = await checkLog({ fileSystem: disk }, { paths: [directory] })
@@ -91,7 +91,7 @@ describe('a log that the engine wrote', () => {
     })
   })
 
-  it('is the same to the engine after a conversion, there and back', async () => {
+  it('is unchanged after a round-trip conversion', async () => {
     await forSeeds(5, async (_, random) => {
       const disk = await someLog(random)
       const state = await stateAt(disk)
@@ -104,7 +104,7 @@ describe('a log that the engine wrote', () => {
     })
   })
 
-  it('is opened by the engine after damage and a repair, without a wrong byte', async () => {
+  it('opens after corruption and repair, and returns no wrong data', async () => {
     await forSeeds(25, async (seed, random) => {
       const disk = await someLog(random)
       const whole = (await stateAt(disk)) as Record<number, { first: number; entries: number[][] }>
@@ -113,7 +113,7 @@ describe('a log that the engine wrote', () => {
         .filter((name) => /raftlog$|rewrite$/.test(name))
       const path = `${directory}/${files[below(random, files.length)]!}`
       const bytes = await readFile(disk, path)
-      // A header that is damaged in the only file of a log is no longer one of a log at all.
+      // If the header of the only file is corrupt, the directory is no longer recognizable as a log.
       const at = 69 + below(random, Math.max(bytes.length - 69, 1))
       if (at >= bytes.length) return
       if (below(random, 2) === 0) bytes[at]! ^= 1 << below(random, 8)
@@ -132,7 +132,7 @@ describe('a log that the engine wrote', () => {
       const mended = (await stateAt(disk)) as typeof whole
       for (const [regionId, { first, entries }] of Object.entries(mended)) {
         for (const [place, entry] of entries.entries()) {
-          // What an older file holds may come back when a newer one is lost: but never bytes that nobody wrote.
+          // Losing a newer file may resurrect older data, but never data that was not written.
           const text = new TextDecoder().decode(Uint8Array.from(entry))
           expect(text.startsWith(`${regionId}/${first + place} `), `seed ${seed}: ${text.slice(0, 20)}`).toBe(true)
         }

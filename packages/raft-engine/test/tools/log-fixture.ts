@@ -6,7 +6,7 @@ import { type LogQueue, logFileName } from '../../src/format/file-name.ts'
 import type { Item } from '../format/batch-items.ts'
 import { naiveBatch } from '../format/naive-batch.ts'
 
-/** A log file for a test, written by the naive twin of the format. */
+/** A log file for a test, written by the reference encoder. */
 export interface FixtureFile {
   readonly queue?: LogQueue
   readonly seq: number

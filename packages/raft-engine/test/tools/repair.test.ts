@@ -44,14 +44,14 @@ async function repair(fileSystem: FileSystem, options: Partial<RepairPlanOptions
   return applyRepair({ fileSystem }, await plan(fileSystem, options))
 }
 
-/** True when there is nothing wrong with the log but the normal traces of a crash. */
+/** True if the log has no problems other than the normal leftovers of a crash. */
 async function isHealthy(fileSystem: FileSystem): Promise<boolean> {
   const { findings } = await checkLog({ fileSystem }, { paths: [directory] })
   return findings.every(({ severity }) => severity === 'info')
 }
 
-describe('a repair', () => {
-  it('plans nothing for a log that is whole, nor for what a crash leaves', async () => {
+describe('repair', () => {
+  it('plans nothing for an intact log, or for the leftovers of a crash', async () => {
     for (const tail of [new Uint8Array(0), new Uint8Array(3000)]) {
       const disk = await diskWith(first, { ...second, tail })
       expect(await plan(disk)).toEqual(nothingToDo)
@@ -59,7 +59,7 @@ describe('a repair', () => {
     }
   })
 
-  it('cuts the tail off and keeps the file as it was', async () => {
+  it('truncates the tail and backs up the original file', async () => {
     const disk = await diskWith(first)
     const whole = fileBytes(second)
     const torn = whole.subarray(0, whole.length - 5)
@@ -75,7 +75,7 @@ describe('a repair', () => {
     expect([...(await contentsOf(disk)).keys()]).toHaveLength(3)
   })
 
-  it('leaves a hole in the middle to a rule', async () => {
+  it('requires a rule for a hole in the middle', async () => {
     const disk = await diskWith(first, second)
     const offsets = batchOffsets(second)
     await damage(disk, pathOf(second), offsets[0]! + 60)
@@ -94,7 +94,7 @@ describe('a repair', () => {
     expect(await isHealthy(disk)).toBe(true)
   })
 
-  it('can drop what is there instead of what comes', async () => {
+  it('can drop the existing entries instead of the incoming ones', async () => {
     const disk = await diskWith(first, second)
     await damage(disk, pathOf(second), batchOffsets(second)[0]! + 60)
     await repair(disk, { damage: 'skip', rules: [{ on: 'hole', verdict: 'drop-existing' }] })
@@ -103,14 +103,14 @@ describe('a repair', () => {
     expect(await isHealthy(disk)).toBe(true)
   })
 
-  it('cuts off what is behind damage unless it is told to skip it', async () => {
+  it('truncates at corruption unless configured to skip it', async () => {
     const disk = await diskWith(first, second)
     await damage(disk, pathOf(second), batchOffsets(second)[0]! + 60)
     await repair(disk)
     expect(await readFile(disk, pathOf(second))).toEqual(fileBytes({ ...second, batches: [] }))
   })
 
-  it('drops a batch whose entries are damaged, and nothing else', async () => {
+  it('drops only the batch whose entries are corrupt', async () => {
     const disk = await diskWith(first, second)
     await damage(disk, pathOf(second), batchOffsets(second)[1]! + 20)
     const planned = await plan(disk)
@@ -120,7 +120,7 @@ describe('a repair', () => {
     expect(await readFile(disk, pathOf(second))).toEqual(fileBytes({ ...second, batches }))
   })
 
-  it('takes items out of batches by region, queue and kind', async () => {
+  it('removes items from batches by region, queue and kind', async () => {
     const log: FixtureFile = {
       seq: 1,
       version: 1,
@@ -149,7 +149,7 @@ describe('a repair', () => {
     expect(three).toHaveLength(1)
   })
 
-  it('goes by the first rule that fits', async () => {
+  it('applies the first matching rule', async () => {
     const log: FixtureFile = {
       seq: 1,
       batches: [[entries(1, 5, 8)], [entries(1, 7, 7)], [entries(1, 2, 3)], [entries(1, 9, 9)]],
@@ -160,7 +160,7 @@ describe('a repair', () => {
     const at = batchOffsets(log)
     expect(file!.actions).toMatchObject([
       { kind: 'drop-item', offset: at[0] },
-      // With nothing there, what comes goes on from nothing.
+      // With no existing entries, the incoming ones start a new log.
       { kind: 'drop-item', offset: at[1] },
       { kind: 'drop-item', offset: at[2] },
       { kind: 'drop-item', offset: at[3] },
@@ -172,12 +172,12 @@ describe('a repair', () => {
     ])
   })
 
-  it('keeps holes of the rewrite queue, which mean that what was before is gone', async () => {
+  it('keeps holes in the rewrite queue, which mean that earlier entries were compacted', async () => {
     const disk = await diskWith({ queue: 'rewrite', seq: 1, batches: [[entries(1, 1, 3)], [entries(1, 9, 9)]] })
     expect(await plan(disk)).toEqual(nothingToDo)
   })
 
-  it('empties a file whose header is none, if others have one', async () => {
+  it('empties a file with an invalid header if other files have valid ones', async () => {
     const disk = await diskWith(first, second)
     await damage(disk, pathOf(first), 3)
     await repair(disk)
@@ -185,7 +185,7 @@ describe('a repair', () => {
     expect(await isHealthy(disk)).toBe(true)
   })
 
-  it('does not touch a log of which no header can be read: it may be encrypted', async () => {
+  it('does not touch a log without any readable header, which may be encrypted', async () => {
     const disk = await diskWith()
     for (const file of [first, second])
       await writeFile(
@@ -196,7 +196,7 @@ describe('a repair', () => {
     await expect(plan(disk)).rejects.toThrow(RaftLogCorruptionError)
   })
 
-  it('does not touch a log of a version that it does not know', async () => {
+  it('does not touch a log with an unknown format version', async () => {
     const disk = await diskWith(first)
     const later = fileBytes(second)
     later[60] = 3
@@ -216,7 +216,7 @@ describe('a repair', () => {
     expect([...(await contentsOf(disk)).keys()]).toHaveLength(2)
   })
 
-  it('sets aside what is before a gap, since the engine refuses a log with one', async () => {
+  it('sets aside files before a gap, because the engine rejects a log with a gap', async () => {
     const disk = await diskWith(first, { ...second, seq: 3 })
     expect((await plan(disk)).setAside).toMatchObject([{ path: pathOf(first), seq: 1 }])
     const open = () =>
@@ -229,7 +229,7 @@ describe('a repair', () => {
     await engine.close()
   })
 
-  it('keeps the copies of earlier repairs', async () => {
+  it('keeps the backups of earlier repairs', async () => {
     const disk = await diskWith(first)
     const torn = [fileBytes(second).subarray(0, 200), fileBytes(second).subarray(0, 190)]
     for (const bytes of torn) {
@@ -241,7 +241,7 @@ describe('a repair', () => {
   })
 })
 
-/** A log whose first two files are cut off in the middle of a batch. File 3 is whole. */
+/** A log whose first two files are truncated in the middle of a batch. File 3 is intact. */
 async function tornLog() {
   const third: FixtureFile = { seq: 3, batches: [[entries(9, 1, 2)]] }
   const disk = await diskWith(third)
@@ -250,14 +250,14 @@ async function tornLog() {
   return { disk, old: await contentsOf(disk) }
 }
 
-describe('a repair that is cut off', () => {
+describe('an interrupted repair', () => {
   const whole = async () => {
     const { disk } = await tornLog()
     await repair(disk)
     return contentsOf(disk)
   }
 
-  it('leaves every file old or new, wherever the power goes, and is finished by the next', async () => {
+  it('leaves every file old or new after a power failure at any point, and a retry completes it', async () => {
     const mended = await whole()
     const counting = countingFileSystem((await tornLog()).disk)
     const planned = await planRepair({ fileSystem: counting }, { paths: [directory] })
@@ -281,7 +281,7 @@ describe('a repair that is cut off', () => {
           expect(now, `${name} after call ${nth}`).toBeDefined()
           const isOld = equalBytes(now!, bytes)
           expect(isOld || equalBytes(now!, mended.get(name)!), `${name} is old or new after call ${nth}`).toBe(true)
-          // The old bytes are somewhere for as long as they are not in their place.
+          // Once a file is replaced, a backup of its old contents must exist.
           if (!isOld) expect([...contents.values()].some((other) => equalBytes(other, bytes))).toBe(true)
         }
         await repair(after)
@@ -291,7 +291,7 @@ describe('a repair that is cut off', () => {
     })
   })
 
-  it('puts the old files back when a call fails', async () => {
+  it('restores the old files if a call fails', async () => {
     for (const on of ['rename', 'link', 'syncDirectory', 'write', 'sync'] as const) {
       for (const nth of [1, 2]) {
         const { disk, old } = await tornLog()
@@ -309,7 +309,7 @@ describe('a repair that is cut off', () => {
     }
   })
 
-  it('copies the old files where they cannot have a second name', async () => {
+  it('copies the old files if hard links are not supported', async () => {
     const { disk, old } = await tornLog()
     const plain = new Proxy<FileSystem>(disk, {
       get(inner, name: keyof FileSystem) {
@@ -328,7 +328,7 @@ describe('a repair that is cut off', () => {
 })
 
 describe('a repair rule', () => {
-  it('is read as it is written', () => {
+  it('is parsed from its string form', () => {
     expect(parseRepairRule(' hole:drop-incoming  queue=append regions=1,20,300 ')).toEqual({
       on: 'hole',
       verdict: 'drop-incoming',

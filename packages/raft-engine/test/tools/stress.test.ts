@@ -8,8 +8,8 @@ import { checkStressOptions, type StressOptions, StressOptionsError, stressRaftL
 import { Latencies } from '../../src/tools/latencies.ts'
 import { stressPayloads } from '../../src/tools/stress-payloads.ts'
 
-describe('a stress', () => {
-  it('writes what it is told to, to an engine on a disk', async () => {
+describe('stressRaftLog', () => {
+  it('writes the configured load to an engine on disk', async () => {
     const random = seededRandom(3)
     const clock = systemClock()
     const engine = await openRaftEngine(
@@ -47,7 +47,7 @@ describe('a stress', () => {
       expect(last - first + 1).toBeLessThanOrEqual(20)
       entryCount += last
     }
-    // Indexes go on from 1 without a gap, so the last ones count the entries.
+    // Indexes start at 1 and have no gaps, so the last indexes equal the entry counts.
     expect(entryCount).toBe(200 * 3 * 4)
     await engine.close()
   })
@@ -82,7 +82,7 @@ describe('a stress', () => {
     return { engine, log, counts: () => ({ writeCount, purgeCount }) }
   }
 
-  it('ends in time, keeps to its rate, and compacts what purging asks for', async () => {
+  it('ends on time, respects the rate, and compacts the regions that purge reports', async () => {
     const clock = simulatedClock()
     const { engine, log, counts } = slowLog(clock)
     const report = await clock.settle(
@@ -104,14 +104,14 @@ describe('a stress', () => {
     for (const regionId of log.regions()) expect(log.firstIndex(regionId)).toBeGreaterThan(1)
   })
 
-  it('counts what all of its writers wrote', async () => {
+  it('counts the bytes of all writers', async () => {
     const clock = simulatedClock()
     const { engine } = slowLog(clock)
     let writtenBytes = 0
     const counting: RaftLogEngine = Object.assign(engine, {
       async write() {
         const bytes = 1000 + ++writtenCount
-        // Some take longer than others, so that their answers come between each other's.
+        // Varying delays make the completions interleave.
         await sleep(clock, 1 + (writtenCount % 7))
         writtenBytes += bytes
         return bytes
@@ -127,7 +127,7 @@ describe('a stress', () => {
     expect(report.writtenBytes).toBe(writtenBytes)
   })
 
-  it('says what it got done when it is called off', async () => {
+  it('returns partial results when aborted', async () => {
     const clock = simulatedClock()
     const { engine } = slowLog(clock)
     const controller = new AbortController()
@@ -137,7 +137,7 @@ describe('a stress', () => {
     expect(report.write.latency.count).toBe(11)
   })
 
-  it('ends with the first error of the engine, when all have ended', async () => {
+  it('rejects with the first engine error after all tasks have stopped', async () => {
     const clock = simulatedClock()
     const { engine } = slowLog(clock)
     const failure = new Error('the disk is gone')
@@ -193,14 +193,14 @@ describe('payloads', () => {
     return stored / raw
   }
 
-  it('do not compress, unless they are to repeat themselves', { tags: 'long' }, () => {
+  it('are incompressible unless repeated', { tags: 'long' }, () => {
     expect(compressed('unique')).toBeGreaterThan(1)
     expect(compressed('repeated')).toBeLessThan(0.25)
   })
 })
 
 describe('latencies', () => {
-  it('are summed up within a sixtieth', () => {
+  it('are summarized to within 1/60', () => {
     const latencies = new Latencies()
     const random = seededRandom(4)
     const values = Array.from({ length: 20_000 }, () => 2 ** (random.uint32() / 2 ** 28) / 3)
@@ -224,7 +224,7 @@ describe('latencies', () => {
     }
   })
 
-  it('may be none, or nothing, or a day', () => {
+  it('may be absent, zero, or a day long', () => {
     expect(new Latencies().summary()).toMatchObject({ count: 0, minUs: 0, avgUs: 0, p50Us: 0, maxUs: 0 })
     const latencies = new Latencies()
     for (const us of [0, 0.001, 1e12]) latencies.add(us)

@@ -6,7 +6,7 @@ import type { Snapshot } from '../message.ts'
 import { RaftCompactedError, type RaftStorage, RaftUnavailableError } from '../storage.ts'
 import { UnstableLog } from './unstable.ts'
 
-/** Consecutive entries that follow the entry at `prevIndex`, as an append message brings them. */
+/** Consecutive entries that follow the entry at `prevIndex`, as carried by an append message. */
 export interface LogSlice {
   readonly prevIndex: LogIndex
   readonly prevTerm: Term
@@ -142,9 +142,9 @@ export class RaftLog {
   }
 
   /**
-   * Takes the entries of a leader's append. If the log has the entry that they follow, adds those that are missing and returns
-   * the index of the last one; otherwise returns `undefined`. An entry with another term than the leader's is replaced, and so is
-   * everything behind it. Committed entries never differ. (Raft paper, figure 2, AppendEntries.)
+   * Appends the entries of a leader's append. If the log has the entry that they follow, adds those that are missing
+   * and returns the index of the last one; otherwise returns `undefined`. An entry with another term than the leader's
+   * is replaced, and so is everything after it. Committed entries never differ. (Raft paper, figure 2, AppendEntries.)
    */
   appendSlice({ prevIndex, prevTerm, entries }: LogSlice, leaderCommit: LogIndex): LogIndex | undefined {
     if (!this.matches(prevIndex, prevTerm)) return undefined
@@ -178,15 +178,16 @@ export class RaftLog {
     return { index: 0, term: 0 }
   }
 
-  /** A lower index than the present one is ignored: the commit index never falls. */
+  /** The commit index never decreases: a lower index is ignored. */
   commitTo(index: LogIndex): void {
     if (index <= this.#committed) return
-    assert(index <= this.lastIndex, `entry ${index} is committed, and the log ends at ${this.lastIndex}: was it lost?`)
+    assert(index <= this.lastIndex, `commit index ${index} is beyond the last index ${this.lastIndex}: was the Raft log lost or truncated?`)
     this.#committed = index
   }
 
   /**
-   * Commits up to `index` if that entry has `term`. (Raft paper, section 5.4.2: a leader counts copies only for entries of its own term.)
+   * Commits up to `index` if that entry has `term`. (Raft paper, section 5.4.2: a leader counts replicas only for
+   * entries of its own term.)
    */
   commitCounted(index: LogIndex, term: Term): boolean {
     if (index <= this.#committed || !this.matches(index, term)) return false
@@ -211,7 +212,7 @@ export class RaftLog {
     assert(index <= this.#committed, 'only committed entries are applied')
     this.#applying = index
     this.#applyingBytes += bytes
-    // Pause also when only a part was handed out: the next entry did not fit into the room that is left.
+    // Pause also when only a part was handed out: the next entry did not fit into the remaining quota.
     this.#isApplyingPaused = this.#applyingBytes >= this.#maxApplyingBytes || index < this.#maxAppliable(mayBeUnstable)
   }
 
@@ -227,7 +228,7 @@ export class RaftLog {
     return this.slice(this.#applying + 1, this.#maxAppliable(mayBeUnstable) + 1, maxBytes)
   }
 
-  /** Replaces the whole log by a snapshot, which counts as committed. */
+  /** Replaces the whole log with a snapshot, which counts as committed. */
   restore(snapshot: Snapshot): void {
     if (this.#logger.isEnabled('info')) {
       this.#logger.log(

@@ -4,8 +4,8 @@ import type { RaftLogger } from '../logger.ts'
 import type { Snapshot } from '../message.ts'
 
 /**
- * The end of the log that is not known to be durable: perhaps a received snapshot, then `entries`, which begin at index `offset`.
- * Entries below `offsetInProgress` have been handed to the host, which is writing them.
+ * The tail of the log that is not known to be durable: an optional received snapshot, then `entries`, which begin at
+ * index `offset`. Entries below `offsetInProgress` have been handed to the host, which is writing them.
  */
 export class UnstableLog {
   readonly #logger: RaftLogger
@@ -53,7 +53,7 @@ export class UnstableLog {
     return this.#entries[index - this.#offset]?.term
   }
 
-  /** Both bounds must lie within the unstable entries. */
+  /** Both bounds must be within the unstable entries. */
   slice(from: LogIndex, to: LogIndex): readonly Entry[] {
     return this.#entries.slice(from - this.#offset, to - this.#offset)
   }
@@ -75,7 +75,7 @@ export class UnstableLog {
     return this.#entries.length > 0
   }
 
-  /** The host has been given everything that is unstable. */
+  /** Marks everything unstable as being written by the host. */
   accept(): void {
     if (this.#entries.length > 0) this.#offsetInProgress = this.#offset + this.#entries.length
     if (this.#snapshot !== undefined) this.#isSnapshotInProgress = true
@@ -113,7 +113,7 @@ export class UnstableLog {
     this.#isSnapshotInProgress = false
   }
 
-  /** Replaces the whole log by the snapshot. */
+  /** Replaces the whole log with the snapshot. */
   restore(snapshot: Snapshot): void {
     this.#offset = snapshot.index + 1
     this.#offsetInProgress = this.#offset
@@ -122,7 +122,9 @@ export class UnstableLog {
     this.#isSnapshotInProgress = false
   }
 
-  /** Puts the given entries (at least one) in place of everything from the index of the first on. They have to be written again. */
+  /**
+   * Truncates the log at the first given entry and appends the entries (at least one). They have to be written again.
+   */
   append(entries: readonly Entry[]): void {
     const from = entries[0]!.index
     if (from === this.#offset + this.#entries.length) {

@@ -6,7 +6,7 @@ import { Progress } from '../progress/progress.ts'
 import { isJoint } from '../quorum/joint.ts'
 import { type Members, membersCheck, noMembership } from './membership.ts'
 
-/** The present membership does not allow this change. */
+/** The current membership does not allow this change. */
 export class RaftMembershipError extends StrataError {
   readonly code = 'RAFT_MEMBERSHIP'
 }
@@ -26,8 +26,8 @@ const changerOptionsCheck = is.object<ChangerOptions>({
 const changesCheck = is.arrayOf(confChangeSingleCheck)
 
 /**
- * Computes new memberships and leaves the given ones unchanged. Adding or removing a single voter may take effect at once,
- * because old and new majorities always overlap. Any other change of voters needs a joint configuration.
+ * Computes new memberships and leaves the given ones unchanged. Adding or removing a single voter may take effect
+ * immediately, because old and new majorities always overlap. Any other change of voters needs a joint configuration.
  */
 export class MembershipChanger {
   readonly #options: ChangerOptions
@@ -38,7 +38,7 @@ export class MembershipChanger {
   }
 
   /**
-   * Changes that take effect at once.
+   * Changes that take effect immediately.
    * @throws RaftMembershipError when more than one voter would change, or the configuration is joint
    */
   simple(members: Members, changes: readonly ConfChangeSingle[]): Members {
@@ -202,14 +202,14 @@ class Draft {
         match: 0,
         next: Math.max(lastIndex, 1),
         isLearner,
-        // Gives a new member until the next quorum check to be heard from.
+        // Keeps the next quorum check from counting a new member as inactive.
         isRecentlyActive: true,
         inflights: new Inflights(maxInflightCount, maxInflightBytes),
       }),
     )
   }
 
-  /** Replaces a member's progress by a copy that may be changed: the original belongs to the old membership. */
+  /** Replaces a member's progress with a mutable copy, because the original belongs to the old membership. */
   #own(id: NodeId): Progress {
     const copy = this.#progress.get(id)!.copy()
     this.#progress.set(id, copy)

@@ -5,15 +5,15 @@ import { GroupNode } from './group-node.ts'
 import { type Ready, ReadyTracker, takeMessages, takePromises } from './ready.ts'
 
 /**
- * A node that sends its storage messages and does not wait for the answers, so that several Readies may be under way. It is the
- * way of etcd's asynchronous storage writes.
+ * A node that sends its storage messages without waiting for the responses, so that several Readies may be in flight
+ * (etcd's `AsyncStorageWrites`).
  *
- * A `storage-append` goes to {@link appendThread}, a `storage-apply` to {@link applyThread}. When the host has done what a
- * message says, it delivers the `responses` of that message, to this node and to others. It handles the messages to each thread
- * in order and loses none. The two threads need not wait for each other.
+ * A `storage-append` goes to {@link appendThread}, a `storage-apply` to {@link applyThread}. When the host has
+ * processed a message, it delivers the `responses` of that message, to this node and to others. It handles the messages
+ * to each thread in order and loses none. The two threads need not wait for each other.
  *
- * A `storage-append` without responses need not be synced, and a `storage-apply` never has to be. The entries and hard state of a
- * Ready are repeated in its messages, so the host acts on the messages alone.
+ * A `storage-append` without responses need not be synced, and a `storage-apply` never has to be. The entries and hard
+ * state of a Ready are repeated in its messages, so the host acts on the messages alone.
  */
 export class AppendMessagesNode extends GroupNode {
   readonly #tracker: ReadyTracker
@@ -51,8 +51,9 @@ export class AppendMessagesNode extends GroupNode {
   }
 
   /**
-   * The message that tells the node, when the append is done, how far its log is durable. It carries the present term and is ignored in a
-   * later one: by then entries may have been replaced twice, and look the same by index and term without being durable.
+   * The response that reports, once the append is done, how far the log is durable. It carries the current term and is
+   * ignored in a later one: by then entries may have been replaced twice, and match by index and term without being
+   * durable.
    */
   #appendResponse(snapshot: Snapshot | undefined): Message[] {
     const { log, id, term } = this.raft.core

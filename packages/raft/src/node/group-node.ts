@@ -11,7 +11,7 @@ import { type RaftDeps, type RaftOptions, raftDepsCheck, raftOptionsCheck } from
 import { sendHeartbeat, tellCommitOf } from '../replication.ts'
 import type { RaftRole } from '../role.ts'
 
-/** The state of a node at one moment. */
+/** A point-in-time copy of a node's state. */
 export interface RaftStatus {
   readonly id: NodeId
   readonly term: Term
@@ -51,7 +51,7 @@ const responses: ReadonlySet<MessageType> = new Set<MessageType>([
 
 const typeCheck = is.oneOf('conf-change', 'conf-change-v2')
 
-/** The calls that all three nodes have in common. The subclasses differ in how the host writes the log. */
+/** The API that all three node types share. The subclasses differ in how the host writes the log. */
 export abstract class GroupNode {
   protected readonly raft: Raft
 
@@ -86,8 +86,8 @@ export abstract class GroupNode {
   }
 
   /**
-   * Tells a follower that time has passed: it has not heard from its leader for at least so many ticks. It still waits for a few ticks before it
-   * campaigns, so that a leader that is there can answer.
+   * Advances a follower's election timer, because it has received nothing from its leader for at least `count` ticks.
+   * It still waits a few ticks before it campaigns, so that a live leader can respond.
    */
   missedTicks(count: number): void {
     checkArgument('count', count, is.anyNumber)
@@ -126,8 +126,8 @@ export abstract class GroupNode {
   }
 
   /**
-   * Proposes a membership change, with `data` as the group's codec writes it. If the change is not allowed when the leader takes
-   * it, an empty entry is committed instead.
+   * Proposes a membership change, with `data` encoded by the group's codec. If the change is not allowed when the
+   * leader receives it, an empty entry is committed instead.
    * @throws RaftProposalDroppedError
    */
   proposeConfChange(type: 'conf-change' | 'conf-change-v2', data: Uint8Array, context: Uint8Array = noBytes): void {
@@ -144,8 +144,8 @@ export abstract class GroupNode {
   }
 
   /**
-   * Asks for the index that must be applied before a read. A later Ready has it as a read state with this `context`. The answer
-   * can get lost: then ask again.
+   * Requests the index that must be applied before a read. A later Ready returns it as a read state with this
+   * `context`. The request can be lost, so the host must retry.
    */
   readIndex(context: Uint8Array): void {
     checkBytes('context', context)
@@ -154,8 +154,8 @@ export abstract class GroupNode {
   }
 
   /**
-   * With the option `tellsCommitLater`: lets all members hear at once when the entry at `index` is committed, instead of with the next append or
-   * heartbeat. Does nothing if this node does not lead.
+   * With `skipBroadcastCommit`: broadcasts the commit index as soon as the entry at `index` is committed, instead of
+   * with the next append or heartbeat. Does nothing unless this node is the leader.
    */
   tellCommitOf(index: LogIndex): void {
     checkArgument('index', index, is.anyNumber)
@@ -176,8 +176,8 @@ export abstract class GroupNode {
   }
 
   /**
-   * A leader becomes a follower. It can lead again only in a later term. For a leader that has offered its leadership to another node in
-   * vain, because the offer may still arrive: see {@link Lease}.
+   * Makes a leader a follower. It can lead again only in a later term. For use after a failed leader transfer, whose
+   * `timeout-now` may still arrive: see {@link Lease}.
    */
   stepDown(): void {
     const { core } = this.raft
@@ -194,7 +194,7 @@ export abstract class GroupNode {
     this.#local('unreachable', { from: id })
   }
 
-  /** Tells the leader whether the node `id` has taken the snapshot that was sent to it. */
+  /** Reports to the leader whether the node `id` has accepted the snapshot that was sent to it. */
   reportSnapshot(id: NodeId, isTaken: boolean): void {
     checkArgument('id', id, is.unsigned)
     checkArgument('isTaken', isTaken, is.boolean)
@@ -219,18 +219,21 @@ export abstract class GroupNode {
     }
   }
 
-  /** Replication progress of every member, the leader included, ascending by id. Meaningful on a leader only. Not to be changed. */
+  /**
+   * Replication progress of every member, the leader included, ascending by id. Meaningful on a leader only. Must not
+   * be modified.
+   */
   get progress(): ReadonlyMap<NodeId, Readonly<Progress>> {
     const { memberIds, members } = this.raft.core
     return new Map(memberIds.map((id) => [id, members.progress.get(id)!]))
   }
 
-  /** Ticks without a sign of a leader before this node campaigns. Only tests set this. */
+  /** The randomized election timeout, in ticks. Only tests set this. */
   set electionTimeout(ticks: number) {
     this.raft.core.electionTimeout = ticks
   }
 
-  /** The leader gives the entries their term and index. */
+  /** The leader assigns the term and index. */
   #propose(entries: readonly Entry[]): void {
     this.#local('propose', { entries })
   }

@@ -6,9 +6,9 @@ import { GroupNode } from './group-node.ts'
 import { type Ready, ReadyTracker, takeMessages, takePromises } from './ready.ts'
 
 export interface NumberedReady extends Ready {
-  /** Counts the Readies of a node, from 1. */
+  /** The sequence number of this Ready, from 1. */
   readonly number: number
-  /** To be sent only when this Ready is durable. `messages` may be sent at once. */
+  /** To be sent only when this Ready is durable. `messages` may be sent immediately. */
   readonly persistedMessages: readonly Message[]
 }
 
@@ -25,9 +25,9 @@ interface Applying {
 }
 
 /**
- * A node whose Readies are numbered. The host of many groups can write the Readies of all of them in one batch and then tell each
- * node up to which number it is durable. Several Readies may be under way. Entries are handed out to be applied only when they
- * are durable on this node. (raft-rs: `on_persist_ready`.)
+ * A node whose Readies are numbered. The host of many groups can write the Readies of all of them in one batch and then
+ * report to each node up to which number it is durable. Several Readies may be in flight. Entries are handed out to be
+ * applied only when they are durable on this node. (raft-rs: `on_persist_ready`.)
  */
 export class ReadyNumbersNode extends GroupNode {
   readonly #tracker: ReadyTracker
@@ -44,7 +44,7 @@ export class ReadyNumbersNode extends GroupNode {
     return this.#tracker.hasNews
   }
 
-  /** The snapshot that the next Ready will contain. The host must apply it in place of all data that it has of the group. */
+  /** The snapshot that the next Ready will contain. The host must apply it in place of all its data of the group. */
   get pendingSnapshot(): Snapshot | undefined {
     return this.raft.core.log.unstable.nextSnapshot
   }
@@ -83,7 +83,7 @@ export class ReadyNumbersNode extends GroupNode {
       this.#applying.push({ lastIndex: last.index, bytes, payloadBytes: payloadBytes(committedEntries) })
     }
     this.#tracker.accept({ committedEntries }, bytes)
-    // Without spread syntax, which took more time than all the rest of this method.
+    // Avoid spread syntax, which took longer than the rest of this method.
     return {
       softState,
       hardState,

@@ -11,7 +11,7 @@ export interface SoftState {
   readonly role: RaftRole
 }
 
-/** Work for the host: write, then send, then apply. Each kind of node says which of these steps may overlap. */
+/** Work for the host: write, then send, then apply. Each kind of node documents which of these steps may overlap. */
 export interface Ready {
   /** Undefined when it has not changed. */
   readonly softState: SoftState | undefined
@@ -25,11 +25,13 @@ export interface Ready {
   /** To be applied in this order. */
   readonly committedEntries: readonly Entry[]
   readonly messages: readonly Message[]
-  /** True when the write must be synced before the node's promises are sent. A new commit index alone needs no sync. */
+  /**
+   * True if the write must be synced before append and vote responses are sent. A new commit index alone needs no sync.
+   */
   readonly mustSync: boolean
 }
 
-/** Remembers what the host was last told and finds what is new since then. */
+/** Tracks the state last returned to the host, and computes what has changed since. */
 export class ReadyTracker {
   readonly #core: RaftCore
   /**
@@ -67,7 +69,7 @@ export class ReadyTracker {
     )
   }
 
-  /** Returns everything that is new, except messages, and remembers that the host knows it. */
+  /** Returns everything that has changed, except messages, and marks it as returned. */
   take(): Omit<Ready, 'messages'> {
     const core = this.#core
     const { log } = core
@@ -92,7 +94,7 @@ export class ReadyTracker {
     return news
   }
 
-  /** The host has been given the result of `take` and is working on it. */
+  /** Marks the result of `take` as being processed by the host. */
   accept({ committedEntries }: Pick<Ready, 'committedEntries'>, committedBytes: number): void {
     const { log } = this.#core
     log.unstable.accept()

@@ -7,7 +7,7 @@ import { GroupNode } from './group-node.ts'
 import { type Ready, ReadyTracker, takeMessages, takePromises } from './ready.ts'
 
 /**
- * A node for a host that does one step after the other: call `ready`, write its contents durably, send its messages, apply its
+ * A node for a host that works sequentially: call `ready`, write its contents durably, send its messages, apply its
  * entries, call `advance`. A Ready may contain an entry both to write and to apply.
  */
 export class SyncNode extends GroupNode {
@@ -49,7 +49,7 @@ export class SyncNode extends GroupNode {
     return { ...news, messages }
   }
 
-  /** The host has done everything that the last Ready asked for. */
+  /** Reports that the host has processed the last Ready. */
   advance(): void {
     assert(this.#onAdvance !== undefined, 'ready is called before advance')
     const messages = this.#onAdvance

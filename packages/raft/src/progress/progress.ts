@@ -26,12 +26,12 @@ export class Progress {
   state: ProgressState = 'probe'
   /** Index of the snapshot that was sent, in state `snapshot`. Otherwise 0. */
   pendingSnapshot: LogIndex = 0
-  /** True when a message came from the follower since the last quorum check. */
+  /** True when a message arrived from the follower since the last quorum check. */
   isRecentlyActive: boolean
-  /** True while sending waits for an answer of the follower: to a probe, or because the window is full. */
+  /** True while sending waits for a response from the follower, after a probe or because the window is full. */
   isFlowPaused = false
   isLearner: boolean
-  /** The commit index that the follower was last told, as far as it has the entries. */
+  /** The last commit index sent to the follower, capped at the entries that it was sent. */
   sentCommit: LogIndex = 0
   /** The follower's own commit index, if followers report it (see `RaftOptions.reportsCommit`). */
   committed: LogIndex = 0
@@ -52,7 +52,7 @@ export class Progress {
   }
 
   becomeProbe(): void {
-    // After a snapshot, continue behind it. (`pendingSnapshot` is 0 if the follower could not take it.)
+    // After a snapshot, continue from its index. (`pendingSnapshot` is 0 if the follower did not accept it.)
     const sent = this.state === 'snapshot' ? this.pendingSnapshot : 0
     this.#enter('probe')
     this.next = Math.max(this.match, sent) + 1
@@ -82,11 +82,11 @@ export class Progress {
       this.next += count
       this.inflights.add(this.next - 1, payloadBytes)
     }
-    // A full window still lets one empty append through, so that replication goes on after a lost message.
+    // A full window still lets one empty append through, so that replication resumes after a lost message.
     this.isFlowPaused = this.inflights.isFull
   }
 
-  /** True when telling the follower this commit index could let it commit more. */
+  /** True when sending the follower this commit index could let it commit more. */
   canRaiseCommit(commit: LogIndex): boolean {
     return commit > this.sentCommit && this.sentCommit < this.next - 1
   }
@@ -105,8 +105,8 @@ export class Progress {
   }
 
   /**
-   * The follower refused an append because its entry at `rejected` differs or is missing. The logs may agree up to `hint`, so the
-   * next append begins after it. Returns false, and changes nothing, when the refusal is an old one.
+   * The follower rejected an append because its entry at `rejected` differs or is missing. The logs may agree up to
+   * `hint`, so the next append begins after it. Returns false, and changes nothing, when the rejection is stale.
    */
   reject(rejected: LogIndex, hint: LogIndex): boolean {
     if (this.state === 'replicate') {

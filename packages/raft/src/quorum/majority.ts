@@ -12,8 +12,9 @@ export function majorityOf(voterCount: number): number {
 }
 
 /**
- * The highest index that a majority of `voters` has acknowledged. `acked` gives the index of each voter; `undefined` counts as 0.
- * Infinity when there are no voters. (Raft paper, section 5.3: an entry is committed once it is on a majority of the servers.)
+ * The highest index that a majority of `voters` has acknowledged. `acked` returns the index of each voter; `undefined`
+ * counts as 0. Infinity when there are no voters. (Raft paper, section 5.3: an entry is committed once it is on a
+ * majority of the servers.)
  */
 export function majorityCommitted(voters: Voters, acked: (id: NodeId) => LogIndex | undefined): LogIndex {
   checkArgument('voters', voters, is.anyObject)
@@ -25,7 +26,7 @@ export function majorityCommitted(voters: Voters, acked: (id: NodeId) => LogInde
   return indexes[majorityOf(voters.size) - 1]!
 }
 
-/** `votes` has true or false for each voter that has answered. */
+/** `votes` has true or false for each voter that has responded. */
 export function majorityVote(voters: Voters, votes: ReadonlyMap<NodeId, boolean>): VoteResult {
   checkArgument('voters', voters, is.anyObject)
   checkArgument('votes', votes, is.anyObject)

@@ -5,7 +5,10 @@ import { RaftRecordError } from './record-error.ts'
 const transitions: readonly ConfChangeTransition[] = ['auto', 'implicit', 'explicit']
 const types = ['add-node', 'remove-node', 'add-learner-node'] as const
 
-/** Changes of membership as eraftpb.ConfChangeV2; eraftpb.ConfChange is read too. Neither has a number for `update-node`. */
+/**
+ * Encodes membership changes as eraftpb.ConfChangeV2, and also decodes eraftpb.ConfChange. Neither supports
+ * `update-node`.
+ */
 export const eraftConfChanges: ConfChangeCodec = {
   encode({ transition, changes, context }: ConfChange): Uint8Array {
     return eraftpb.ConfChangeV2.encode(
@@ -13,7 +16,7 @@ export const eraftConfChanges: ConfChangeCodec = {
         transition: transitions.indexOf(transition) as eraftpb.ConfChangeTransition,
         changes: changes.map(({ type, nodeId }) => {
           const changeType = (types as readonly string[]).indexOf(type)
-          if (changeType < 0) throw new RaftRecordError(`change of type ${type}`)
+          if (changeType < 0) throw new RaftRecordError(`unsupported conf change type ${type}`)
           return eraftpb.ConfChangeSingle.create({ changeType: changeType as eraftpb.ConfChangeType, nodeId })
         }),
         context,
@@ -27,7 +30,7 @@ export const eraftConfChanges: ConfChangeCodec = {
     }
     const { transition: number, changes, context } = decoded(eraftpb.ConfChangeV2, data)
     const transition = transitions[number]
-    if (transition === undefined) throw new RaftRecordError(`transition ${number}`)
+    if (transition === undefined) throw new RaftRecordError(`unknown conf change transition ${number}`)
     return { transition, changes: changes.map(({ changeType, nodeId }) => singleOf(changeType, nodeId)), context }
   },
 }
@@ -36,12 +39,12 @@ function decoded<T>(definition: { decode(bytes: Uint8Array): T }, data: Uint8Arr
   try {
     return definition.decode(data)
   } catch (cause) {
-    throw new RaftRecordError(`change of membership: ${(cause as Error).message}`, { cause })
+    throw new RaftRecordError(`conf change: ${(cause as Error).message}`, { cause })
   }
 }
 
 function singleOf(changeType: number, nodeId: number): ConfChangeSingle {
   const type = types[changeType]
-  if (type === undefined) throw new RaftRecordError(`change of type ${changeType}`)
+  if (type === undefined) throw new RaftRecordError(`unknown conf change type ${changeType}`)
   return { type, nodeId }
 }

@@ -17,26 +17,29 @@ export function entryFromMessage(entry: eraftpb.Entry): Entry {
   checkArgument('entry', entry, is.anyObject)
   const { entryType, term, index, data, context } = entry
   const type = entryTypes[entryType]
-  if (type === undefined) throw new RaftRecordError(`entry of type ${entryType}`)
+  if (type === undefined) throw new RaftRecordError(`unknown entry type ${entryType}`)
   return { type, term, index, data, context }
 }
 
 /** Tags of the fields that come before `data` in a normal entry, and of `data`. */
 const tags = { term: 0x10, index: 0x18, data: 0x22 } as const
 
-/** Size limit of `headOf`: three tags, two numbers of 8 bytes and a length of 5. */
+/** Maximum size of an entry header: three tags, two varints of 8 bytes and a length of 5. */
 export const maxEntryHeadBytes = 24
 
 /**
- * Encodes an entry for the log engine: eraftpb.Entry. The data of most entries already lies behind its head, because the entry was proposed
- * here (see {@link putEntryHead}) or has come in a message. Then the result is a view of these bytes, and nothing is copied.
+ * Encodes an entry for the log engine as eraftpb.Entry. The data of most entries is already preceded by its header in
+ * memory, because the entry was proposed locally (see {@link putEntryHeader}) or arrived in a message. The result is
+ * then a view of those bytes, and nothing is copied.
  */
 export function encodeEntry(entry: Entry): Uint8Array {
   checkArgument('entry', entry, entryCheck)
   return recordAround(entry) ?? eraftpb.Entry.encode(entryToMessage(entry))
 }
 
-/** Writes the head of a normal entry in front of its data. {@link maxEntryHeadBytes} bytes there must be free for this. */
+/**
+ * Writes the header of a normal entry in front of its data. {@link maxEntryHeaderBytes} bytes must be reserved there.
+ */
 export function putEntryHead(data: Uint8Array, term: Term, index: LogIndex): void {
   checkBytes('data', data)
   checkArgument('term', term, is.anyNumber)
@@ -46,7 +49,7 @@ export function putEntryHead(data: Uint8Array, term: Term, index: LogIndex): voi
   for (let at = 0; at < head.length; at++) room[at] = head[at]!
 }
 
-/** The record of an entry, if the bytes in front of its data are the right ones. It does not matter who has written them. */
+/** The encoded entry as a view, if the bytes in front of its data happen to be its header. */
 function recordAround({ type, term, index, data, context }: Entry): Uint8Array | undefined {
   if (type !== 'normal' || context.length > 0 || data.length === 0 || data.byteOffset === 0) return undefined
   const head = headOf(term, index, data.length)
@@ -56,7 +59,7 @@ function recordAround({ type, term, index, data, context }: Entry): Uint8Array |
   return record
 }
 
-/** What a record of a normal entry has before the data: term, index and the length of the data. */
+/** Encodes what precedes the data of a normal entry: the term, the index and the data length. */
 function headOf(term: Term, index: LogIndex, dataBytes: number): number[] {
   const head: number[] = []
   pushField(head, tags.term, term)

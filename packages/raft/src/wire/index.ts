@@ -1,6 +1,6 @@
 /**
- * Entries, membership changes and messages of Raft as protobuf, in the form that TiKV gives them (eraftpb). For hosts that store or send
- * them; the algorithm itself does not need this.
+ * Protobuf encoding of Raft entries, membership changes and messages, in TiKV's format (eraftpb). For hosts that store
+ * or send them; the algorithm itself does not need it.
  *
  * @packageDocumentation
  */

@@ -30,7 +30,7 @@ export function messageToRecord(message: Message): eraftpb.Message {
   checkArgument('message', message, is.anyObject)
   const { type, to, from, term, logTerm, index, entries, commit, snapshot, reject, rejectHint, context } = message
   const msgType = numberOf[type as PeerMessageType]
-  if (msgType === undefined) throw new RaftRecordError(`messages of type ${type} stay on their node`)
+  if (msgType === undefined) throw new RaftRecordError(`message type ${type} is local to a node`)
   return eraftpb.Message.create({
     msgType,
     to,
@@ -53,7 +53,7 @@ export function messageFromRecord(message: eraftpb.Message): Message {
   checkArgument('message', message, is.anyObject)
   const { msgType, to, from, term, logTerm, index, entries, commit, snapshot, reject, rejectHint, context } = message
   const type = typeOf.get(msgType)
-  if (type === undefined) throw new RaftRecordError(`a message has the type ${msgType}`)
+  if (type === undefined) throw new RaftRecordError(`unknown message type ${msgType}`)
   if ((type === 'snapshot') !== (snapshot !== undefined))
     throw new RaftRecordError(
       type === 'snapshot' ? 'a message of type snapshot without a snapshot' : `a snapshot in a message of type ${type}`,

@@ -1,9 +1,9 @@
 import { StrataError } from '@stratakv/core'
 
-/** Bytes are not a record of Raft, or a record has something that no node writes. */
+/** Bytes are not a valid Raft record, or a value has no wire representation. */
 export class RaftRecordError extends StrataError {
   readonly code = 'RAFT_RECORD'
   constructor(detail: string, options?: ErrorOptions) {
-    super(`a Raft record cannot be read: ${detail}`, options)
+    super(`invalid Raft record: ${detail}`, options)
   }
 }

@@ -20,7 +20,8 @@ export interface MachineState {
 }
 
 /**
- * The contents of a disk. Immutable: a write makes a new image. The log begins after `base`, which a snapshot or a compaction has set.
+ * The contents of a disk. Immutable: a write creates a new image. The log begins after `base`, which a snapshot or a
+ * compaction has set.
  */
 export interface Image {
   readonly hardState: HardState
@@ -74,11 +75,11 @@ export function compacted(image: Image, index: LogIndex): Image {
   return { ...image, base: { index, term: termAt(image, index)! }, entries: entries.slice(index - base.index) }
 }
 
-/** A disk. Writes can be read at once, but are durable only when they are synced. */
+/** A disk. Writes can be read immediately, but are durable only when they are synced. */
 export class Disk implements RaftStorage {
   /** What the node reads. */
   image: Image
-  /** What is left after a crash, at the least. */
+  /** The minimum that survives a crash. */
   durable: Image
   #unsynced: Write[] = []
   readonly #random: Random
@@ -99,7 +100,7 @@ export class Disk implements RaftStorage {
     this.#unsynced = []
   }
 
-  /** Stores the state machine, durably at once. The entries that it has applied must be durable already. */
+  /** Stores the state machine durably. The entries that it has applied must already be durable. */
   storeMachine(machine: MachineState): void {
     assert(termAt(this.durable, machine.index) === machine.term, 'what is applied is durable')
     this.image = { ...this.image, machine }
@@ -107,12 +108,15 @@ export class Disk implements RaftStorage {
   }
 
   compact(index: LogIndex): void {
-    assert(index <= this.durable.machine.index, 'what is dropped was applied')
+    assert(index <= this.durable.machine.index, 'only applied entries are compacted')
     this.image = compacted(this.image, index)
     this.durable = compacted(this.durable, index)
   }
 
-  /** Keeps a random number of the oldest unsynced writes and loses the others. `begun` are writes that had not reached the disk yet. */
+  /**
+   * Keeps a random number of the oldest unsynced writes and loses the others. `pendingWrites` are writes that had not
+   * reached the disk yet.
+   */
   crash(begun: readonly Write[]): void {
     const { index } = this.durable.machine
     const pending = [...this.#unsynced, ...begun]

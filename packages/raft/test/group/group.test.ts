@@ -3,13 +3,13 @@ import { describe, expect, it } from 'vitest'
 import type { NodeKind } from './host.ts'
 import { Simulation } from './simulation.ts'
 
-/** Seeds of one test run. More by hand: STRATA_SEED=1..5000. */
+/** Seeds per test run. To run more, set STRATA_SEED=1..5000. */
 const seedCount = 60
 const stepCount = 1200
 
-describe('a group to which everything happens', () => {
+describe('a group under random faults', () => {
   for (const kind of ['sync', 'messages', 'numbers'] satisfies NodeKind[]) {
-    it(`keeps its promises, of ${kind} nodes`, async () => {
+    it(`keeps Raft's safety properties with ${kind} nodes`, async () => {
       let applied = 0
       await forSeeds(seedCount, (_seed, random) => {
         const simulation = new Simulation(kind, random)
@@ -17,7 +17,7 @@ describe('a group to which everything happens', () => {
         simulation.settle()
         applied += simulation.maxApplied
       })
-      // A group that does nothing breaks no promise.
+      // A group that makes no progress would pass trivially.
       expect(applied).toBeGreaterThan(0)
     })
   }

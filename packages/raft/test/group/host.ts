@@ -61,7 +61,7 @@ export class Host {
     return { status: this.node.status, durable: this.disk.durable, log: this.#log }
   }
 
-  /** Calls the node, then lets the witness check it. */
+  /** Calls the node, then lets the checker verify it. */
   do(what: (node: GroupNode) => void): void {
     assert(this.isUp, 'a node that is down does nothing')
     what(this.node)
@@ -87,7 +87,7 @@ export class Host {
   }
 
   restart(): void {
-    assert(!this.isUp, 'who is up is not started')
+    assert(!this.isUp, 'only a node that is down is restarted')
     this.isUp = true
     this.#log = this.disk.image
     this.machine = this.disk.image.machine
@@ -154,14 +154,14 @@ export class Host {
   apply(entries: readonly Entry[]): void {
     for (const { index, term, type, data } of entries) {
       if (index <= this.machine.index) continue
-      assert(index === this.machine.index + 1, `node ${this.id}: applies ${index} behind ${this.machine.index}`)
+      assert(index === this.machine.index + 1, `node ${this.id}: applies ${index} after ${this.machine.index}`)
       assert(termAt(this.disk.durable, index) === term, `node ${this.id}: applies ${index}, which is not durable`)
       let { confState } = this.machine
       if (type !== 'normal') {
         try {
           confState = this.node.applyConfChange(jsonConfChanges.decode(type, data))
         } catch (error) {
-          // The change is no longer possible. All nodes refuse it in the same way.
+          // The change is no longer possible. All nodes reject it in the same way.
           if (!(error instanceof RaftMembershipError)) throw error
         }
       }
@@ -175,7 +175,7 @@ export class Host {
     const before = termAt(this.#log, index - 1)
     assert(
       before !== undefined,
-      `node ${this.id}: a hole in front of ${index}, the log ends at ${lastIndexOf(this.#log)}`,
+      `node ${this.id}: gap before ${index}, the log ends at ${lastIndexOf(this.#log)}`,
     )
     return before
   }

@@ -1,7 +1,7 @@
 import { below, type Random } from '@stratakv/core'
 import type { Message, NodeId } from '@stratakv/raft'
 
-/** Messages on their way. At random, and between nodes that are cut off from each other, they are lost, delivered twice or reordered. */
+/** Messages in flight. They are randomly dropped, duplicated or reordered, and dropped between partitions. */
 export class Network {
   readonly #random: Random
   #messages: Message[] = []
@@ -18,11 +18,11 @@ export class Network {
   }
 
   post(message: Message): void {
-    // A full network drops every message but snapshots: their senders are told of each loss.
+    // A full network drops every message but snapshots: each loss of one is reported to its sender.
     if (this.#messages.length < 400 || message.type === 'snapshot') this.#messages.push(message)
   }
 
-  /** Cuts the network in two: these nodes, and all others. */
+  /** Partitions the network in two: these nodes, and all others. */
   cut(ids: ReadonlySet<NodeId>): void {
     this.#cut = ids
   }

@@ -50,7 +50,7 @@ export class Simulation {
     return this.#witness.maxApplied
   }
 
-  /** Lets one random thing happen. */
+  /** Performs one random action. */
   step(): void {
     const host = this.#any()
     if (this.#one(3)) {
@@ -108,11 +108,12 @@ export class Simulation {
       } else if (wanted > 0 && members.every(({ machine }) => machine.index >= wanted)) return
     }
     const how = [...this.#hosts.values()].map(({ node }) => JSON.stringify({ ...node.status, membership: undefined }))
-    throw new Error(`the group does not become whole:\n${how.join('\n')}`)
+    throw new Error(`the group did not converge:\n${how.join('\n')}`)
   }
 
   /**
-   * The members according to the node that has applied most. Removed nodes may never hear of their removal and would campaign for ever.
+   * The members according to the node that has applied most. Removed nodes may never learn of their removal and would
+   * campaign forever.
    */
   #members(): Host[] {
     const furthest = [...this.#hosts.values()].reduce((left, right) =>
@@ -125,9 +126,10 @@ export class Simulation {
   }
 
   /**
-   * True when the group cannot elect a leader any more: the node with the longest log has applied its own removal, so it may not lead,
-   * and the voter that is needed has not learnt that the removal is committed, so it asks that node for a vote and is refused. This can
-   * happen when a group of two becomes a group of one, because a membership change takes effect when it is applied.
+   * True when the group cannot elect a leader any more: the node with the longest log has applied its own removal, so
+   * it may not lead, and the voter that is needed has not learned that the removal is committed, so it asks that node
+   * for a vote and is rejected. This can happen when a group of two becomes a group of one, because a membership change
+   * takes effect when it is applied.
    */
   #isOrphaned(): boolean {
     const logs = [...this.#hosts.values()].map((host) => {
@@ -227,8 +229,8 @@ export class Simulation {
   #answered(context: Uint8Array, index: LogIndex): void {
     const key = new TextDecoder().decode(context)
     const before = this.#reads.get(key)
-    assert(before !== undefined, `nobody asked for ${key}`)
-    assert(index >= before, `${key}: answered by ${index}, and ${before} was applied before it was asked`)
+    assert(before !== undefined, `unexpected read state for ${key}`)
+    assert(index >= before, `${key}: read index is ${index}, but ${before} was applied before the request`)
   }
 
   #store(host: Host): void {

@@ -2,7 +2,7 @@ import { assert, type LogIndex, type Term } from '@stratakv/core'
 import { type Entry, type Message, majorityOf, type NodeId, type RaftStatus, type Voters } from '@stratakv/raft'
 import { type Image, lastIndexOf, termAt } from './disk.ts'
 
-/** What the witness sees of a node. `log` includes writes that are not on the disk yet. */
+/** What the checker sees of a node. `log` includes writes that are not on the disk yet. */
 export interface Seen {
   readonly status: RaftStatus
   readonly durable: Image
@@ -24,7 +24,7 @@ export class Witness {
   readonly #applied = new Map<LogIndex, number>()
   readonly #commitOf = new Map<NodeId, LogIndex>()
   readonly #nodes: () => Iterable<Seen>
-  /** Highest index that any node has applied. The client may have been told that this write took place. */
+  /** Highest index that any node has applied. This write may have been acknowledged to the client. */
   maxApplied: LogIndex = 0
   maxCommit: LogIndex = 0
 
@@ -32,7 +32,7 @@ export class Witness {
     this.#nodes = nodes
   }
 
-  /** Tells the witness where the group begins. */
+  /** Sets the group's initial state. */
   began(index: LogIndex, term: Term, digest: number): void {
     this.#commits.set(index, { entryTerm: term, leaderTerm: term })
     this.#applied.set(index, digest)
@@ -40,7 +40,7 @@ export class Witness {
     this.maxApplied = index
   }
 
-  /** To be called after each call to a node. */
+  /** Must be called after each call to a node. */
   changed(seen: Seen): void {
     const { id, role, term, committed, applied } = seen.status
     assert(committed >= (this.#commitOf.get(id) ?? 0), `node ${id}: the commit index went back to ${committed}`)
@@ -65,7 +65,7 @@ export class Witness {
   appended(entries: readonly Entry[], termBefore: Term): void {
     let before = termBefore
     for (const { index, term, type, data } of entries) {
-      assert(term >= before, `the terms of a log fall at ${index}`)
+      assert(term >= before, `the terms of a log decrease at ${index}`)
       const text = `${before} ${type} ${String.fromCharCode(...data)}`
       const known = this.#entries.get(`${index}/${term}`)
       assert(known === undefined || known === text, `two logs differ at or before ${index} in term ${term}`)
@@ -76,11 +76,11 @@ export class Witness {
 
   /** Checks a node's new commit index against what leaders have committed. */
   learnt({ status: { id }, log }: Seen, commit: LogIndex): void {
-    assert(commit <= this.maxCommit, `node ${id}: ${commit} is committed, which no leader has counted`)
+    assert(commit <= this.maxCommit, `node ${id}: commit index is ${commit}, which no leader has committed`)
     for (let index = commit; index > log.base.index; index--) {
       const known = this.#commits.get(index)
       if (known === undefined) continue
-      assert(termAt(log, index) === known.entryTerm, `node ${id}: ${index} is committed otherwise elsewhere`)
+      assert(termAt(log, index) === known.entryTerm, `node ${id}: another node committed a different entry at ${index}`)
       return
     }
   }
@@ -94,18 +94,18 @@ export class Witness {
     this.maxApplied = Math.max(this.maxApplied, index)
   }
 
-  /** Checks a message that leaves a node. What the message promises must be durable there. */
+  /** Checks a message that leaves a node. What the message acknowledges must be durable there. */
   sent({ type, from, to, term, index, reject }: Message, durable: Image): void {
     if (type !== 'append-response' && type !== 'vote-response') return
     const { hardState } = durable
-    assert(hardState.term >= term, `node ${from}: ${type} of term ${term}, and ${hardState.term} is durable`)
+    assert(hardState.term >= term, `node ${from}: sent ${type} in term ${term}, but only term ${hardState.term} is durable`)
     if (reject) return
     if (type === 'vote-response') {
       assert(hardState.term > term || hardState.vote === to, `node ${from}: its vote for ${to} is not durable`)
     } else {
       assert(
         lastIndexOf(durable) >= index,
-        `node ${from}: has ${index}, it says, and ${lastIndexOf(durable)} is durable`,
+        `node ${from}: acknowledged ${index}, but only ${lastIndexOf(durable)} is durable`,
       )
     }
   }
@@ -117,7 +117,7 @@ export class Witness {
     const { status, log } = seen
     const { committed, term, membership, id } = status
     if (committed <= this.maxCommit) return
-    // The host does not have these entries yet, so nobody can have been told of the commit.
+    // The host does not have these entries yet, so the commit cannot have been reported.
     if (lastIndexOf(log) < committed) return
     const entryTerm = termAt(log, committed)!
     const holders = new Set<NodeId>()
@@ -128,7 +128,7 @@ export class Witness {
     const has = (voters: Voters): boolean =>
       voters.size === 0 || [...voters].filter((voter) => holders.has(voter)).length >= majorityOf(voters.size)
     const { incoming, outgoing } = membership.voters
-    assert(has(incoming) && has(outgoing), `node ${id}: ${committed} is committed, and on no majority's disks`)
+    assert(has(incoming) && has(outgoing), `node ${id}: ${committed} is committed but not durable on a majority`)
     for (let index = this.maxCommit + 1; index <= committed; index++) {
       const at = termAt(log, index)
       if (at !== undefined) this.#commits.set(index, { entryTerm: at, leaderTerm: term })

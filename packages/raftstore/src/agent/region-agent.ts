@@ -44,7 +44,7 @@ export interface RegionAgentDeps {
   readonly store: RaftStore
   readonly placementDriver: PlacementDriver
   readonly clock: Clock
-  /** A report, an order or a split has failed. It is tried again with the next heartbeat, order or check. */
+  /** Called when a heartbeat, an operator step or a split fails. The next heartbeat, operator or check retries it. */
   readonly onError?: (error: Error, regionId: RegionId | undefined) => void
 }
 
@@ -55,20 +55,23 @@ export interface RegionAgentOptions {
   readonly peerDownMs: number
   /** `raftstore.split-region-check-tick-interval`. */
   readonly splitCheckMs: number
-  /** `raftstore.region-split-check-diff`: a region is not measured again before so much was written to it. */
+  /**
+   * `raftstore.region-split-check-diff`: a region is not checked again until this many bytes have been written to it.
+   */
   readonly splitCheckDiffBytes: number
   readonly split: SplitScanOptions
   readonly stalePeers: StalePeersOptions
 }
 
-/** The reports of all regions are spread over the heartbeat's interval: in at most so many slices, of at least so many regions. */
+/**
+ * Region heartbeats are spread over the interval in slices. These bound the number of slices and the regions per slice.
+ */
 const maxHeartbeatSlices = 100
 const minHeartbeatSlice = 50
-/** A new leader of the placement driver has the reports of all regions after this time, and not after a whole heartbeat interval. */
+/** A new PD leader receives the heartbeats of all regions within this time, instead of a full heartbeat interval. */
 const renewedHeartbeatMs = 1000
-/** Longest wait until a member can lead. The placement driver sends an order again after two seconds. */
+/** Maximum time to wait for a peer to catch up. PD resends an operator step after two seconds. */
 const maxCatchUpMs = 1500
-/** How often to look whether it can. */
 const catchUpLookMs = 10
 /** A voter counts for the quorum after a conf change if it has responded within this time. */
 const responsiveMs = 5000
@@ -89,8 +92,8 @@ const regionAgentOptionsCheck = is.object<RegionAgentOptions>({
 })
 
 /**
- * Speaks with the placement driver for the regions that are led on this store. It reports each region regularly and after every change,
- * carries out orders, and splits regions that have grown too large.
+ * Talks to PD on behalf of the regions that this store leads. It sends region heartbeats periodically and after every
+ * change, executes operator steps, and splits regions that have grown too large.
  */
 export class RegionAgent {
   readonly #deps: RegionAgentDeps
@@ -98,7 +101,7 @@ export class RegionAgent {
   readonly #heartbeats: RegionHeartbeats
   readonly #unobserve: () => void
   readonly #figures = new RegionFigures()
-  /** Regions to be reported soon. */
+  /** Regions with a heartbeat due in the next microtask. */
   readonly #changed = new Set<RegionId>()
   /** Splits in flight, each with a function that ends its wait for PD. */
   readonly #splitting = new Map<RegionId, () => void>()
@@ -132,14 +135,14 @@ export class RegionAgent {
     this.#armSplitCheck()
   }
 
-  /** Reports all regions that are led here. Resolves when the placement driver has the reports, or when they have failed. */
+  /** Sends a heartbeat for every region that this store leads. Resolves when each has been delivered or has failed. */
   async reportAll(): Promise<void> {
     // These would be reported twice.
     this.#changed.clear()
     await Promise.all([...this.#deps.store.replicas.values()].map((replica) => this.#tell(replica)))
   }
 
-  /** Stops all reports, orders and checks. Resolves when the checks that are running have ended. */
+  /** Stops heartbeats, operator steps and checks. Resolves when the running split check has finished. */
   async close(): Promise<void> {
     this.#isClosed = true
     this.#unobserve()
@@ -151,15 +154,15 @@ export class RegionAgent {
     await this.#splitCheck
   }
 
-  // Telling.
+  // Heartbeats.
 
-  /** Reports all regions within `roundMs`, and then again and again. Replaces the round that is under way. */
+  /** Reports all regions within `roundMs`, and then once per interval. Replaces the round in progress. */
   #armHeartbeat(roundMs = this.#options.heartbeatMs): void {
     this.#heartbeatTimer?.cancel()
     if (this.#isClosed) return
     const { replicas } = this.#deps.store
     const ids = [...replicas.values()].map(({ regionId }) => regionId)
-    // A few regions at a time, because all at once would block the event loop.
+    // Report a few regions at a time, so that the event loop is not blocked.
     const sliceCount = Math.min(maxHeartbeatSlices, Math.max(1, Math.ceil(ids.length / minHeartbeatSlice)))
     const tellSlice = (slice: number): void => {
       this.#heartbeatTimer = this.#deps.clock.after(roundMs / sliceCount, () => {
@@ -194,7 +197,7 @@ export class RegionAgent {
     })
   }
 
-  /** Reports a region, if it is led here. Never rejects, because most callers do not await it. */
+  /** Sends a region heartbeat if the replica is the leader. Never rejects, because most callers do not await it. */
   async #tell(replica: Replica): Promise<void> {
     if (!replica.isLeader || this.#isClosed) return
     try {
@@ -207,7 +210,8 @@ export class RegionAgent {
   #heartbeatOf(replica: Replica): RegionHeartbeat {
     const { region, pendingPeers } = replica
     const downPeers = replica.downPeers(this.#options.peerDownMs)
-    // The placement driver takes its next step with a region when all members are well, and regular heartbeats are a minute apart.
+    // PD advances an operator only when all peers are healthy, and regular heartbeats are a minute apart, so report a
+    // recovery immediately.
     replica.members.watch([...pendingPeers, ...downPeers.map(({ peer }) => peer)], () => this.#tellSoon(region))
     return {
       region,
@@ -220,7 +224,7 @@ export class RegionAgent {
   }
 
   #failed(error: Error, regionId: RegionId | undefined): void {
-    // These errors are expected: the region is led elsewhere or busy, or an order came twice and is done already.
+    // These errors are expected: the leader has moved, the region is busy, or PD resent a step that is already done.
     const isRefusal =
       error instanceof RegionError ||
       error instanceof PeerChangeError ||
@@ -229,7 +233,7 @@ export class RegionAgent {
     if (!this.#isClosed && !isRefusal) this.#deps.onError?.(error, regionId)
   }
 
-  // Orders.
+  // Operator steps.
 
   #obey({ regionId, epoch, targetPeer, order }: RegionOperator): void {
     const replica = this.#deps.store.replicas.get(regionId)
@@ -281,11 +285,14 @@ export class RegionAgent {
     return replica.propose({ epoch: region.epoch, body: { type: 'change-peers', changes } })
   }
 
-  /** Transfers the leadership as soon as the member can take it. Gives up when that takes long: the order then comes again. */
+  /**
+   * Transfers leadership once the target has caught up. Returns without a transfer on timeout; PD then resends the
+   * step.
+   */
   async #transferLeader(replica: Replica, to: PeerId): Promise<void> {
     const { clock } = this.#deps
     const deadline = clock.now() + maxCatchUpMs
-    // The leader may not have noticed yet that the member is back, because it sleeps, or its last message was lost.
+    // The leader may not know that the target is back, because the region is hibernating or a message was lost.
     if (!isCloseBehind(replica, to)) replica.sleep.rouseMember(to)
     while (!isCloseBehind(replica, to)) {
       if (this.#isClosed || !replica.isLeader || clock.now() >= deadline) return
@@ -305,9 +312,9 @@ export class RegionAgent {
   }
 
   /**
-   * Splits a region that is led here. `region` is the region as the caller knows it, and `keys` are boundary keys in any order. Returns the
-   * pieces by ascending key.
-   * @throws RegionError: nothing was cut. WriteOutcomeUnknownError, and what the placement driver throws
+   * Splits a region that this store leads. `region` is the caller's view of it, and `keys` are split keys in any order.
+   * Returns the resulting regions in key order.
+   * @throws RegionError if nothing was split; WriteOutcomeUnknownError; errors from PD
    */
   async split(region: Region, keys: readonly Uint8Array[]): Promise<readonly Region[]> {
     const replica = this.#deps.store.replicas.get(region.id)
@@ -344,7 +351,7 @@ export class RegionAgent {
     }
   }
 
-  // Size.
+  // Split check.
 
   #armSplitCheck(): void {
     this.#splitTimer = this.#deps.clock.after(this.#options.splitCheckMs, () => {
@@ -358,7 +365,7 @@ export class RegionAgent {
     for (const replica of [...this.#deps.store.replicas.values()]) {
       if (this.#isClosed || !replica.isLeader) continue
       const grownBytes = this.#figures.grownBytes(replica)
-      // An earlier leader has split the region if it was too large. So only what was written since this store has opened it counts.
+      // A previous leader would have split an oversized region, so only writes since the replica was opened count.
       const hasGrown = (grownBytes ?? replica.bytesWritten) >= this.#options.splitCheckDiffBytes
       if (grownBytes !== undefined && !hasGrown) continue
       try {
@@ -371,8 +378,8 @@ export class RegionAgent {
   }
 
   /**
-   * Learns about how large a region is without reading its data. After a restart a store soon leads thousands of regions, and to read them all
-   * would take hours.
+   * Estimates a region's size without reading its data. Soon after a restart a store leads thousands of regions, and
+   * scanning them all would take hours.
    */
   async #estimateSize(replica: Replica): Promise<number> {
     const { region, bytesWritten } = replica
@@ -389,7 +396,7 @@ export class RegionAgent {
     try {
       const { region } = replica
       const scan = await scanForSplit(snapshot, region, this.#options.split, () => this.#rest())
-      // A region that was split or merged meanwhile is measured anew.
+      // A region that was split or merged during the scan has to be measured again.
       if (replica.region.epoch.version !== region.epoch.version) return
       this.#figures.measured(replica, scan, atBytesWritten)
       if (scan.splitKeys.length > 0 && replica.isLeader) await this.#split(replica, region, scan.splitKeys)

@@ -1,12 +1,12 @@
 import type { Region, RegionEpoch, RegionHeartbeat } from '@stratakv/core'
 
-/** A replica, as far as its figures need it. */
+/** The part of a replica that {@link RegionStats} reads. */
 export interface FigureSource {
   readonly region: Region
   /** Bytes written since the replica was opened. */
   readonly bytesWritten: number
   readonly keysWritten: number
-  /** Read here since the replica was opened. */
+  /** Bytes read on this store since the replica was opened. */
   readonly bytesRead: number
   readonly keysRead: number
   /** Changes when a Raft snapshot replaces the replica's data. */
@@ -15,12 +15,12 @@ export interface FigureSource {
 
 export interface MeasuredSize {
   readonly sizeBytes: number
-  /** 0: not known. */
+  /** 0 means unknown. */
   readonly keyCount: number
 }
 
 interface Measurement extends MeasuredSize {
-  /** The replica's `bytesWritten` when the measuring began. */
+  /** The replica's `bytesWritten` when the measurement started. */
   readonly atBytesWritten: number
   readonly regionVersion: number
   readonly restoredEpoch: RegionEpoch | undefined
@@ -47,15 +47,15 @@ type ReportedFigures = Pick<
 >
 
 /**
- * Works out how large regions are and how much is written and read there, for the reports to the placement driver. It does no I/O.
+ * Tracks region sizes and read and write flow for region heartbeats. It does no I/O.
  *
- * Figures are kept by replica, not by region id: a replica that left the store and came back counts from zero again.
+ * Stats are keyed by replica, not by region id, so a replica that is removed and added again starts from zero.
  */
 export class RegionFigures {
   readonly #measured = new WeakMap<FigureSource, Measurement>()
   readonly #intervals = new WeakMap<FigureSource, Interval>()
 
-  /** @param atBytesWritten the replica's `bytesWritten` when the measuring began */
+  /** @param atBytesWritten the replica's `bytesWritten` when the measurement started */
   measured(replica: FigureSource, { sizeBytes, keyCount }: MeasuredSize, atBytesWritten: number): void {
     const { region, restoredEpoch } = replica
     const regionVersion = region.epoch.version
@@ -68,12 +68,15 @@ export class RegionFigures {
     return measurement && replica.bytesWritten - measurement.atBytesWritten
   }
 
-  /** The replica leads from now on: what it wrote as a follower was in its leader's reports. */
+  /** Restarts the interval, because the previous leader has already reported what the replica wrote as a follower. */
   beginLeading(replica: FigureSource): void {
     this.#intervals.delete(replica)
   }
 
-  /** The figures of the time since the last call; the first one only starts an interval. Figures of a report that is lost are lost too. */
+  /**
+   * Returns the stats since the last call. The first call only starts an interval. The stats of a lost heartbeat are
+   * not resent.
+   */
   take(replica: FigureSource, nowUnixSeconds: number): ReportedFigures {
     const { bytesWritten, keysWritten, bytesRead, keysRead } = replica
     const now = { startUnixSeconds: nowUnixSeconds, bytesWritten, keysWritten, bytesRead, keysRead }
@@ -87,7 +90,7 @@ export class RegionFigures {
       keysRead: keysRead - last.keysRead,
       intervalStart: last.startUnixSeconds,
       intervalEnd: nowUnixSeconds,
-      // Zero stands for unknown: the placement driver keeps the size that it was told before. So an empty region has one byte.
+      // Zero means unknown and makes PD keep the previous size, so an empty region reports one byte.
       approximateSizeBytes: measurement
         ? Math.max(1, measurement.sizeBytes + bytesWritten - measurement.atBytesWritten)
         : 0,
@@ -95,7 +98,7 @@ export class RegionFigures {
     }
   }
 
-  /** A split, a merge or a snapshot has changed the region's data in ways that `bytesWritten` does not tell. */
+  /** A split, a merge or a snapshot invalidates the measurement, because `bytesWritten` does not reflect them. */
   #measurementOf(replica: FigureSource): Measurement | undefined {
     const measurement = this.#measured.get(replica)
     const isCurrent =

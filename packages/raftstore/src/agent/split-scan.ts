@@ -3,37 +3,39 @@ import { dataEndKey, dataKey, logicalKey } from '../keys.ts'
 import { snapshotFamilies } from '../snapshot/snapshot-format.ts'
 
 export interface SplitScanOptions {
-  /** `coprocessor.region-split-size`: size of the pieces into which a region is split. */
+  /** `coprocessor.region-split-size`: target size of the regions that a split produces. */
   readonly splitBytes: number
-  /** `coprocessor.region-max-size`: smaller regions are not split. The last piece may have up to this size, too. */
+  /**
+   * `coprocessor.region-max-size`: smaller regions are not split. The last region of a split may also be this large.
+   */
   readonly maxBytes: number
   /** `coprocessor.region-split-keys` and `region-max-keys`: the same two limits, as numbers of keys. */
   readonly splitKeys: number
   readonly maxKeys: number
-  /** `coprocessor.batch-split-limit`: a region is split at so many keys at most. */
+  /** `coprocessor.batch-split-limit`: maximum number of split keys in one split. */
   readonly maxSplitKeyCount: number
 }
 
 export interface SplitScan {
   readonly sizeBytes: number
   readonly keyCount: number
-  /** Boundary keys, ascending; none when the region is not too large. */
+  /** Split keys in ascending order; empty if the region is within the limits. */
   readonly splitKeys: readonly Uint8Array[]
 }
 
 interface Cut {
   readonly key: Uint8Array
-  /** Size of the data before the cut. */
+  /** Size of the data before `key`. */
   readonly sizeBytes: number
   readonly keyCount: number
 }
 
-/** `rest` is called each time after so many entries, so that a large region does not block the event loop. */
+/** The scan yields after this many entries, so that a large region does not block the event loop. */
 const sliceCount = 2_000
 
 /**
- * Reads all keys and values of a region, and finds the keys at which to split it. The column family with the most bytes says where, but all
- * families count for the region's size. `rest` is awaited from time to time. (TiKV
+ * Scans a region and picks its split keys. The largest column family determines the keys, but all families count
+ * towards the region's size. `yieldToEventLoop` is awaited periodically. (TiKV
  * components/raftstore/src/coprocessor/split_check/size.rs, keys.rs.)
  */
 export async function scanForSplit(
@@ -85,7 +87,7 @@ function chosen(
 ): Uint8Array[] {
   const kept = cuts.slice(0, maxSplitKeyCount)
   const last = kept.at(-1)
-  // A short last piece stays with the piece before it.
+  // Drop the last split key if it would leave a small final region.
   const isShort = (tail: number, size: number, max: number): boolean => tail + size < max
   if (
     kept.length > 1 &&
@@ -96,12 +98,13 @@ function chosen(
     kept.pop()
   }
   const keys: Uint8Array[] = []
-  // A region may begin between two versions of a key, because a boundary can be any bytes. The key itself is then before the region.
+  // A region may start between two versions of a key, because a boundary can be any bytes. The truncated key then
+  // sorts before the region.
   for (const { key } of kept) if (compareBytes(key, keys.at(-1) ?? startKey) > 0) keys.push(key)
   return keys
 }
 
-/** What a region's data takes on disk, where they can be compressed, as the engine estimates it. Reads no data. */
+/** The engine's estimate of a region's size on disk, after any compression. Reads no data. */
 export async function estimateSizeBytes(engine: KvEngine, { startKey, endKey }: Region): Promise<number> {
   const [start, end] = [dataKey(startKey), dataEndKey(endKey)]
   const sizes = await Promise.all(snapshotFamilies.map((cf) => engine.approximateSizeBytes(cf, start, end)))
@@ -124,7 +127,10 @@ export async function middleKey(
 const groupBytes = 8
 const timestampBytes = 8
 
-/** A transactional key without its timestamp, so that the versions of one key stay together; any other key as it is. */
+/**
+ * Strips the timestamp from a transactional key, so that all its versions stay in one region. Other keys are returned
+ * unchanged.
+ */
 export function boundaryOf(key: Uint8Array): Uint8Array {
   for (let end = groupBytes + 1; end <= key.length; end += groupBytes + 1) {
     const marker = key[end - 1]!

@@ -11,19 +11,22 @@ export interface StalePeersDeps {
 export interface StalePeersOptions {
   /** `raftstore.peer-stale-state-check-interval`. */
   readonly checkMs: number
-  /** `raftstore.max-leader-missing-duration`: a replica without a leader for so long asks whether its peer is still a member. */
+  /**
+   * `raftstore.max-leader-missing-duration`: a replica without a leader for this long checks its membership with PD.
+   */
   readonly maxLeaderMissingMs: number
 }
 
 /**
- * Finds replicas whose peer was removed while they could not hear of it. Such a replica holds back the store's resolved
- * timestamp, so at every check a replica without a leader contacts the other members, which know of a removal or a merge. They may be gone,
- * too. So after a long time the placement driver is asked, and the replica is removed if the region has a newer epoch without the peer.
+ * Finds replicas whose peer was removed while they were unreachable. Such a replica holds back the store's resolved
+ * timestamp, so at every check a leaderless replica contacts the other peers, which know of a removal or a merge.
+ * Because those may be gone too, PD is queried after `maxLeaderMissingMs`, and the replica is destroyed if the region
+ * has a newer epoch without its peer.
  */
 export class StalePeers {
   readonly #deps: StalePeersDeps
   readonly #options: StalePeersOptions
-  /** Regions without a leader at the last check, and since which check. */
+  /** Regions without a leader at the last check, and the time of the check that first found them so. */
   #leaderless = new Map<RegionId, Instant>()
   #timer: Timer | undefined
   #isClosed = false
@@ -34,7 +37,7 @@ export class StalePeers {
     this.#arm()
   }
 
-  /** Ends the checks. Does not wait for PD, which may be unreachable: a late response is ignored. */
+  /** Stops the checks. Does not wait for PD, which may be unreachable: a late response is ignored. */
   close(): void {
     this.#isClosed = true
     this.#timer?.cancel()

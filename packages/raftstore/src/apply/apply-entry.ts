@@ -26,71 +26,76 @@ import { MergeError, mergedRegion, preparedRegion, rolledBackRegion } from './me
 import { type MergeSource, MergeSourceLostError } from './merge-source.ts'
 import { SplitError, splitRegion } from './split-region.ts'
 
-/** One change in the engine, with keys as the engine has them. */
+/** One engine mutation, with physical keys. */
 export type EngineStep =
   | KeyChange
   | { readonly type: 'delete-range'; readonly cf: ColumnFamily; readonly start: Uint8Array; readonly end: Uint8Array }
 
-/** What the store has to do when an entry is applied, apart from changing data. */
+/** A side effect of an applied entry that the store must handle, beyond data changes (TiKV's `ExecResult`). */
 export type ApplyEffect =
   | { readonly type: 'compact-log'; readonly truncated: LogPosition }
   | { readonly type: 'change-peers'; readonly change: ConfChange; readonly before: Region }
   | { readonly type: 'split'; readonly created: readonly Region[] }
-  /** The hash is to be computed from the engine as it is when this entry is the last one applied. */
+  /** The hash must be computed while this entry is the last one applied to the engine. */
   | { readonly type: 'compute-hash'; readonly index: LogIndex; readonly context: Uint8Array }
   | { readonly type: 'verify-hash'; readonly index: LogIndex; readonly hash: Uint8Array }
   | { readonly type: 'prepare-merge' }
   | { readonly type: 'rollback-merge' }
-  /** The region `source` has ended. `caughtUp` are entries of the source that this store had not applied before. */
+  /**
+   * The region `source` has been merged away. `caughtUp` holds the entries of the source that this store had not
+   * applied yet.
+   */
   | { readonly type: 'commit-merge'; readonly source: Region; readonly caughtUp: readonly AppliedEntry[] }
 
-/** What an entry does. Its effect on its own region is the same on every replica. */
+/** The result of executing an entry. Its effect on its own region is the same on every replica. */
 export interface AppliedEntry {
   readonly after: RegionState
   readonly steps: readonly EngineStep[]
   readonly effect: ApplyEffect | undefined
-  /** Why the entry has no effect, when it was refused. */
+  /** Set if the entry was rejected and has no effect. */
   readonly refusal: Error | undefined
-  /** True for an entry without a command: a leader's first, or one in the place of a change of members that Raft did not allow. */
+  /**
+   * True for an entry without a command: a new leader's no-op, or the replacement for a conf change that Raft rejected.
+   */
   readonly isEmpty: boolean
   /** Size of the changes of a write. */
   readonly bytesWritten: number
   readonly keysWritten: number
 }
 
-/** The replica that entries belong to. */
+/** The replica that entries are applied to. */
 export interface ApplyTarget {
-  /** The region's state after the last entry that the apply loop has decided. Only the loop changes it. */
+  /** The region's state after the last staged entry. Only the apply loop changes it. */
   state: RegionState
-  /** True when another region has taken this one over. Entries that are still committed here have no effect. */
+  /** True once this region has been merged into another. Entries committed after that have no effect. */
   isMerged: boolean
   /**
-   * The effect of these entries is known, and cannot change any more. The engine does not have it yet. Called in log order, perhaps not for
-   * all entries.
+   * Called when entries are staged in the write batch: their result is final, but not in the engine yet. Called in log
+   * order, possibly not for all entries.
    */
   onDecided(entries: readonly AppliedEntry[]): void
-  /** The command of an entry, if this replica has proposed the entry itself and still knows what it asks for. */
+  /** The command of an entry, if this replica proposed it and still has the decoded form. */
   commandAt(position: LogPosition): RegionCommand | undefined
-  /** The engine has these entries, and every snapshot taken from now on shows them. Called in log order for all entries. */
+  /** Called when entries are in the engine and visible to new snapshots. Called in log order for all entries. */
   onApplied(entries: readonly AppliedEntry[]): void
 }
 
-/** True for an entry that changes data and nothing else. Its writer can be answered as soon as the entry is decided. */
+/** True for an entry that only changes data. Such a write can be acknowledged as soon as it is staged. */
 export function isPlainWrite({ keysWritten, effect }: AppliedEntry): boolean {
   return keysWritten > 0 && effect === undefined
 }
 
 export interface ApplyContext {
   readonly confChanges: ConfChangeCodec
-  /** This store's replica of a region that is to be taken over. */
+  /** Looks up this store's replica of a merge source. */
   readonly sourceOf: (regionId: RegionId) => MergeSource | undefined
   /** See `ReplicaLives.reserveSplit`. */
   readonly reserveSplit: (created: Region) => boolean
 }
 
 /**
- * Works out what an entry does, without doing it. An entry that does not fit the region any more only counts as applied. `known`: the
- * entry's command, if it need not be decoded.
+ * Computes the result of an entry without writing anything. An entry that is no longer valid for the region only
+ * advances the applied index. `known` is the entry's command, if it is already decoded.
  * @throws CommandRecordError, MergeSourceLostError
  */
 export function applyEntry(
@@ -102,7 +107,7 @@ export function applyEntry(
   const { confChanges } = context
   const { region, progress, merging } = state
   const applied = { index: entry.index, term: entry.term }
-  // Without spread syntax, which is slow, and after which V8 takes objects of the same form for different ones.
+  // Avoid spread syntax: it is slow, and makes V8 give objects of the same shape different hidden classes.
   const after: RegionState = { region, progress: { applied, truncated: progress.truncated }, merging }
   const command = known ?? commandOf(entry, confChanges)
   if (command === undefined) return { ...nothing(after, undefined), isEmpty: true }
@@ -114,7 +119,7 @@ export function applyEntry(
       return applyWrite(after, body.changes)
     case 'compact-log': {
       const { truncated } = state.progress
-      // The command does nothing when these entries are gone already. It never drops its own entry.
+      // The command is a no-op if the entries are already compacted. It never compacts its own entry.
       const isWanted = body.index > truncated.index && body.index < entry.index
       // The target of a merge needs the log of the source.
       if (!isWanted || state.merging !== undefined) return nothing(after, undefined)
@@ -179,8 +184,8 @@ export function applyEntry(
 const noBytes = new Uint8Array(0)
 
 /**
- * Applies the entries that this store's replica of the source still lacks, and gives its range to the target. The records of both regions
- * change in one batch of the engine, so a crash leaves either both regions or the target alone.
+ * Applies the entries that the local source replica still lacks, and extends the target over its range. The records of
+ * both regions change in one write batch, so a crash leaves either both regions or only the target.
  */
 function applyCommitMerge(
   after: RegionState,
@@ -209,11 +214,11 @@ function catchUp(
   context: ApplyContext,
 ): AppliedEntry[] {
   const local = context.sourceOf(source.id)
-  if (local === undefined) throw new MergeSourceLostError(source.id, 'it is not here')
+  if (local === undefined) throw new MergeSourceLostError(source.id, 'it does not exist')
   let state = local.state
   const from = state.progress.applied.index + 1
   if (from > commit) return []
-  // The log of this replica is right up to `sentFrom`. Behind that, it may hold entries that were never committed.
+  // The local log is valid before `sentFrom`. From there on it may hold entries that were never committed.
   const sentFrom = entries[0]?.index ?? commit + 1
   const own = from < sentFrom ? local.entries(from, sentFrom) : []
   const missing = [...own, ...entries.filter(({ index }) => index >= Math.max(from, sentFrom))]
@@ -247,8 +252,8 @@ function orRefused(after: RegionState, run: () => AppliedEntry): AppliedEntry {
 }
 
 /**
- * Why a command has no effect: the region's epoch has changed since the command was proposed. This keeps a region from writing keys that it
- * has given away in a split or merge.
+ * Returns an error if the region's epoch has changed since the command was proposed. This keeps a region from writing
+ * keys that it no longer owns after a split or merge.
  */
 export function epochRefusal(region: Region, { epoch, body }: RegionCommand): EpochNotMatchError | undefined {
   const checks = epochChecks(body)
@@ -295,7 +300,7 @@ function applyWrite(after: RegionState, changes: readonly Modify[]): AppliedEntr
   }
 }
 
-/** True when the region has all keys of `[start, end)`. An empty `end` means that the range has no upper bound. */
+/** True when the region contains all keys of `[start, end)`. An empty `end` means that the range has no upper bound. */
 function holdsRange({ startKey, endKey }: Region, start: Uint8Array, end: Uint8Array): boolean {
   if (!keyInRange(start, startKey, endKey)) return false
   return endKey.length === 0 || (end.length > 0 && compareBytes(end, endKey) <= 0)

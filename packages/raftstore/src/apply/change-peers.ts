@@ -3,7 +3,7 @@ import type { ConfChange, ConfState } from '@stratakv/raft'
 import type { PeerConfChange } from '../command/region-command.ts'
 import { areDistinctIds } from './ids.ts'
 
-/** A change of peers does not fit the region, and has no effect. */
+/** A conf change is invalid for the region and has no effect. */
 export class PeerChangeError extends StrataError {
   readonly code = 'RAFTSTORE_PEER_CHANGE'
   constructor(region: Region, detail: string) {
@@ -33,7 +33,7 @@ function isJointRole(role: PeerRole): boolean {
   return role === 'incoming-voter' || role === 'demoting-voter'
 }
 
-/** The same changes for Raft. Raft does not leave a joint configuration by itself: the placement driver orders that. */
+/** Converts the changes to a Raft conf change. A joint configuration is not left automatically: PD requests that. */
 export function confChangeOf(changes: readonly PeerConfChange[], context: Uint8Array): ConfChange {
   return {
     transition: changes.length > 1 ? 'explicit' : 'auto',
@@ -46,9 +46,9 @@ export function confChangeOf(changes: readonly PeerConfChange[], context: Uint8A
 export function changePeers(region: Region, changes: readonly PeerConfChange[]): Region {
   if (changes.length === 0) return leaveJoint(region)
   if (isJointRegion(region))
-    throw new PeerChangeError(region, 'it is in a joint configuration, which has to be left first')
+    throw new PeerChangeError(region, 'a joint configuration is in effect and must be left first')
   const stores = new Set(changes.map(({ peer }) => peer.storeId))
-  if (stores.size < changes.length) throw new PeerChangeError(region, 'two changes on one store')
+  if (stores.size < changes.length) throw new PeerChangeError(region, 'two changes target the same store')
   const becomesJoint = changes.length > 1
   const peers = changes.reduce<readonly Peer[]>(
     (before, change) => withChange(region, before, change, becomesJoint),
@@ -73,7 +73,7 @@ export function changePeers(region: Region, changes: readonly PeerConfChange[]):
 }
 
 function leaveJoint(region: Region): Region {
-  if (!isJointRegion(region)) throw new PeerChangeError(region, 'it is in no joint configuration that could be left')
+  if (!isJointRegion(region)) throw new PeerChangeError(region, 'cannot leave a joint configuration: the region is not in one')
   let changeCount = 0
   const peers = region.peers.map((peer): Peer => {
     if (!isJointRole(peer.role)) return peer
@@ -92,11 +92,11 @@ function withChange(
   const existing = peers.find(({ storeId }) => storeId === peer.storeId)
   if (type === 'remove-node') {
     if (existing === undefined || existing.id !== peer.id)
-      throw new PeerChangeError(region, `it has no peer ${peer.id} to remove`)
+      throw new PeerChangeError(region, `cannot remove peer ${peer.id}: no such peer`)
     if (becomesJoint && existing.role === 'voter') {
       throw new PeerChangeError(
         region,
-        `voter ${peer.id} becomes a learner before it is removed together with other changes`,
+        `voter ${peer.id} must be demoted to a learner before a joint change can remove it`,
       )
     }
     return peers.filter((candidate) => candidate !== existing)
@@ -107,8 +107,8 @@ function withChange(
     return [...peers, { ...peer, role }]
   }
   if (existing.id !== peer.id)
-    throw new PeerChangeError(region, `store ${peer.storeId} has peer ${existing.id} already`)
-  if (existing.role === wanted) throw new PeerChangeError(region, `peer ${peer.id} is a ${wanted} already`)
+    throw new PeerChangeError(region, `store ${peer.storeId} already has peer ${existing.id}`)
+  if (existing.role === wanted) throw new PeerChangeError(region, `peer ${peer.id} is already a ${wanted}`)
   const role = !becomesJoint ? wanted : wanted === 'voter' ? 'incoming-voter' : 'demoting-voter'
   return peers.map((candidate) => (candidate === existing ? { ...existing, role } : candidate))
 }

@@ -1,7 +1,7 @@
 import { compareBytes, type LogIndex, type Region, StrataError } from '@stratakv/core'
 import type { MergeState } from '../region-state.ts'
 
-/** A merge does not fit the region, and has no effect. */
+/** A merge is invalid for the region and has no effect. */
 export class MergeError extends StrataError {
   readonly code = 'RAFTSTORE_MERGE'
   constructor(region: Region, detail: string) {
@@ -25,24 +25,24 @@ export function haveSameStores({ peers: left }: Region, { peers: right }: Region
   return left.length === right.length && left.every(({ storeId, role }) => isThere(storeId, role))
 }
 
-/** The source after a merge was prepared. Its new epoch refuses requests that know the old one. @throws MergeError */
+/** The source region after PrepareMerge. Its new epoch rejects requests that carry the old one. @throws MergeError */
 export function preparedRegion(region: Region, target: Region): Region {
-  if (!areNeighbours(region, target)) throw new MergeError(region, `region ${target.id} is no neighbour`)
+  if (!areNeighbours(region, target)) throw new MergeError(region, `region ${target.id} is not adjacent`)
   const { confVer, version } = region.epoch
   return { ...region, epoch: { confVer: confVer + 1, version: version + 1 } }
 }
 
-/** The target after it has taken over the source's range. Its version is greater than those of both before. @throws MergeError */
+/** The target region after CommitMerge. Its version is greater than both previous versions. @throws MergeError */
 export function mergedRegion(target: Region, source: Region): Region {
   const isBehind = meets(target, source)
-  if (!isBehind && !meets(source, target)) throw new MergeError(target, `region ${source.id} is no neighbour`)
+  if (!isBehind && !meets(source, target)) throw new MergeError(target, `region ${source.id} is not adjacent`)
   const version = Math.max(target.epoch.version, source.epoch.version) + 1
   const range = isBehind ? { endKey: source.endKey } : { startKey: source.startKey }
   return { ...target, ...range, epoch: { ...target.epoch, version } }
 }
 
-/** The source after its merge was rolled back. @throws MergeError when the entry at `commit` has not prepared the present merge */
+/** The source region after RollbackMerge. @throws MergeError if the pending merge was not prepared at index `commit` */
 export function rolledBackRegion(region: Region, merging: MergeState | undefined, commit: LogIndex): Region {
-  if (merging?.commit !== commit) throw new MergeError(region, `no merge was prepared at ${commit}`)
+  if (merging?.commit !== commit) throw new MergeError(region, `no merge was prepared at index ${commit}`)
   return { ...region, epoch: { ...region.epoch, version: region.epoch.version + 1 } }
 }

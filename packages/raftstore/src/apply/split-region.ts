@@ -2,7 +2,7 @@ import { compareBytes, emptyBytes, keyInRange, type Peer, type Region, StrataErr
 import type { SplitPart } from '../command/region-command.ts'
 import { areDistinctIds } from './ids.ts'
 
-/** A split does not fit the region, and has no effect. */
+/** A split is invalid for the region and has no effect. */
 export class SplitError extends StrataError {
   readonly code = 'RAFTSTORE_SPLIT'
   constructor(region: Region, detail: string) {
@@ -11,20 +11,20 @@ export class SplitError extends StrataError {
 }
 
 export interface SplitRegions {
-  /** The region that was split, with the piece that it keeps. */
+  /** The original region, with the range that it keeps. */
   readonly derived: Region
   /** The new regions, by ascending key. */
   readonly created: readonly Region[]
 }
 
 /**
- * Cuts the region at the keys of `parts`. The region keeps the last piece with `rightDerive`, else the first. Every other piece becomes a
- * new region, with peers on the same stores and of the same roles. The pieces do not overlap, and together they are the old range. The
- * version of all grows by the number of parts.
+ * Splits the region at the keys of `parts`. It keeps the last range with `rightDerive`, otherwise the first. Every
+ * other range becomes a new region with peers on the same stores and in the same roles. The ranges do not overlap and
+ * together cover the old one. The version of all regions grows by the number of parts.
  * @throws SplitError
  */
 export function splitRegion(region: Region, parts: readonly SplitPart[], rightDerive: boolean): SplitRegions {
-  if (parts.length === 0) throw new SplitError(region, 'a split needs a key')
+  if (parts.length === 0) throw new SplitError(region, 'a split needs at least one split key')
   const regionIds = parts.map(({ regionId }) => regionId)
   if (!areDistinctIds([region.id, ...regionIds])) {
     throw new SplitError(region, `new regions need distinct positive ids: ${regionIds.join(', ')}`)
@@ -36,7 +36,7 @@ export function splitRegion(region: Region, parts: readonly SplitPart[], rightDe
     if (!isInside || compareBytes(key, after) <= 0) {
       throw new SplitError(
         region,
-        `split key ${toHex(key)} is not inside the region, or not behind the split key before it`,
+        `split key ${toHex(key)} is outside the region or not greater than the previous split key`,
       )
     }
   }
@@ -53,7 +53,7 @@ function peersOf(region: Region, { regionId, peerIds }: SplitPart): Peer[] {
   if (peerIds.length !== region.peers.length) {
     throw new SplitError(
       region,
-      `it has ${region.peers.length} peers, and region ${regionId} is given ${peerIds.length} ids`,
+      `the region has ${region.peers.length} peers, but new region ${regionId} has ${peerIds.length} peer ids`,
     )
   }
   if (!areDistinctIds(peerIds)) {

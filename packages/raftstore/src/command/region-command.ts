@@ -1,7 +1,7 @@
 import type { LogIndex, Modify, Peer, PeerId, Region, RegionEpoch, RegionId, Term } from '@stratakv/core'
 import type { ConfChangeType, Entry } from '@stratakv/raft'
 
-/** One change of Raft's configuration, with the whole peer: it is added, removed, or gets another role. */
+/** A single conf change: a peer is added, removed, promoted or demoted. */
 export interface PeerConfChange {
   readonly type: Exclude<ConfChangeType, 'update-node'>
   /** The peer with its new role: `add-node` makes a voter, `add-learner-node` a learner. */
@@ -10,36 +10,39 @@ export interface PeerConfChange {
 
 /** A region that a split creates. */
 export interface SplitPart {
-  /** A boundary key. The new region ends here when the split has `rightDerive`, and begins here when it has not. */
+  /** The new region's end key with `rightDerive`, otherwise its start key. */
   readonly splitKey: Uint8Array
   readonly regionId: RegionId
   /** Ids of the new region's peers, in the order of the peers of the region that is split. */
   readonly peerIds: readonly PeerId[]
 }
 
-/** What a log entry asks for. Every replica does it at the same place of the log, with the same result. */
+/** The command in a log entry. Every replica applies it at the same index, with the same result. */
 export type CommandBody =
   | { readonly type: 'write'; readonly changes: readonly Modify[] }
   /** Drops the log's entries up to and including `index`, whose term is `term`. */
   | { readonly type: 'compact-log'; readonly index: LogIndex; readonly term: Term }
-  /** Several changes at once enter a joint configuration. An empty list leaves it. */
+  /** More than one change enters a joint configuration. An empty list leaves it. */
   | { readonly type: 'change-peers'; readonly changes: readonly PeerConfChange[] }
-  /** `parts` is ordered by key. The region that is split keeps its last piece with `rightDerive`, else its first. */
+  /** `parts` is ordered by key. The original region keeps the last range with `rightDerive`, otherwise the first. */
   | { readonly type: 'split'; readonly parts: readonly SplitPart[]; readonly rightDerive: boolean }
-  /** Prepares that `target` takes over the region. Every replica of the region has the entries before `minIndex`. */
+  /** Prepares to merge the region into `target`. Every replica of the region has the entries before `minIndex`. */
   | { readonly type: 'prepare-merge'; readonly minIndex: LogIndex; readonly target: Region }
-  /** A command to the target: it takes over `source`, whose last entry is at `commit`. Some replicas of the source may lack `entries`. */
+  /**
+   * Proposed on the target: merges in `source`, whose last entry is at `commit`. Some source replicas may lack
+   * `entries`.
+   */
   | {
       readonly type: 'commit-merge'
       readonly source: Region
       readonly commit: LogIndex
       readonly entries: readonly Entry[]
     }
-  /** Gives up the merge that the entry at `commit` has prepared. The region serves requests again. */
+  /** Aborts the merge that was prepared at index `commit`. The region serves requests again. */
   | { readonly type: 'rollback-merge'; readonly commit: LogIndex }
-  /** Every replica computes a hash of its data as it is at this entry. `context` names the method. */
+  /** Every replica computes a hash of its data as of this entry. `context` selects the method. */
   | { readonly type: 'compute-hash'; readonly context: Uint8Array }
-  /** Tells every replica the hash that the leader computed at `index`. */
+  /** Distributes the hash that the leader computed at `index`. */
   | { readonly type: 'verify-hash'; readonly index: LogIndex; readonly hash: Uint8Array; readonly context: Uint8Array }
 
 export interface RegionCommand {

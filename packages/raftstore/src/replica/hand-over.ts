@@ -3,7 +3,7 @@ import type { ReadyNumbersNode } from '@stratakv/raft'
 import type { MergeState } from '../region-state.ts'
 import type { ReplicaDeps } from './replica-options.ts'
 
-/** What a hand-over needs to know about its replica, as it is now. */
+/** The live replica state that a handover reads. */
 export interface HandOverFacts {
   readonly regionId: RegionId
   readonly isLeader: boolean
@@ -14,15 +14,16 @@ export interface HandOverFacts {
 }
 
 interface OpenHandOver {
-  /** Resolves when all observers are ready; `undefined` when none has to be waited for. */
+  /** Resolves when all observers are ready; `undefined` if there are none to wait for. */
   readonly ready: Promise<void> | undefined
-  /** Number of calls of `run` that have not ended. */
+  /** Number of `run` calls in progress. */
   runningCount: number
 }
 
 /**
- * Lets the store's observers prepare before a leader gives its region away, by a transfer of leadership or by a merge. Both may be tried
- * several times, and at once. The observers are asked before the first try, and told when no try is left and the replica still leads.
+ * Lets the store's observers prepare before a leader hands over its region by a leader transfer or a merge. Both may be
+ * attempted repeatedly and concurrently. Observers are called before the first attempt, and notified when all attempts
+ * have ended with the replica still leader.
  */
 export class HandOver {
   readonly #replica: HandOverFacts
@@ -34,19 +35,19 @@ export class HandOver {
     this.#deps = deps
   }
 
-  /** True from the first try until the observers are told of the end. */
+  /** True from the first attempt until the observers are notified of the end. */
   get isOpen(): boolean {
     return this.#open !== undefined
   }
 
-  /** True while a call of `run` has not ended. */
+  /** True while a `run` call is in progress. */
   get isRunning(): boolean {
     return this.#open !== undefined && this.#open.runningCount > 0
   }
 
   /**
-   * Calls `giveAway` when all observers are ready, or at once if there are none.
-   * @throws NotLeaderError, what an observer rejects with, and what `giveAway` throws
+   * Calls `action` when all observers are ready, or immediately if there are none.
+   * @throws NotLeaderError, and errors from an observer or from `action`
    */
   async run(giveAway: () => void | Promise<void>): Promise<void> {
     if (!this.#replica.isLeader) throw this.#refusal
@@ -56,7 +57,8 @@ export class HandOver {
     try {
       if (open.ready !== undefined) {
         await open.ready
-        // The replica may have lost its leadership during the wait, and even won it again. Then the observers are not ready any more.
+        // The replica may have lost leadership during the wait, and even regained it. The observers are then no longer
+        // ready.
         if (!this.#replica.isLeader || open !== this.#open) throw this.#refusal
       }
       await giveAway()
@@ -70,7 +72,7 @@ export class HandOver {
     return stopped ?? new NotLeaderError(regionId, leader)
   }
 
-  /** To be called for each tick. Raft ends an offer of leadership without saying so. */
+  /** Polls for the end of the handover, because Raft aborts a leader transfer without notification. */
   ticked(): void {
     if (this.#open === undefined || this.isRunning) return
     const { isLeader, merging, node } = this.#replica
@@ -79,7 +81,7 @@ export class HandOver {
     this.#deps.onHandOverEnd()
   }
 
-  /** To be called when the replica begins to lead, or ceases to. */
+  /** Must be called when the replica gains or loses leadership. */
   roleChanged(): void {
     this.#open = undefined
   }

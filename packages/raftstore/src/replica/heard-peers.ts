@@ -21,22 +21,22 @@ export class HeardPeers {
     return this.#peers.get(id)
   }
 
-  /** When the peer's last message came; `-Infinity` when none has come since the store was opened. */
+  /** When the peer's last message arrived; `-Infinity` if none has since the store was opened. */
   lastAt(id: PeerId): Instant {
     return this.#at.get(id) ?? Number.NEGATIVE_INFINITY
   }
 
-  /** To be called when the connection to the peer's store breaks. */
+  /** Must be called when the connection to the peer's store breaks. */
   lost(id: PeerId): void {
     this.#since.delete(id)
   }
 
-  /** Since when the peer has been there without a break. Infinity when it is not there now. */
+  /** Since when the peer has been continuously reachable; Infinity if it is unreachable now. */
   since(id: PeerId): Instant {
     return this.#since.get(id) ?? Number.POSITIVE_INFINITY
   }
 
-  /** Those of `peers` that have been silent for `downMs`. Their silence before `since` does not count. */
+  /** The `peers` that have sent nothing for `downMs`. Time before `since` does not count. */
   silent(peers: readonly Peer[], now: Instant, since: Instant, downMs: number): DownPeer[] {
     return peers.flatMap((peer) => {
       const silentMs = now - Math.max(this.#at.get(peer.id) ?? 0, since)

@@ -32,7 +32,7 @@ export interface LoadedReplica {
   readonly merging?: MergeState | undefined
   /** See `Replica.restoredEpoch`. */
   readonly restoredEpoch?: RegionEpoch | undefined
-  /** True when the snapshot at `progress.applied` was damaged, so that the replica has no data. */
+  /** True when the snapshot at `progress.applied` was corrupt, so that the replica has no data. */
   readonly needsSnapshot?: boolean
   readonly hardState: HardState
   /** All entries of the log. */
@@ -42,11 +42,11 @@ export interface LoadedReplica {
 const noTerm = 0
 
 /**
- * Reads a replica from disk when a store starts.
+ * Loads a replica from disk at startup.
  *
- * After a crash the engine may lack changes that the log has, because most of its writes are not synced. Raft hands out the entries behind
- * `progress.applied` again, and nothing is lost. The engine never has changes of an entry that the log lacks, unless the log itself was
- * lost.
+ * After a crash the engine may lag behind the log, because most of its writes are not synced. Raft then returns the
+ * entries after `progress.applied` again, so nothing is lost. The engine is never ahead of the log, unless the log
+ * itself was lost.
  * @throws StateRecordError, RaftLogLostError
  */
 export async function loadReplica(
@@ -60,8 +60,8 @@ export async function loadReplica(
     record === undefined ? fresh : decodeApplyState(applyStateKey(region.id), record)
   const raftRecord = await logEngine.get(region.id, raftStateKey)
   const stored = raftRecord && decodeRaftState(raftRecord)
-  // Before its first entry, a region that bootstrap or a split has made has no record in the log engine, or only the hard state that its
-  // peer persisted while it was uninitialized.
+  // Until its first entry, a region created by bootstrap or a split has no record in the log engine, or only the hard
+  // state that its peer persisted while it was uninitialized.
   const { hardState, lastIndex } =
     stored !== undefined && stored.lastIndex > 0
       ? stored
@@ -105,7 +105,7 @@ async function readLog(
   return (isPromise(read) ? await read : read).map(decodeEntry)
 }
 
-/** The state of a replica that does not know its region yet. `hardState` is kept, because the replica may have voted before a restart. */
+/** The state of an uninitialized replica. `hardState` is kept, because the replica may have voted before a restart. */
 export function unknownReplica(id: RegionId, hardState: HardState): LoadedReplica {
   const region = { id, startKey: emptyBytes, endKey: emptyBytes, epoch: { confVer: 0, version: 0 }, peers: [] }
   const nowhere = { index: 0, term: 0 }
@@ -118,7 +118,7 @@ export function unknownReplica(id: RegionId, hardState: HardState): LoadedReplic
 }
 
 /**
- * The state of a replica that a split has created. `voted`: hard state of a replica that a message had created before, and that may have
+ * The state of a replica created by a split. `voted` is the hard state of an uninitialized predecessor, which may have
  * voted.
  */
 export function freshReplica(region: Region, voted: HardState | undefined): LoadedReplica {

@@ -3,14 +3,16 @@ import type { HardState, NumberedReady } from '@stratakv/raft'
 import { encodeEntry } from '@stratakv/raft/wire'
 import { encodeRaftState, raftStateKey } from '../state-records.ts'
 
-/** The changes of the log engine that a Ready asks for. `current` and `lastIndex` are the hard state and the end of the log after them. */
+/**
+ * The log engine changes that persist a Ready. `current` and `lastIndex` are the hard state and last index after them.
+ */
 export function logChangesOf(
   regionId: RegionId,
   { entries, hardState: news, mustSync, snapshot }: NumberedReady,
   current: HardState,
   lastIndex: LogIndex,
 ): RaftLogChange[] {
-  // The hard state is written while a snapshot is applied. Entries that follow the snapshot are not.
+  // Applying a snapshot writes the hard state, but not the entries that follow the snapshot.
   if (!mustSync || (snapshot !== undefined && entries.length === 0)) return []
   const { term, vote, commit } = news ?? current
   const changes: RaftLogChange[] = []

@@ -4,13 +4,18 @@ import type { ReplicaLog } from './replica-log.ts'
 import type { ReplicaMembers } from './replica-members.ts'
 
 export interface LogGcOptions {
-  /** `raftstore.raft-log-gc-threshold`: with fewer entries to drop, a leader does not propose to drop them. */
+  /** `raftstore.raft-log-gc-threshold`: a leader does not propose to compact fewer entries than this. */
   readonly threshold: number
-  /** `raftstore.raft-log-gc-count-limit`: half of a longer log is dropped, even if a follower lacks it. That follower gets a snapshot. */
+  /**
+   * `raftstore.raft-log-gc-count-limit`: half of a longer log is compacted even if a follower lacks it. That follower
+   * then needs a snapshot.
+   */
   readonly maxCount: number
   /** `raftstore.raft-log-gc-size-limit`: the same limit in bytes. Only entries in memory count. */
   readonly maxBytes: number
-  /** `raftstore.raft-log-reserve-max-ticks`: after this many rounds below `threshold` the entries are dropped anyway. */
+  /**
+   * `raftstore.raft-log-reserve-max-ticks`: after this many rounds below `threshold` the entries are compacted anyway.
+   */
   readonly maxReserveRounds: number
 }
 
@@ -21,13 +26,13 @@ export interface LogGcState {
   /** Every member has the log up to this index. */
   readonly replicated: LogIndex
   readonly cachedBytes: number
-  /** Rounds since something was dropped, or there was nothing to drop. */
+  /** GC rounds since the last compaction, or since there was last nothing to compact. */
   readonly reservedRounds: number
 }
 
 /**
- * The last entry that a leader may drop from its log; `undefined` when it drops nothing this time. It drops entries that all members have.
- * It also drops half of a log that is too long, so that a follower which is away cannot make the log grow without bound. (TiKV
+ * The index up to which a leader should compact its log; `undefined` to skip this round. Entries that all peers have
+ * are compacted. So is half of an oversized log, so that a down follower cannot make it grow without bound. (TiKV
  * components/raftstore/src/store/fsm/peer.rs, on_raft_gc_log_tick.)
  */
 export function logGcIndex(state: LogGcState, options: LogGcOptions): LogIndex | undefined {
@@ -39,7 +44,7 @@ export function logGcIndex(state: LogGcState, options: LogGcOptions): LogIndex |
   else if (replicated - firstIndex < options.threshold && state.reservedRounds < options.maxReserveRounds)
     return undefined
   else keepFrom = replicated
-  // The last entry that all members have stays, because Raft asks for its term.
+  // Keep the last entry that all peers have, because Raft looks up its term.
   const index = Math.min(keepFrom, applied) - 1
   return index >= firstIndex ? index : undefined
 }
@@ -49,17 +54,17 @@ interface Member {
   readonly isRecentlyActive: boolean
 }
 
-/** The last entry that may leave memory. It is applied, and every active member has it. */
+/** The last entry that may be evicted from the entry cache: it is applied, and every active peer has it. */
 export function evictableIndex(applied: LogIndex, members: Iterable<Member>): LogIndex {
   let index = applied
   for (const { match, isRecentlyActive } of members) if (isRecentlyActive) index = Math.min(index, match)
   return index
 }
 
-/** With more entries in memory, applied ones are evicted at once, and not in the next round. */
+/** Above this many cached entries, applied ones are evicted immediately instead of in the next GC round. */
 const maxCachedCount = 128
 
-/** What the collector needs to know about its replica, as it is now. */
+/** The live replica state that log GC reads. */
 export interface LogOwner {
   readonly isLeader: boolean
   readonly log: ReplicaLog
@@ -68,7 +73,10 @@ export interface LogOwner {
   readonly members: Pick<ReplicaMembers, 'othersProgress'>
 }
 
-/** Removes entries of a replica's log from memory, and decides, round by round, which entries a leader drops from the log. */
+/**
+ * Raft log GC for one replica: evicts entries from the entry cache, and chooses the index up to which a leader compacts
+ * the log.
+ */
 export class LogCollector {
   readonly #replica: LogOwner
   #reservedRounds = 0
@@ -77,7 +85,7 @@ export class LogCollector {
     this.#replica = replica
   }
 
-  /** Removes entries from memory that are applied, and that no active member lacks. */
+  /** Evicts cached entries that are applied and that every active peer has. */
   evict(): void {
     const { isLeader, log, progress, merging, members } = this.#replica
     const evictable = evictableIndex(progress.applied.index, isLeader ? members.othersProgress : [])
@@ -85,12 +93,17 @@ export class LogCollector {
     log.evictTo(Math.min(evictable, (merging?.minIndex ?? Number.POSITIVE_INFINITY) - 1))
   }
 
-  /** To be called when entries are applied. Evicts early, because the garbage collector moves objects that live longer, which takes long. */
+  /**
+   * Must be called after entries are applied. Evicts early, because V8's garbage collector spends time copying
+   * longer-lived objects.
+   */
   applied(): void {
     if (this.#replica.log.cachedCount > maxCachedCount) this.evict()
   }
 
-  /** For a leader: the last entry to drop; `undefined` when it is not worth a command. */
+  /**
+   * Leader only: runs one GC round. Returns the last entry to compact, or `undefined` if a command is not worthwhile.
+   */
   round(options: LogGcOptions): LogIndex | undefined {
     const { log, progress, members } = this.#replica
     const applied = progress.applied.index

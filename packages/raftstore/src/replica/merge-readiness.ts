@@ -10,14 +10,14 @@ import type { ReplicaLog } from './replica-log.ts'
 export interface MergeLimits {
   /** `raftstore.merge-max-log-gap`: how many entries a replica of the source may lack. */
   readonly maxLogGap: number
-  /** `raftstore.raft-entry-max-size`: the entries that some replicas lack have to fit into one entry of the target. */
+  /** `raftstore.raft-entry-max-size`: the entries that some replicas lack have to fit into one CommitMerge entry. */
   readonly maxEntryBytes: number
 }
 
 export interface MergeFacts {
   readonly region: Region
   readonly target: Region
-  /** What the leader knows of the other members. */
+  /** The leader's progress of the other peers. */
   readonly members: readonly Pick<Readonly<Progress>, 'match' | 'committed' | 'state'>[]
   readonly committed: LogIndex
   readonly lastIndex: LogIndex
@@ -29,30 +29,31 @@ export interface MergeFacts {
 }
 
 /**
- * The first index from which on some replica of the source may lack entries. No replica may lack many, nor entries that change the region
- * itself: those would have to be applied during the merge. (TiKV components/raftstore/src/store/peer.rs, pre_propose_prepare_merge.)
+ * The first index that some source replica may lack. No replica may lack many entries, or any admin command that
+ * changes the region, since that would have to be applied during the merge. (TiKV
+ * components/raftstore/src/store/peer.rs, pre_propose_prepare_merge.)
  * @throws MergeError
  */
 export function mergeMinIndex(facts: MergeFacts, limits: MergeLimits): LogIndex {
   const { region, target, members, committed, lastIndex, persisted, log } = facts
   const refuse = (detail: string): never => {
-    throw new MergeError(region, `it cannot merge now: ${detail}`)
+    throw new MergeError(region, `cannot merge now: ${detail}`)
   }
-  if (isJointRegion(region) || isJointRegion(target)) refuse("its peers, or the target's, are changing")
-  if (!areNeighbours(region, target)) refuse(`region ${target.id} is no neighbour`)
-  if (!haveSameStores(region, target)) refuse(`region ${target.id} is on other stores`)
+  if (isJointRegion(region) || isJointRegion(target)) refuse('the source or the target is in a joint configuration')
+  if (!areNeighbours(region, target)) refuse(`region ${target.id} is not adjacent`)
+  if (!haveSameStores(region, target)) refuse(`region ${target.id} has its peers on different stores`)
   const matched = Math.min(persisted, ...members.map(({ match }) => match))
   const allCommitted = Math.min(committed, ...members.map((member) => member.committed))
-  if (matched === 0 || members.some(({ state }) => state === 'snapshot')) refuse('a replica waits for a snapshot')
-  // Such a snapshot could replace the source's data and log while the target takes them over.
+  if (matched === 0 || members.some(({ state }) => state === 'snapshot')) refuse('a replica is waiting for a snapshot')
+  // Such a snapshot could replace the source's data and log while the merge is being committed.
   if (matched < facts.sentSnapshotIndex) refuse('a snapshot may be in flight')
-  if (Math.min(allCommitted, matched) + 1 < log.firstIndex()) refuse('a replica is behind the start of the log')
-  if (lastIndex - matched > limits.maxLogGap) refuse('a replica is too far behind')
-  if (lastIndex - allCommitted > 2 * limits.maxLogGap) refuse('a replica is too far behind in what it has applied')
-  const entries = entriesBehind(log, Math.min(allCommitted, matched), lastIndex) ?? refuse('its log is being read')
-  if (entries.some(changesRegion)) refuse('a command is under way')
+  if (Math.min(allCommitted, matched) + 1 < log.firstIndex()) refuse('a replica needs entries that have been compacted')
+  if (lastIndex - matched > limits.maxLogGap) refuse('the log gap of a replica is too large')
+  if (lastIndex - allCommitted > 2 * limits.maxLogGap) refuse('the commit index of a replica is too far behind')
+  const entries = entriesBehind(log, Math.min(allCommitted, matched), lastIndex) ?? refuse('log entries are still being fetched')
+  if (entries.some(changesRegion)) refuse('an admin command is in flight')
   const bytes = entries.filter(({ index }) => index > matched).reduce((sum, entry) => sum + entryBytes(entry), 0)
-  if (bytes > limits.maxEntryBytes * 0.9) refuse('the entries that a replica lacks are too large for one entry')
+  if (bytes > limits.maxEntryBytes * 0.9) refuse('the entries that a replica lacks do not fit into one Raft entry')
   return matched + 1
 }
 
@@ -89,9 +90,10 @@ export function isSameRegion(left: Region, right: Region): boolean {
 }
 
 /**
- * The command that prepares a merge of the replica's region into `target`, a neighbour that has a replica on this store. To be proposed at
- * once, because it says which entries the replicas may lack. The store does the rest by itself.
- * @throws MergeError when the regions do not fit together, or a replica lags; NotLeaderError, MergingModeError
+ * Builds the PrepareMerge command that merges the replica's region into `target`, an adjacent region with a local
+ * replica. It must be proposed immediately, because it records which entries the replicas may lack. The store then
+ * completes the merge.
+ * @throws MergeError if the regions are incompatible or a replica lags; NotLeaderError, MergingModeError
  */
 export function mergeCommand(replica: Replica, target: Region, limits: MergeLimits): RegionCommand {
   const { region, regionId, node, log, merging, meta } = replica

@@ -3,7 +3,7 @@ import { ReadyNumbersNode } from '@stratakv/raft'
 import type { ReplicaLog } from './replica-log.ts'
 import type { ReplicaDeps, ReplicaOptions } from './replica-options.ts'
 
-/** The Raft node of a replica that has applied its log up to `applied`. */
+/** Creates the Raft node of a replica that has applied its log up to `applied`. */
 export function newNode(
   id: PeerId,
   { applied, needsSnapshot }: { readonly applied: LogIndex; readonly needsSnapshot: boolean },

@@ -2,7 +2,7 @@ import type { LogIndex, Peer, Region, RegionId, Term } from '@stratakv/core'
 import { type Message, newMessage } from '@stratakv/raft'
 import type { PeerExtra, PeerMessage } from '../peer-message.ts'
 
-/** The replica that sends a message, as it is now. */
+/** The live state of the replica that sends a message. */
 export interface SenderFacts {
   readonly regionId: RegionId
   readonly region: Region
@@ -13,8 +13,8 @@ export interface SenderFacts {
 }
 
 /**
- * A message of Raft for another store, with its region and sender. The first messages of a candidate or leader also carry the region's
- * range: the receiver may have to create a replica from it.
+ * Wraps a Raft message with its region and sender. The first messages of a candidate or leader also carry the region's
+ * range, because the receiver may have to create a replica from it.
  */
 export function stamped(
   message: Message,
@@ -28,7 +28,7 @@ export function stamped(
   return { regionId, from: meta, to, epoch, range, isTombstone: false, message }
 }
 
-/** A message about hibernation. */
+/** Builds an ExtraMessage for hibernation. */
 export function extraMessage(replica: SenderFacts, to: Peer, extra: PeerExtra): PeerMessage {
   const { regionId, region, meta, term } = replica
   const message = newMessage('heartbeat', to.id, meta.id, term, { index: replica.node.lastIndex })

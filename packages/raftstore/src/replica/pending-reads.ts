@@ -3,28 +3,28 @@ import { decodeReadAnswer, encodeReadQuestion } from '../wire/read-question-reco
 
 export interface PendingRead {
   readonly askedAt: Instant
-  /** What a transaction reads at a follower. The store of the leader has to check it. */
+  /** Set for a transactional follower read, which the leader's store must check. */
   readonly checked?: ReplicaRead | undefined
   readonly settle: (error?: Error) => void
 }
 
 /**
- * Reads that have to wait. First Raft asks a majority who leads, and the leader names an index. Then the read waits until the entry at this
- * index is applied. Reads that come together share one question.
+ * The read index queue. The leader first confirms its leadership with a quorum and returns a read index. The read then
+ * waits until that index is applied. Reads that arrive together share one ReadIndex request.
  */
 export class PendingReads {
   /**
-   * Begins at a random id, with room for a million questions before the next possible beginning. After a restart, a late answer to an old
-   * question must not pass for the answer to a new one.
+   * The next request id. It starts at a random multiple of 2^20, so that after a restart a late response to an old
+   * request is not mistaken for the response to a new one.
    */
   #next: number
-  /** Reads whose question Raft has, by the id of the question. */
+  /** Reads whose ReadIndex request was passed to Raft, by request id. */
   readonly #asked = new Map<number, readonly PendingRead[]>()
-  /** Reads for the next question. */
+  /** Reads waiting for the next request. */
   #waiting: PendingRead[] = []
   /** Reads that wait for an index to be applied, by ascending index. */
   #answered: { readonly index: LogIndex; readonly reads: readonly PendingRead[] }[] = []
-  /** Questions with a smaller id are asked again by the next `repeatOverdue`. */
+  /** The next `retryOverdue` retries requests with a smaller id. */
   #overdueBelow = 0
 
   constructor(random: Random) {
@@ -48,7 +48,7 @@ export class PendingReads {
     this.#waiting.push(read)
   }
 
-  /** Begins a question for all reads that have none. Returns the context for Raft, which comes back with the answer. */
+  /** Starts a request for all unsent reads. Returns the context for Raft, which is echoed in the response. */
   takeQuestion(): Uint8Array {
     const id = this.#next++
     const reads = this.#waiting
@@ -58,8 +58,8 @@ export class PendingReads {
   }
 
   /**
-   * Raft has answered a question. Reads that the leader's store has refused get the error of `errorOf`. Returns when the first read of this
-   * question came.
+   * Handles a ReadIndex response. Reads rejected by the leader's store fail with the error from `errorOf`. Returns when
+   * the first read of the request arrived.
    */
   answer(context: Uint8Array, index: LogIndex, errorOf: (refusal: Uint8Array) => Error): Instant | undefined {
     const answer = decodeReadAnswer(context)
@@ -80,7 +80,7 @@ export class PendingReads {
     return reads[0]?.askedAt
   }
 
-  /** Adds a read that needs no question, and only waits for `index` to be applied. */
+  /** Adds a read that needs no ReadIndex request and only waits for `index` to be applied. */
   addAnswered(index: LogIndex, read: PendingRead): void {
     this.#insert(index, [read])
   }
@@ -91,20 +91,23 @@ export class PendingReads {
     this.#answered.splice(at, 0, { index, reads })
   }
 
-  /** To be called when entries up to and including `index` are applied. */
+  /** Must be called when entries up to and including `index` are applied. */
   applied(index: LogIndex): void {
     while (this.#answered.length > 0 && this.#answered[0]!.index <= index) {
       for (const read of this.#answered.shift()!.reads) read.settle()
     }
   }
 
-  /** Puts all reads into the next question, also those that have an answer. */
+  /** Moves all reads into the next request, including those that already have a read index. */
   repeatAll(): void {
     this.#repeatBelow(this.#next)
     for (const { reads } of this.#answered.splice(0)) this.#waiting.push(...reads)
   }
 
-  /** Puts reads into the next question that had no answer since the last call. A question or its answer may have been lost. */
+  /**
+   * Moves reads without a response since the last call into the next request. The request or its response may have been
+   * lost.
+   */
   repeatOverdue(): void {
     this.#repeatBelow(this.#overdueBelow)
     this.#overdueBelow = this.#next
@@ -118,7 +121,7 @@ export class PendingReads {
     }
   }
 
-  /** Rejects the reads that came before `before`. */
+  /** Rejects the reads that arrived before `before`. */
   failOlder(before: Instant, error: () => Error): void {
     const isYoung = (read: PendingRead) => {
       if (read.askedAt >= before) return true
@@ -127,7 +130,7 @@ export class PendingReads {
     }
     for (const [id, reads] of this.#asked) {
       const young = reads.filter(isYoung)
-      // The question stays as it is, because an answer names the refused reads by their positions.
+      // Keep the list unchanged, because a response identifies rejected reads by position.
       if (young.length === 0) this.#asked.delete(id)
     }
     this.#waiting = this.#waiting.filter(isYoung)
@@ -137,7 +140,7 @@ export class PendingReads {
     })
   }
 
-  /** Rejects all reads. Their clients ask again, elsewhere. */
+  /** Rejects all reads. Their clients retry elsewhere. */
   failAll(error: Error): void {
     const all = [...[...this.#asked.values()].flat(), ...this.#waiting, ...this.#answered.flatMap(({ reads }) => reads)]
     this.#asked.clear()

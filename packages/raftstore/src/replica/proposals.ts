@@ -2,10 +2,10 @@ import { type Instant, StaleCommandError, type WriteStage } from '@stratakv/core
 import type { RegionCommand } from '../command/region-command.ts'
 import type { LogPosition } from '../region-state.ts'
 
-/** A command that was given to Raft, with the position of its entry. Its outcome is not known yet. */
+/** A command proposed to Raft, with the position of its entry. Its outcome is not known yet. */
 export interface Proposal extends LogPosition {
   readonly proposedAt: Instant
-  /** What the entry asks for, if it is a plain write. So the entry need not be decoded to be applied here. */
+  /** The decoded command of a plain write, which saves decoding the entry when it is applied locally. */
   readonly command: RegionCommand | undefined
   readonly onStage: ((stage: WriteStage) => void) | undefined
   /** Only the first call counts. */
@@ -13,13 +13,13 @@ export interface Proposal extends LogPosition {
 }
 
 /**
- * The commands that a replica has given to Raft while it led. Each stays here until it is applied, or until it is proved that it never will
- * be.
+ * The commands that a replica proposed as leader. Each stays until it is applied, or provably never will be.
  *
- * A leader that is deposed settles none of them, because the loss of leadership proves nothing. Neither does a new leader that removes an
- * entry from this replica's log: another replica may still have the entry, win the next election and commit it. The proof is another
- * committed entry: one at the same index, or one of a later term at a lower index. All logs agree on what is committed, and terms never
- * fall along a log, so the older entry has no place left. Its writer gets a StaleCommandError.
+ * A deposed leader settles none of them, because losing leadership proves nothing. Neither does a new leader truncating
+ * this replica's log: another replica may still have the entry, win the next election and commit it. The proof is
+ * another committed entry, either at the same index or with a later term at a lower index. All logs agree on committed
+ * entries and terms never decrease along a log, so the older entry can no longer be committed. Its writer gets a
+ * StaleCommandError.
  */
 export class Proposals {
   /** Ordered by index, and therefore by term as well. */
@@ -40,8 +40,8 @@ export class Proposals {
   }
 
   /**
-   * To be called when entries up to this position are committed. Calls `onCommitted` with the time at which each proposal of this term among
-   * them was made, and returns the newest of these times.
+   * Must be called when entries up to this position are committed. Calls `onCommitted` with the proposal time of each
+   * of them that is from this term, and returns the latest such time.
    */
   committed({ index, term }: LogPosition, onCommitted?: (proposedAt: Instant) => void): Instant | undefined {
     let newest: Instant | undefined
@@ -55,11 +55,11 @@ export class Proposals {
     return newest
   }
 
-  /** The proposal of the entry at this position, if it was proposed here in the present term. */
+  /** The proposal of the entry at this position, if it was proposed locally in the current term. */
   at({ index, term }: LogPosition): Proposal | undefined {
     const pending = this.#pending
     if (pending.length === 0) return undefined
-    // Indexes ascend, so the proposal is not behind this place, and mostly right there.
+    // Indexes ascend, so the proposal is at or before this offset, and usually exactly at it.
     let at = Math.min(index - pending[0]!.index, pending.length - 1)
     while (at >= 0 && pending[at]!.index > index) at--
     const proposal = pending[at]
@@ -67,8 +67,9 @@ export class Proposals {
   }
 
   /**
-   * The entry at this position is applied. Returns its own proposal, if it was proposed here, and settles those that it proves to be lost.
-   * Called for every entry, by ascending index, apart from those that {@link restored} stands for.
+   * Returns the proposal of the entry applied at this position, if it was proposed locally, and settles the proposals
+   * that the entry proves lost. Must be called for every entry in index order, except those covered by
+   * {@link restored}.
    */
   takeApplied(position: LogPosition): Proposal | undefined {
     const displaced = this.#displaced.length === 0 ? undefined : this.#takeDisplaced(position)
@@ -94,8 +95,8 @@ export class Proposals {
   }
 
   /**
-   * A snapshot has taken the place of all entries up to this position. Whether a proposal is among them cannot be seen: it is settled with
-   * `unknown`.
+   * Handles a snapshot that replaces all entries up to this position. A proposal that it may or may not include is
+   * settled with `unknown`.
    */
   restored(position: LogPosition, unknown: Error): void {
     const isStillOpen = (proposal: Proposal): boolean => {
@@ -109,7 +110,7 @@ export class Proposals {
     this.#committedCount = 0
   }
 
-  /** Settles all proposals with `unknown`. To be called when the replica stops, and will not hear what becomes of them. */
+  /** Settles all proposals with `unknown`. Called when the replica stops and will never learn their outcome. */
   failAll(unknown: Error): void {
     const open = [...this.#displaced, ...this.#pending]
     this.#pending = []

@@ -1,11 +1,11 @@
 /** Waits up to this long fall into the first bucket. */
 const firstMs = 0.1
-/** Each bucket's bound is so much greater than the one before, which is also how far an answer can be too high. */
+/** Ratio between consecutive bucket bounds, and thus the maximum factor by which a percentile is overestimated. */
 const growth = 1.2
-/** The last bound is about two minutes. Longer waits count as that. */
+/** The last bound is about two minutes. Longer waits fall into the last bucket. */
 const bucketCount = 78
 
-/** Collects how long the writes of a store waited, from being proposed until they were committed. */
+/** A histogram of the time from proposal to commit, over all writes of a store. */
 export class ProposeWaits {
   readonly #counts = new Uint32Array(bucketCount)
   #count = 0

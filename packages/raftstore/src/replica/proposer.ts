@@ -19,23 +19,23 @@ import { encodeWrite } from '../wire/write-record.ts'
 import { type Proposal, Proposals } from './proposals.ts'
 import type { ProposeWaits } from './propose-waits.ts'
 
-/** A command that was not given to Raft yet. */
+/** A command that has not been proposed to Raft yet. */
 export interface WaitingCommand {
   readonly command: RegionCommand
   readonly onStage?: ((stage: WriteStage) => void) | undefined
   readonly settle: (error?: Error) => void
 }
 
-/** What is given to Raft in one call: several writes, or one command of another kind. */
+/** The commands proposed in one call: several writes, or one admin command. */
 export interface CommandRun {
   readonly waiting: readonly WaitingCommand[]
-  /** The commands as bytes, in the same order. */
+  /** The encoded commands, in the same order. */
   readonly data: readonly Uint8Array[]
   /** See {@link Proposal.command}. */
   readonly known: readonly (RegionCommand | undefined)[]
 }
 
-/** Groups commands into runs, in their order. A run of several writes has no more than `maxBytes` bytes. */
+/** Groups commands into batches, preserving their order. A batch of several writes is at most `maxBytes` long. */
 export function* runsOf(waiting: readonly WaitingCommand[], maxBytes: number): Iterable<CommandRun> {
   const newRun = () => ({
     waiting: [] as WaitingCommand[],
@@ -72,10 +72,13 @@ const contexts: Partial<Record<CommandBody['type'], Uint8Array>> = {
   'commit-merge': Uint8Array.of(8),
 }
 
-/** Followers may apply these with the next write or heartbeat. All other commands change the region, and clients and other regions wait for that. */
+/**
+ * Followers may learn that these are committed with the next append or heartbeat. All other commands change the region,
+ * which clients and other regions wait for.
+ */
 const unhurried: ReadonlySet<CommandBody['type']> = new Set(['write', 'compact-log', 'compute-hash', 'verify-hash'])
 
-/** Gives a run to Raft. @throws RaftProposalDroppedError when Raft takes none of it */
+/** Proposes a batch to Raft. @throws RaftProposalDroppedError if Raft drops the whole batch */
 export function proposeRun(node: ReadyNumbersNode, confChanges: ConfChangeCodec, { waiting, data }: CommandRun): void {
   const { body } = waiting[0]!.command
   if (body.type === 'write') node.proposeAll(data)
@@ -90,9 +93,9 @@ export interface ProposerDeps {
   readonly confChanges: ConfChangeCodec
   readonly clock: Clock
   readonly regionId: RegionId
-  /** Of the whole store. */
+  /** Shared by all replicas of the store. */
   readonly waits: ProposeWaits
-  /** Why the region cannot take the command now; `undefined` when it can. */
+  /** The reason the region cannot accept the command now; `undefined` if it can. */
   readonly refusalOf: (command: RegionCommand) => Error | undefined
 }
 
@@ -102,13 +105,13 @@ export interface ProposerOptions {
 }
 
 /**
- * The commands of a leader, from the request until they are applied. All writes that came in since the last turn are given to Raft
- * together.
+ * Tracks a leader's commands from the request until they are applied. All writes that arrived since the last poll round
+ * are proposed together.
  */
 export class Proposer {
   readonly #deps: ProposerDeps
   readonly #maxMessageBytes: number
-  /** Writes that wait for the next turn. */
+  /** Writes waiting for the next poll round. */
   #waiting: WaitingCommand[] = []
   readonly #proposals = new Proposals()
   #reshapeIndex: LogIndex = 0
@@ -135,18 +138,21 @@ export class Proposer {
     return this.#prepareMergeIndex
   }
 
-  /** Index of the newest write that was answered before it was applied; 0 when there was none. */
+  /** Index of the newest write that was acknowledged before it was applied; 0 if there was none. */
   get answeredIndex(): LogIndex {
     return this.#answeredIndex
   }
 
-  /** Adds a command. A write waits for `flush`. Any other command is given to Raft now, after the writes that wait. */
+  /** Adds a command. A write waits for `flush`. An admin command is proposed immediately, after the waiting writes. */
   add(waiting: WaitingCommand): void {
     this.#waiting.push(waiting)
     if (waiting.command.body.type !== 'write') this.flush()
   }
 
-  /** Gives the waiting commands to Raft. An exception stops the store, which then refuses the commands that Raft has not seen. */
+  /**
+   * Proposes the waiting commands. An exception stops the store, which then rejects the commands that Raft has not
+   * seen.
+   */
   flush(): void {
     if (this.#waiting.length === 0) return
     const waiting = this.#waiting
@@ -158,7 +164,7 @@ export class Proposer {
         this.#propose(run)
       }
     } catch (error) {
-      // Raft may have taken the last run before it failed.
+      // Raft may have accepted the last batch before it failed.
       const unknown = this.#unknown('failure', error)
       for (const { settle } of waiting.slice(0, goneCount)) settle(unknown)
       this.#waiting = [...waiting.slice(goneCount), ...this.#waiting]
@@ -166,7 +172,7 @@ export class Proposer {
     }
   }
 
-  /** Proposes a command whose outcome nobody waits for. The Raft of a follower forwards it to the leader. */
+  /** Proposes a command without waiting for its outcome. A follower forwards it to the leader. */
   suggest(command: RegionCommand): void {
     const [run] = runsOf([{ command, settle() {} }], this.#maxMessageBytes)
     this.#isTaken(run!)
@@ -174,7 +180,7 @@ export class Proposer {
 
   /** See {@link Proposals.committed}. */
   committed(last: LogPosition): Instant | undefined {
-    // Followers have no proposals, and need not look at the clock.
+    // Followers have no proposals and can skip reading the clock.
     if (this.#proposals.count === 0) return undefined
     const { clock, waits } = this.#deps
     const now = clock.now()
@@ -182,8 +188,8 @@ export class Proposer {
   }
 
   /**
-   * To be called when committed entries are decided. Answers their plain writes, although the engine does not have them yet. Reads wait
-   * until `answeredIndex` is applied, so that nobody can see the difference.
+   * Acknowledges the plain writes among staged entries, before they reach the engine. Reads wait until `ackedIndex` is
+   * applied, so clients cannot observe the difference.
    */
   decided(entries: readonly AppliedEntry[]): void {
     for (const entry of entries) {
@@ -205,7 +211,7 @@ export class Proposer {
     return this.#proposals.takeApplied(position)
   }
 
-  /** To be called when the replica gets another role. The proposals stay, because they may still be committed: see {@link Proposals}. */
+  /** The proposals survive a role change, because they may still be committed: see {@link Proposals}. */
   roleChanged(): void {
     this.#reshapeIndex = 0
     this.#prepareMergeIndex = 0
@@ -217,7 +223,8 @@ export class Proposer {
   }
 
   /**
-   * The replica stops. Commands that Raft has not seen get `refusal`. The outcome of the others is unknown: they may still be committed.
+   * Stops proposing. Commands that Raft has not seen fail with `rejection`. The outcome of the others is unknown, since
+   * they may still be committed.
    */
   stop(refusal: Error, reason: UnknownOutcomeReason): void {
     this.#proposals.failAll(this.#unknown(reason, refusal))
@@ -232,9 +239,9 @@ export class Proposer {
     const { node, clock, regionId, refusalOf } = this.#deps
     const { lastIndex: before, term } = node
     const proposedAt = clock.now()
-    // All commands of a run are refused, or none.
+    // A batch is rejected as a whole or not at all.
     let refusal = refusalOf(run.waiting[0]!.command)
-    // Raft takes no commands while leadership is being transferred, and the next leader is not known yet.
+    // Raft drops proposals during a leader transfer, and the next leader is not known yet.
     if (refusal === undefined && !this.#isTaken(run)) refusal = new NotLeaderError(regionId, undefined)
     for (const [at, { command, onStage, settle }] of run.waiting.entries()) {
       if (refusal !== undefined) {
@@ -246,7 +253,7 @@ export class Proposer {
       if (type === 'split' || type === 'prepare-merge') this.#reshapeIndex = index
       if (type === 'prepare-merge') this.#prepareMergeIndex = index
       const known = run.known[at]
-      // Only now is it known where the command stands in the log.
+      // The entry's term and index are known only now.
       if (known !== undefined) putEntryHead(run.data[at]!, term, index)
       this.#proposals.push({ index, term, proposedAt, command: known, onStage, settle })
       onStage?.('proposed')

@@ -12,7 +12,7 @@ import {
 } from '@stratakv/raft'
 import type { LogPosition } from '../region-state.ts'
 
-/** The terms of a log's entries. A run of entries with the same term takes one pair of numbers, however long it is. */
+/** The terms of a log's entries, run-length encoded. */
 export class TermRuns {
   /** Ascending. The first run also covers the entry before the first one of the log. */
   #runs: { readonly from: LogIndex; readonly term: Term }[]
@@ -24,8 +24,8 @@ export class TermRuns {
   /** The term of an entry of the log, or of the entry before the first one. */
   at(index: LogIndex): Term {
     const runs = this.#runs
-    assert(index >= runs[0]!.from, 'the term of a compacted entry is not asked for')
-    // A log has few runs, and mostly its newest entries are asked for.
+    assert(index >= runs[0]!.from, 'the term of a compacted entry is never requested')
+    // A log has few runs, and most lookups are for its newest entries.
     for (let at = runs.length - 1; ; at--) if (runs[at]!.from <= index) return runs[at]!.term
   }
 
@@ -50,23 +50,24 @@ export interface ReplicaLogState {
   readonly hardState: HardState
   readonly confState: ConfState
   readonly truncated: LogPosition
-  /** All entries behind `truncated`. They are read once, when the replica is opened. */
+  /** All entries after `truncated`. They are read once, when the replica is opened. */
   readonly entries: readonly Entry[]
 }
 
 export interface ReplicaLogDeps {
   readonly read: ReadEntries
-  /** The newest snapshot that can be sent. When there is none, returns `undefined` and begins to make one. */
+  /** The newest snapshot that can be sent. If there is none, starts generating one and returns `undefined`. */
   readonly snapshot: () => Snapshot | undefined
-  /** Entries that were not in memory have been read, and Raft can ask for them again. */
+  /** Called when uncached entries have been fetched, so that Raft can request them again. */
   readonly onFetched: () => void
-  /** The log engine could not read entries that the log has. */
+  /** Called when the log engine fails to read entries that the log contains. */
   readonly onReadFailed: (error: Error) => void
 }
 
 /**
- * A replica's log as Raft reads it. The newest entries are in memory, until they are applied and no follower needs them soon. Older entries
- * are read from the log engine. Where that takes time, Raft gets a RaftUnavailableError and asks again later. All terms are in memory.
+ * The Raft storage of a replica (TiKV's `PeerStorage`). The newest entries are cached until they are applied and no
+ * follower needs them soon. Older entries are read from the log engine; if that read is asynchronous, Raft gets a
+ * RaftUnavailableError and retries later. All terms are kept in memory.
  */
 export class ReplicaLog implements RaftStorage {
   readonly #deps: ReplicaLogDeps
@@ -78,7 +79,7 @@ export class ReplicaLog implements RaftStorage {
   #cacheFrom: LogIndex
   #cacheBytes = 0
   #lastIndex: LogIndex
-  /** Entries from the log engine, for a follower that needs older ones than memory has. */
+  /** Entries fetched from the log engine for a follower that lags behind the cache. */
   #fetched: readonly Entry[] = []
   #isFetching = false
 
@@ -105,12 +106,12 @@ export class ReplicaLog implements RaftStorage {
     return this.#lastIndex
   }
 
-  /** Entries in memory. */
+  /** Number of cached entries. */
   get cachedCount(): number {
     return this.#cache.length
   }
 
-  /** Size of the data of the entries in memory. What else an entry takes is limited by their number. */
+  /** Payload size of the cached entries. The per-entry overhead is bounded by their count. */
   get cachedBytes(): number {
     return this.#cacheBytes
   }
@@ -139,7 +140,10 @@ export class ReplicaLog implements RaftStorage {
     return snapshot
   }
 
-  /** Adds entries that are about to go to the log engine. They replace all entries from the first one's index on. */
+  /**
+   * Appends entries that are about to be written to the log engine. They replace all entries from the first one's index
+   * on.
+   */
   append(entries: readonly Entry[]): void {
     const first = entries[0]
     if (first === undefined) return
@@ -156,14 +160,14 @@ export class ReplicaLog implements RaftStorage {
   /** Drops the entries up to and including `position`. */
   compactTo({ index }: LogPosition): void {
     if (index <= this.#truncated) return
-    assert(index <= this.#lastIndex, 'what is compacted is there')
+    assert(index <= this.#lastIndex, 'a log is not compacted beyond its last index')
     this.#terms.compactTo(index)
     this.#truncated = index
     this.evictTo(index)
     if ((this.#fetched.at(-1)?.index ?? 0) <= index) this.#fetched = []
   }
 
-  /** Empties the log, which now begins behind `position`: a snapshot has everything up to there. */
+  /** Empties the log after a snapshot at `position`. The log then starts after that position. */
   restore({ index, term }: LogPosition): void {
     this.#terms = new TermRuns(index, term)
     this.#truncated = index
@@ -186,7 +190,7 @@ export class ReplicaLog implements RaftStorage {
     if (index > this.#lastIndex) return
     this.#fetched = []
     if (index < this.#cacheFrom) {
-      // Only entries that are not committed are replaced. They are not applied, and so they are in memory.
+      // Only uncommitted entries are replaced. They are not applied, so they are cached.
       assert(this.#cache.length === 0 || index >= this.#cacheFrom, 'entries that are replaced are in memory')
       this.#cacheFrom = index
     }
@@ -203,7 +207,7 @@ export class ReplicaLog implements RaftStorage {
       found.then(
         (entries) => {
           this.#isFetching = false
-          // Meanwhile the entries may have been dropped or replaced.
+          // The entries may have been compacted or replaced during the read.
           const isStill = entries.length > 0 && from > this.#truncated && entries.at(-1)!.index <= this.#lastIndex
           if (!isStill || entries.some(({ index, term }) => this.#terms.at(index) !== term)) return
           this.#fetched = entries
@@ -211,7 +215,7 @@ export class ReplicaLog implements RaftStorage {
         },
         (error: Error) => {
           this.#isFetching = false
-          // Nobody needs entries that were dropped meanwhile, and the log engine may have removed them during the read.
+          // The log engine may have removed entries that were compacted during the read. They are no longer needed.
           if (from > this.#truncated) this.#deps.onReadFailed(error)
         },
       )

@@ -5,7 +5,7 @@ import { HeardPeers } from './heard-peers.ts'
 import { extraMessage, type SenderFacts } from './outgoing-message.ts'
 import type { ReplicaLog } from './replica-log.ts'
 
-/** What the members need to know of their replica, as it is now. */
+/** The live replica state that {@link ReplicaMembers} reads. */
 export interface MemberFacts extends SenderFacts {
   readonly isLeader: boolean
   readonly isAsleep: boolean
@@ -20,7 +20,7 @@ export interface ReplicaMembersDeps {
 
 const none: ReadonlySet<PeerId> = new Set()
 
-/** The members of a replica's region, with what the replica has heard of them. */
+/** The peers of a replica's region, and their liveness as seen by that replica. */
 export class ReplicaMembers {
   readonly #replica: MemberFacts
   readonly #deps: ReplicaMembersDeps
@@ -34,7 +34,9 @@ export class ReplicaMembers {
     this.#deps = deps
   }
 
-  /** A member of the region, or a peer that has sent a message. A replica that does not know its region yet knows only the latter. */
+  /**
+   * Looks up a member of the region, or a peer that has sent a message. An uninitialized replica knows only the latter.
+   */
   byId(id: PeerId): Peer | undefined {
     return this.#replica.region.peers.find((peer) => peer.id === id) ?? this.#heard.peer(id)
   }
@@ -45,34 +47,33 @@ export class ReplicaMembers {
     return region.peers.filter(({ id }) => id !== meta.id)
   }
 
-  /** For a leader: how far each other member has the log. */
+  /** Leader only: the replication progress of the other peers. */
   get othersProgress(): Readonly<Progress>[] {
     const { node, meta } = this.#replica
     return [...node.progress].filter(([id]) => id !== meta.id).map(([, progress]) => progress)
   }
 
-  /** A message of this peer has come. */
   heard(from: Peer): void {
     this.#heard.add(from, this.#deps.clock.now())
   }
 
   /**
-   * For a leader: somebody was told that these members are silent or lack data. Calls `onRecovered` once, when the first of them has answered
-   * and lacks no data any more. Replaces an earlier watch.
+   * Leader only: watches peers that were reported as down or pending. Calls `onRecovered` once, when the first of them
+   * has responded and needs no snapshot. Replaces the previous watch.
    */
   watch(unwell: readonly Peer[], onRecovered: () => void): void {
     this.#unwell = unwell.length === 0 ? none : new Set(unwell.map(({ id }) => id))
     this.#onRecovered = onRecovered
   }
 
-  /** For a leader: Raft has taken a message of this member. */
+  /** Leader only: must be called after Raft has stepped a message from this peer. */
   answered(id: PeerId): void {
     if (!this.#unwell.has(id) || this.#lacksData(id)) return
     this.#unwell = none
     this.#onRecovered()
   }
 
-  /** Messages to that store are being lost. Returns its members. */
+  /** Marks the peers on an unreachable store as disconnected, and returns them. */
   lost(storeId: StoreId): Peer[] {
     const there = this.#replica.region.peers.filter((peer) => peer.storeId === storeId)
     for (const { id } of there) this.#heard.lost(id)
@@ -80,8 +81,8 @@ export class ReplicaMembers {
   }
 
   /**
-   * True when the replica has heard from its leader lately. To know a leader is not enough: a learner never campaigns, and goes on to
-   * believe in a leader that is gone. Leaders and sleeping replicas always answer true.
+   * True if the replica has recently received a message from its leader. Knowing a leader is not enough: a learner
+   * never campaigns, so it keeps the id of a leader that is gone. Always true for leaders and hibernating replicas.
    */
   hearsLeader(maxSilenceMs: number): boolean {
     const { isLeader, isAsleep, node } = this.#replica
@@ -90,14 +91,14 @@ export class ReplicaMembers {
     return leader !== undefined && this.#deps.clock.now() - this.#heard.lastAt(leader.id) <= maxSilenceMs
   }
 
-  /** Since when a member has been there without a break, as far as this replica has heard. */
+  /** Since when a peer has been continuously reachable from this replica. */
   heardSince(id: PeerId): Instant {
     return this.#heard.since(id)
   }
 
   /**
-   * Sends a message to every other member. A leader answers with what this replica lacks. A store that knows that the region, or this peer,
-   * was removed answers with that news.
+   * Sends a wake-up message to every other peer. A leader responds with what this replica lacks. A store that knows
+   * that the region or this peer was removed responds with a tombstone message.
    */
   ask(): void {
     // An uninitialized replica knows only the peers that have sent it messages.
@@ -106,8 +107,8 @@ export class ReplicaMembers {
   }
 
   /**
-   * Tells the leader that this replica is there again. After a restart the leader is not known, but it is most likely the member that this
-   * replica has voted for.
+   * Notifies the leader that this replica is back. After a restart the leader is unknown, but it is most likely the
+   * peer that this replica voted for.
    */
   greet(): void {
     const elected = this.others.find(({ id }) => id === this.#replica.node.status.vote)
@@ -115,19 +116,19 @@ export class ReplicaMembers {
     else this.#deps.tell(extraMessage(this.#replica, elected, 'wake-up'))
   }
 
-  /** For a leader: the members that have been silent for `downMs`. Their silence before `since` does not count. */
+  /** Leader only: the peers that have sent nothing for `downMs`. Time before `since` does not count. */
   down(downMs: number, since: Instant): DownPeer[] {
-    // The members of a sleeping region are silent on purpose.
+    // The peers of a hibernating region are expected to send nothing.
     if (this.#replica.isAsleep) return []
     return this.#heard.silent(this.others, this.#deps.clock.now(), since, downMs)
   }
 
-  /** For a leader: the members that need a snapshot, because the log no longer has their next entry. */
+  /** Leader only: the peers that need a snapshot, because the log no longer has their next entry. */
   get pending(): Peer[] {
     return this.others.filter(({ id }) => this.#lacksData(id))
   }
 
-  /** For a leader: true for itself, and for a member that has responded since `since` and needs no snapshot. */
+  /** Leader only: true for the leader itself, and for a peer that has responded since `since` and needs no snapshot. */
   isHealthy(id: PeerId, since: Instant): boolean {
     return id === this.#replica.meta.id || (this.#heard.lastAt(id) >= since && !this.#lacksData(id))
   }

@@ -10,37 +10,37 @@ export interface ReplicaDeps {
   readonly clock: Clock
   readonly random: Random
   readonly confChanges: ConfChangeCodec
-  /** Of the whole store. */
+  /** Shared by all replicas of the store. */
   readonly proposeWaits: ProposeWaits
   readonly readEntries: ReadEntries
   readonly limits: CommandLimits
-  /** The log engine has failed, and the store has to stop. */
+  /** Called when the log engine fails. The store must stop. */
   readonly onFailed: (error: Error) => void
-  /** The replica may have work: the store should call `collect`. Not called within the constructor. */
+  /** Called when the replica may have a Ready, so the store should call `collect`. Not called from the constructor. */
   readonly onWork: () => void
-  /** The engine has these entries: the store should call `applied` with them. */
+  /** Called when entries are in the engine. The store should pass them to `applied`. */
   readonly onApplied: (entries: readonly AppliedEntry[]) => void
-  /** A read waits for the engine to get entries that are decided. */
+  /** Called when a read waits for staged entries to reach the engine. */
   readonly onReaderWaits: () => void
-  /** Sends a message that does not come from Raft's node, after the messages of this turn that do. */
+  /** Sends a message that does not come from the Raft node, after the Raft messages of this poll round. */
   readonly tell: (message: PeerMessage) => void
-  /** The replica leads from now on, in its present term, or has ceased to lead. */
+  /** Called when the replica gains or loses leadership. */
   readonly onRoleChange: (isLeader: boolean) => void
-  /** The replica's leadership is about to be offered, or its region to be merged. See `RegionObservers.beforeHandOver`. */
+  /** Called before a leader transfer or a merge. See `RegionObservers.beforeHandover`. */
   readonly beforeHandOver: () => Promise<void> | undefined
-  /** Nothing has come of that, and the replica still leads. */
+  /** Called when a handover was aborted and the replica is still the leader. */
   readonly onHandOverEnd: () => void
-  /** Checks what transactions read at followers. Absent while the store starts, and on a store without transactions. */
+  /** Checks transactional follower reads. Returns `undefined` during startup, and on a store without transactions. */
   readonly readGuard: () => ReplicaReadGuard | undefined
-  /** A Raft snapshot of this replica, at index `atLeast` or later. `undefined` while it is being made. */
+  /** Returns a Raft snapshot of this replica at index `atLeast` or later; `undefined` while it is being generated. */
   readonly wantSnapshot: (atLeast: LogIndex) => Snapshot | undefined
 }
 
-/** What a store has to do for a replica in one turn. */
+/** A replica's Ready: what the store must persist, send and apply for it in one poll round. */
 export interface ReplicaWork {
   /** To be written to the log engine. When they are durable, the store calls `Replica.durable`. */
   readonly changes: readonly RaftLogChange[]
-  /** To be sent at once. */
+  /** To be sent immediately. */
   readonly messages: readonly PeerMessage[]
   /** To be sent when `changes` are durable. */
   readonly persistedMessages: readonly PeerMessage[]
@@ -50,7 +50,7 @@ export interface ReplicaWork {
    * writes `changes`.
    */
   readonly snapshot: Snapshot | undefined
-  /** Grows by one with each work of the replica. */
+  /** The Ready number. It increases by one with each Ready of the replica. */
   readonly number: number
 }
 
@@ -58,8 +58,8 @@ export interface HibernationOptions {
   /** `raftstore.hibernate-regions`. */
   readonly isOn: boolean
   /**
-   * `raftstore.peer-stale-state-check-interval`, in ticks. A sleeping leader wakes after this time and sends heartbeats. A sleeping
-   * follower wakes after twice this time, and so notices when its leader is gone.
+   * `raftstore.peer-stale-state-check-interval`, in ticks. A hibernating leader wakes up after this time and sends
+   * heartbeats. A hibernating follower wakes up after twice this time, and so detects a lost leader.
    */
   readonly staleCheckTicks: number
 }

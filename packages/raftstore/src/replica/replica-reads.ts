@@ -19,10 +19,10 @@ import type { ReplicaDeps, ReplicaOptions } from './replica-options.ts'
 
 type ReadDeps = Pick<ReplicaDeps, 'clock' | 'random' | 'onWork' | 'onReaderWaits' | 'tell' | 'readGuard'>
 
-/** What reads need to know about their replica, as it is now. */
+/** The live replica state that reads depend on. */
 export interface ReadFacts extends SenderFacts {
   readonly isLeader: boolean
-  /** Absent when the replica does not lead, as `roleChanged` has told. */
+  /** `undefined` unless the replica is the leader, as last reported to `onRoleChange`. */
   readonly leadingTerm: Term | undefined
   readonly isCaughtUp: boolean
   readonly leader: Peer | undefined
@@ -30,18 +30,18 @@ export interface ReadFacts extends SenderFacts {
   readonly stopped: RegionError | undefined
   readonly progress: ApplyProgress
   readonly node: Pick<ReadyNumbersNode, 'status' | 'readIndex' | 'lastIndex' | 'tellCommitOf'>
-  /** Wakes a region that sleeps. */
+  /** Wakes up a hibernating region. */
   stir(): void
 }
 
 /**
- * Decides when a replica may read its region from this store's engine.
+ * Decides when a replica may read its region from the local engine.
  *
- * A leader may read without asking anybody while `isLocal` is true. Otherwise Raft first asks a majority whether this replica still leads. In
- * both cases the read waits until the engine has every write that was answered.
+ * A leader serves lease reads while `canReadLocally` is true. Otherwise it first confirms its leadership with a quorum
+ * (ReadIndex). In both cases the read waits until every acknowledged write is in the engine.
  *
- * A follower asks its leader for the index of the last committed entry, and waits until its own engine has that entry. The question or the
- * answer can get lost, and the leader can change. The follower then asks again, until the read is older than a lease.
+ * A follower requests the commit index from its leader, and waits until it has applied that index. The request or the
+ * response can be lost, and the leader can change. The follower then retries, until the read is older than a lease.
  */
 export class ReplicaReads {
   readonly #replica: ReadFacts
@@ -52,7 +52,7 @@ export class ReplicaReads {
   readonly #maxFollowerWaitMs: number
   readonly #pending: PendingReads
   #ticks = 0
-  /** Until when followers may serve reads that they have asked this leader about. */
+  /** Until when followers may serve reads with a read index from this leader. */
   #followersReadUntil: Instant = Number.NEGATIVE_INFINITY
 
   constructor(
@@ -67,18 +67,18 @@ export class ReplicaReads {
     this.#lease = new Lease(leaseMs)
     this.#pending = new PendingReads(deps.random)
     this.#repeatTicks = heartbeatTicks
-    // A follower that hears nothing for longer than this starts an election.
+    // A follower that receives nothing for longer than this starts an election.
     this.#maxFollowerWaitMs = leaseMs
   }
 
-  /** True when no read waits. */
+  /** True if no read is waiting. */
   get isEmpty(): boolean {
     return this.#pending.isEmpty
   }
 
   /**
-   * Resolves when the engine has every write that was answered before this call; `undefined` when it has them already. Rejects with a
-   * NotLeaderError when this replica does not lead, or ceases to during the wait.
+   * Resolves when every write acknowledged before this call is in the engine; returns `undefined` if that is already
+   * so. Rejects with a NotLeaderError if this replica is not the leader, or steps down during the wait.
    */
   readable(): Promise<void> | undefined {
     const now = this.#deps.clock.now()
@@ -86,47 +86,50 @@ export class ReplicaReads {
       const { stopped, isLeader, regionId, leader } = this.#replica
       return isLeader ? this.#ask() : Promise.reject(stopped ?? new NotLeaderError(regionId, leader))
     }
-    // Renews the lease before it ends, so that later reads need not wait.
+    // Renews the lease before it expires, so that later reads need not wait.
     if (this.#lease.isEnding(now)) this.#askForLease()
-    // A follower may have applied more than this store, and shown it. Later reads must not see less.
+    // A follower may have applied more than this store and served it. Later reads must not see an older state.
     const mayBeSeen = now < this.#followersReadUntil ? this.#replica.node.status.committed : 0
     return this.#awaitApplied(Math.max(this.#proposer.answeredIndex, mayBeSeen))
   }
 
   /**
-   * As `readable`, but a follower can do it, too. `read` is what a transaction reads: the store of the leader checks it. Also rejects with a
-   * ReadIndexNotReadyError when the leader does not answer in time, and with an error of the `ReplicaReadGuard`.
+   * Like `readable`, but also works on a follower. `read` describes a transactional read, which the leader's store
+   * checks. Also rejects with a ReadIndexNotReadyError if the leader does not respond in time, or with an error from
+   * the `ReplicaReadGuard`.
    */
   readableAnywhere(read?: ReplicaRead): Promise<void> | undefined {
     return this.#replica.isLeader ? this.readable() : this.#ask(read)
   }
 
   /**
-   * True when this leader may read without asking the other members. Three things must hold:
+   * True if this leader may serve a lease read. Three things must hold:
    * - It has applied an entry of its own term, and with it everything that was committed under earlier leaders.
    * - Its {@link Lease} is valid: no other replica can have been elected.
-   * - No merge of this region is committed that is not applied here. After such a merge, the target may serve the region's keys.
+   * - No merge of this region is committed that is not applied here. After such a merge, the target may serve the
+   *   region's keys.
    */
   isLocal(now: Instant): boolean {
     return this.hasEverything && this.#lease.isValid(this.#replica.term, now)
   }
 
   /**
-   * True when this replica leads, as far as it knows, and has applied what was committed under earlier leaders. False once a merge into another
-   * region is committed.
+   * True if this replica believes it is the leader and has applied everything committed under earlier leaders. False
+   * once a merge into another region is committed.
    */
   get hasEverything(): boolean {
     return this.#replica.isCaughtUp && !this.#isGivenAway
   }
 
-  /** True when a write was answered that the engine does not have yet. */
+  /** True if an acknowledged write has not reached the engine yet. */
   get isBehind(): boolean {
     return this.#proposer.answeredIndex > this.#appliedIndex
   }
 
   /**
-   * True when a merge of this region into another is committed, but not applied here. Another store may have applied it already, and serve
-   * the keys by the target. Raft knows of the commit before it hands out the entry, which has to be on this store's disk first.
+   * True if this region's PrepareMerge is committed but not applied locally. Another store may already have applied the
+   * merge and serve the keys from the target. Raft knows of the commit before it returns the entry, which must first be
+   * persisted locally.
    */
   get #isGivenAway(): boolean {
     const { prepareMergeIndex } = this.#proposer
@@ -168,29 +171,29 @@ export class ReplicaReads {
     })
   }
 
-  /** Asks Raft for all reads that came since the last turn. The Raft of a follower asks the leader. */
+  /** Issues one ReadIndex request for all reads since the last poll round. A follower forwards it to the leader. */
   collect(): void {
     if (this.#pending.hasQuestion && this.#knowsLeader) this.#replica.node.readIndex(this.#pending.takeQuestion())
   }
 
   /**
-   * To be called when a leader gets a question of a follower. Returns the message that Raft has to answer. Returns `undefined` when nothing
-   * is left to do: a leader with a lease answers at once.
+   * Handles a follower's ReadIndex request on the leader. Returns the message to step into Raft, or `undefined` if
+   * there is nothing left to do: a leader with a valid lease responds immediately.
    */
   askedByFollower(message: Message): Message | undefined {
     const entry = message.entries[0]
     const question = entry && decodeReadQuestion(entry.data)
     const guard = this.#deps.readGuard()
-    // The follower asks again. A store has no guard yet while it starts.
+    // The follower will retry. A store has no guard yet during startup.
     if (question === undefined || (question.reads.length > 0 && guard === undefined)) return undefined
-    // The index is taken after the check. So the log has every write that was no longer in the way of the check.
+    // The read index is taken after the check, so it covers every write whose lock the check no longer saw.
     const refused = question.reads.flatMap((read, position): RefusedRead[] => {
       const refusal = guard?.check(read)
       return refusal === undefined ? [] : [{ position, refusal }]
     })
     const entries = [{ ...entry!, data: encodeReadAnswer({ id: question.id, refused }) }]
     const now = this.#deps.clock.now()
-    // Twice the time after which followers give up, because they notice it only with a tick.
+    // Twice the follower's timeout, because followers check it only on a tick.
     this.#followersReadUntil = now + 2 * this.#maxFollowerWaitMs
     const isLocal = this.isLocal(now)
     if (!isLocal || this.#lease.isEnding(now)) this.#askForLease()
@@ -206,13 +209,13 @@ export class ReplicaReads {
     return undefined
   }
 
-  /** To be called for each tick. A follower repeats questions that have no answer, and gives up reads that wait for too long. */
+  /** On a follower, retries requests without a response and fails reads that have timed out. */
   ticked(): void {
     const { leadingTerm, regionId } = this.#replica
-    // Reads of a leader that was deposed in this turn are left to `roleChanged`.
+    // Reads of a leader that was deposed in this poll round are left to `onRoleChange`.
     if (leadingTerm !== undefined || this.#pending.isEmpty) return
     this.#pending.failOlder(this.#deps.clock.now() - this.#maxFollowerWaitMs, () => {
-      return new ReadIndexNotReadyError(regionId, 'the leader does not answer, or its entries do not arrive')
+      return new ReadIndexNotReadyError(regionId, "timed out waiting for the leader's read index or log entries")
     })
     if (++this.#ticks % this.#repeatTicks !== 0) return
     this.#pending.repeatOverdue()
@@ -220,8 +223,8 @@ export class ReplicaReads {
   }
 
   /**
-   * To be called when the replica has another leader, or another role. All reads ask the new leader, so that it knows of them: see
-   * `readable`.
+   * Must be called when the leader or the role changes. All reads are resent to the new leader, so that it knows of
+   * them: see `readable`.
    */
   leaderChanged(): void {
     if (this.#pending.isEmpty) return
@@ -229,7 +232,10 @@ export class ReplicaReads {
     this.#deps.onWork()
   }
 
-  /** To be called when Raft has answered a question: its leader led when it was asked, and the reads need the entries up to `index`. */
+  /**
+   * Handles a read state from Raft: leadership was confirmed after the request, and the reads need the entries up to
+   * `index`.
+   */
   answered(context: Uint8Array, index: LogIndex): void {
     const askedAt = this.#pending.answer(context, index, (refusal) => this.#errorOf(refusal))
     if (askedAt !== undefined && this.#replica.isLeader) this.#renew(askedAt)
@@ -237,32 +243,34 @@ export class ReplicaReads {
     if (this.#pending.waitsForApply) this.#deps.onReaderWaits()
   }
 
-  /** To be called when entries up to `last` are committed. A majority has answered since they were proposed, which renews the lease. */
+  /**
+   * Must be called when entries up to `last` are committed. A quorum has responded since they were proposed, which
+   * renews the lease.
+   */
   committed(last: LogPosition): void {
     const { isLeader, term } = this.#replica
     const proposedAt = this.#proposer.committed(last)
     if (proposedAt !== undefined && isLeader && last.term === term) this.#renew(proposedAt)
   }
 
-  /** To be called when entries up to and including `index` are applied. */
+  /** Must be called when entries up to and including `index` are applied. */
   applied(index: LogIndex): void {
     this.#pending.applied(index)
   }
 
-  /** To be called when leadership is offered to another replica. */
+  /** Must be called when a leader transfer sends `timeout-now`. */
   forfeit(term: Term): void {
     this.#lease.forfeit(term)
   }
 
-  /** To be called when the replica gets another role. */
   roleChanged(wasLeader: boolean): void {
     this.#lease.expire()
     const { regionId, leader } = this.#replica
-    // A follower that campaigns has lost its leader, and perhaps the way to all other members.
+    // A follower that campaigns has lost its leader, and may be partitioned from all other peers.
     if (wasLeader || !this.#knowsLeader) this.#pending.failAll(new NotLeaderError(regionId, leader))
   }
 
-  /** To be called when the replica stops. */
+  /** Must be called when the replica stops. */
   failAll(error: Error): void {
     this.#lease.expire()
     this.#pending.failAll(error)
@@ -274,8 +282,9 @@ export class ReplicaReads {
   }
 
   #renew(sentAt: Instant): void {
-    // Another store may apply a split or merge first, and serve some of these keys by another region. After a split, that region can get a
-    // leader there only when the present lease has ended. So the lease must not grow before the change is applied here.
+    // Another store may apply a split or merge first, and serve some of these keys from another region. After a split,
+    // that region can elect a leader there only once the current lease has expired. So the lease must not be extended
+    // before the change is applied locally.
     if (this.#proposer.reshapeIndex > this.#appliedIndex) return
     this.#lease.renew(this.#replica.term, sentAt)
   }

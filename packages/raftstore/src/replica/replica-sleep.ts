@@ -6,14 +6,17 @@ import { extraMessage, type SenderFacts } from './outgoing-message.ts'
 import type { ReplicaLog } from './replica-log.ts'
 import type { HibernationOptions, ReplicaDeps, ReplicaOptions } from './replica-options.ts'
 
-/** What decides whether a leader may sleep. */
+/** The state that determines whether a leader may hibernate. */
 export interface LeaderFacts {
   readonly lastIndex: LogIndex
   readonly committed: LogIndex
   readonly applied: LogIndex
-  /** For each member, the last entry that it is known to have. */
+  /** The match index of each peer. */
   readonly matches: readonly LogIndex[]
-  /** True when somebody waits for the leader, or when it does something that needs ticks: a transfer of leadership, a merge, a snapshot. */
+  /**
+   * True if a request is waiting for the leader, or if it is doing something that needs ticks: a leader transfer, a
+   * merge or a snapshot.
+   */
   readonly hasWork: boolean
 }
 
@@ -25,11 +28,11 @@ export function mayLeaderSleep({ lastIndex, committed, applied, matches, hasWork
   return !hasWork && committed === lastIndex && applied === lastIndex && matches.every((match) => match === lastIndex)
 }
 
-/** What decides whether a follower sleeps when its leader asks it to. */
+/** The state that determines whether a follower accepts a hibernate request. */
 export interface FollowerFacts {
   /** True when the request comes from the leader of the follower's term. */
   readonly isLeadersOfTerm: boolean
-  /** Index of the leader's last entry, as the request says. */
+  /** The leader's last index, from the request. */
   readonly leaderLastIndex: LogIndex
   readonly lastIndex: LogIndex
   readonly committed: LogIndex
@@ -43,20 +46,21 @@ export function mayFollowerSleep(facts: FollowerFacts): boolean {
 }
 
 /**
- * Decides when a replica sleeps. A sleeping replica ignores ticks: it sends nothing and starts no election. Requests and messages wake it.
+ * The hibernation state machine of a replica. A hibernating replica ignores ticks: it sends nothing and starts no
+ * election. Requests and messages wake it up.
  *
- * To ignore ticks is safe, because it only makes a replica later: a follower votes later, and a leader steps down later. A follower that wakes
- * without a word of its leader makes up for the ticks that it has ignored. Reads do not rest on ticks. They need the lease, which runs by the clock and ends during the sleep. From then on a read asks the other members, which wakes
- * them.
+ * Ignoring ticks is safe, because it only delays a follower's vote or a leader's step-down. A follower that is woken by
+ * anything but its leader catches up on the ticks that it ignored. Reads do not depend on ticks but on the lease, which
+ * follows the clock and expires during hibernation. A later read needs ReadIndex, which wakes up the other peers.
  */
 export class Hibernation {
   readonly #options: HibernationOptions
-  /** A leader asks the others to sleep after this many quiet ticks, which is an election timeout. */
+  /** A leader sends hibernate requests after this many idle ticks, which is one election timeout. */
   readonly #minQuietTicks: number
   #quietTicks = 0
   #sleptTicks = 0
   #isAsleep = false
-  /** True from when a leader asks the others to sleep until it sends them anything else, which wakes them. */
+  /** True from when a leader sends hibernate requests until it sends anything else, which wakes up the receivers. */
   #isAsking = false
   readonly #agreed = new Set<PeerId>()
 
@@ -69,12 +73,12 @@ export class Hibernation {
     return this.#isAsleep
   }
 
-  /** Length of the present sleep, or of the last one. */
+  /** Length of the current or last hibernation. */
   get sleptTicks(): number {
     return this.#sleptTicks
   }
 
-  /** Counts a tick of a sleeping replica. Returns true when it has slept long enough, and wakes. */
+  /** Counts a tick during hibernation. Returns true if the stale check is due, which wakes up the replica. */
   sleepOn(isLeader: boolean): boolean {
     this.#sleptTicks++
     const { staleCheckTicks } = this.#options
@@ -84,8 +88,8 @@ export class Hibernation {
   }
 
   /**
-   * Counts a tick of a leader that is awake. Returns true when it should ask the others to sleep. It does not ask while it sends other
-   * messages: they could arrive after the question, and wake the receiver.
+   * Counts a tick of an active leader. Returns true if it should send hibernate requests. It does not while it is
+   * sending other messages, which could arrive after the request and wake up the receiver.
    */
   beQuiet(isSpeaking: boolean, mayAsk: () => boolean): boolean {
     if (!this.#options.isOn) return false
@@ -97,14 +101,14 @@ export class Hibernation {
   }
 
   /**
-   * To be called when a leader sends heartbeats. They wake the members that have agreed to sleep. If the leader slept in spite of that, these
-   * members would miss it and elect another one.
+   * Cancels a pending hibernate request, because heartbeats wake up the peers that have agreed. If the leader
+   * hibernated anyway, those peers would time out and elect another leader.
    */
   spoke(): void {
     this.#isAsking = false
   }
 
-  /** A member has agreed to sleep. Returns true when all `others` have, and none of them was woken since. */
+  /** Records that a peer has agreed to hibernate. Returns true if all `others` have, and none was woken up since. */
   agree(member: PeerId, others: readonly PeerId[]): boolean {
     if (!this.#isAsking) return false
     this.#agreed.add(member)
@@ -117,7 +121,7 @@ export class Hibernation {
     this.#isAsking = false
   }
 
-  /** To be called for each request and message. Returns true when the replica was asleep. */
+  /** Must be called for each request and message. Returns true if the replica was hibernating. */
   stir(): boolean {
     const wasAsleep = this.#isAsleep
     this.#isAsleep = false
@@ -127,7 +131,7 @@ export class Hibernation {
   }
 }
 
-/** What sleep needs to know about its replica, as it is now. */
+/** The live replica state that hibernation reads. */
 export interface SleepFacts extends SenderFacts {
   readonly isLeader: boolean
   readonly leader: Peer | undefined
@@ -141,10 +145,11 @@ export interface SleepFacts extends SenderFacts {
 }
 
 /**
- * Puts the replicas of an idle region to sleep, and wakes them.
+ * Hibernates the replicas of an idle region, and wakes them up.
  *
- * When a leader had nothing to do for an election timeout, and every member has its whole log, the leader asks the others to sleep. Each of
- * them sleeps at once and answers. The leader sleeps when all have answered. `stir` and `rouse` wake a replica, and so does a long sleep.
+ * When a leader has been idle for an election timeout and every peer has its whole log, it sends hibernate requests.
+ * Each peer hibernates immediately and responds, and the leader hibernates once all have responded. `onActivity`,
+ * `wakeUp` and the periodic stale check wake up a replica.
  */
 export class ReplicaSleep {
   readonly #replica: SleepFacts
@@ -166,12 +171,12 @@ export class ReplicaSleep {
     return this.#hibernation.isAsleep
   }
 
-  /** When a leader last woke. The silence of other members before that means nothing. */
+  /** When a leader last woke up. Peers are not counted as down for the time before that. */
   get wokenAt(): Instant {
     return this.#wokenAt
   }
 
-  /** To be called for each tick. Returns false when the replica sleeps, and Raft must not count the tick. */
+  /** Must be called for each tick. Returns false if the replica is hibernating and Raft must not be ticked. */
   takesTick(): boolean {
     if (!this.isAsleep) return true
     if (!this.#hibernation.sleepOn(this.#replica.isLeader)) return false
@@ -179,22 +184,28 @@ export class ReplicaSleep {
     return true
   }
 
-  /** To be called after Raft has counted a tick. */
+  /** Must be called after Raft has been ticked. */
   ticked(): void {
     const replica = this.#replica
     if (!replica.isLeader) return
     const isSpeaking = replica.node.hasReady
     if (isSpeaking) this.#hibernation.spoke()
-    // With a heartbeat at every tick there is no quieter tick to wait for.
+    // With a heartbeat on every tick, there is no idle tick to wait for.
     if (this.#hibernation.beQuiet(isSpeaking && this.#speaksRarely, () => this.#mayLeaderSleep)) this.#askOthers()
   }
 
-  /** Wakes a sleeping follower, because a client needs the leader. The follower wakes its leader, or campaigns if that does not answer. */
+  /**
+   * Wakes up a hibernating follower because a client needs the leader. The follower wakes up its leader, or campaigns
+   * if there is no response.
+   */
   rouse(): void {
     if (this.isAsleep) this.stir()
   }
 
-  /** For a leader: makes the member answer now. The leader learns from that whether the member is there, and sends it what it lacks. */
+  /**
+   * Leader only: sends the peer a heartbeat now. The response shows that the peer is alive, and lets the leader send
+   * what it lacks.
+   */
   rouseMember(id: PeerId): void {
     if (this.isAsleep) {
       this.stir()
@@ -206,18 +217,17 @@ export class ReplicaSleep {
   }
 
   /**
-   * To be called for each request, and for each message, with its sender. A leader that wakes sends heartbeats to all members. A follower
-   * that wakes tells its leader, unless the message came from there.
+   * Must be called for each request, and for each message with its sender. A leader that wakes up sends heartbeats to
+   * all peers. A follower that wakes up notifies its leader, unless the message came from it.
    */
   stir(from?: PeerId): void {
     if (this.#hibernation.stir() && (from === undefined || from !== this.#replica.node.leader)) this.#wake()
   }
 
-  /** Handles a message about hibernation. */
   heed({ from, message }: PeerMessage, extra: PeerExtra): void {
     const { isLeader, term, node, hasWork } = this.#replica
     if (extra === 'wake-up') {
-      // The sender may have been away. With a heartbeat now it hears at once what it lacks.
+      // The sender may have been down. An immediate heartbeat starts its catch-up.
       if (isLeader) this.rouseMember(from.id)
       else this.rouse()
     } else if (extra === 'hibernate-request') {

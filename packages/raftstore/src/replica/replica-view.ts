@@ -2,20 +2,20 @@ import type { Instant, LogIndex, Peer, Region, Term } from '@stratakv/core'
 import { isSoleVoter } from '../region-voters.ts'
 import type { Replica } from './replica.ts'
 
-/** What a replica knows about its region. This is a copy, which does not change later. */
+/** A point-in-time copy of what a replica knows about its region. */
 export interface ReplicaView {
   readonly region: Region
   readonly term: Term
   /** The peer on this store. */
   readonly peer: Peer
   readonly leader: Peer | undefined
-  /** Index of the last entry that the engine has. */
+  /** Index of the last entry applied to the engine. */
   readonly appliedIndex: LogIndex
   /**
-   * - `no`: another replica leads, or this one has not applied everything that was committed under earlier leaders, or the region is being merged
-   *   into another.
+   * - `no`: another replica leads, or this one has not applied everything that was committed under earlier leaders, or
+   *   the region is being merged into another.
    * - `unsure`: this replica was elected, but another one may have been elected since.
-   * - `sure`: no other replica can lead at the moment.
+   * - `sure`: no other replica can currently be the leader.
    */
   readonly leads: 'no' | 'unsure' | 'sure'
 }

@@ -45,8 +45,8 @@ import { Waiters } from './waiters.ts'
 import { WorkCollector } from './work-collector.ts'
 
 /**
- * What a store keeps of a region, apart from the data: the Raft node with the end of its log, the commands and reads that wait, and the
- * lease. It does no I/O: `collect` returns what the store has to write, send and apply.
+ * A store's state for one region, apart from the data (TiKV's `Peer`): the Raft node with the tail of its log, pending
+ * commands and reads, and the lease. It does no I/O: `collect` returns what the store must persist, send and apply.
  */
 export class Replica {
   readonly #meta: Peer
@@ -54,7 +54,7 @@ export class Replica {
   readonly node: ReadyNumbersNode
   /** The region's state after the last entry that is applied. This is what readers see. */
   #state: RegionState
-  /** For the apply loop, which keeps the region's state after the last entry that is decided. */
+  /** For the apply loop, which keeps the region's state after the last entry that is staged. */
   readonly applying: ApplyTarget
   readonly #work: WorkCollector
   readonly #deps: ReplicaDeps
@@ -75,9 +75,15 @@ export class Replica {
   readonly #whenLeading = new Waiters()
   #stopped: RegionError | undefined
   #role: RaftRole = 'follower'
-  /** Set when another store has said that the region was merged into this one. This replica has not applied the merge. */
+  /**
+   * The merge target, if another store has reported that this region was merged. This replica has not applied the
+   * merge.
+   */
   knownMergedInto: Region | undefined
-  /** The region's epoch in the last Raft snapshot that was applied here. This replica has not applied the entries before it one by one. */
+  /**
+   * The region's epoch in the last Raft snapshot applied to this replica, which has skipped the entries before that
+   * snapshot.
+   */
   restoredEpoch: RegionEpoch | undefined
   readonly #logCollector = new LogCollector(this)
   readonly #voteEmbargo: VoteEmbargo
@@ -143,17 +149,20 @@ export class Replica {
     return this.#state.region
   }
 
-  /** The peer that the replica belongs to, with its present role. */
+  /** The peer that the replica belongs to, with its current role. */
   get meta(): Peer {
     return this.region.peers.find(({ id }) => id === this.#meta.id) ?? this.#meta
   }
 
-  /** True when the replica knows its region. A replica that a message has created does not, until it has applied a snapshot. */
+  /** True if the replica knows its region. A replica created by a message does not until it has applied a snapshot. */
   get isInitialized(): boolean {
     return this.region.peers.length > 0
   }
 
-  /** True when the engine has the region's data. It does not before the first snapshot, while one is applied, or after a damaged one. */
+  /**
+   * True when the engine has the region's data. It does not before the first snapshot, while one is applied, or after a
+   * corrupt one.
+   */
   get hasData(): boolean {
     return this.isInitialized && !this.#work.isRestoring && !this.#needsSnapshot
   }
@@ -168,7 +177,7 @@ export class Replica {
     return this.#work.sentSnapshotIndex
   }
 
-  /** The merge that is prepared for this region, until it is done or rolled back. */
+  /** The prepared merge of this region, until it is committed or rolled back. */
   get merging(): MergeState | undefined {
     return this.#state.merging
   }
@@ -178,12 +187,12 @@ export class Replica {
     return this.#state.progress
   }
 
-  /** The error that requests get because the replica was stopped; `undefined` while it works. */
+  /** The error returned to requests after the replica was stopped; `undefined` while it is running. */
   get stopped(): RegionError | undefined {
     return this.#stopped
   }
 
-  /** True when all work that `collect` has returned is durable, and its entries are applied. */
+  /** True if every Ready returned by `collect` is persisted and its entries are applied. */
   get isIdle(): boolean {
     return this.#work.isDurable && this.#work.applyingIndex === this.progress.applied.index
   }
@@ -192,7 +201,7 @@ export class Replica {
     return this.node.role === 'leader'
   }
 
-  /** The term in which this replica leads, as observers of the store have heard; `undefined` when it does not lead. */
+  /** The term in which this replica is the leader, as reported to the store's observers; otherwise `undefined`. */
   get leadingTerm(): Term | undefined {
     return this.#leadingTerm
   }
@@ -205,7 +214,7 @@ export class Replica {
     return this.members.byId(this.node.leader)
   }
 
-  /** True while the replica hibernates: it ignores ticks until something happens. */
+  /** True while the replica ignores ticks because the region is idle. */
   get isAsleep(): boolean {
     return this.sleep.isAsleep
   }
@@ -220,24 +229,24 @@ export class Replica {
     this.sleep.ticked()
   }
 
-  /** Wakes the replica. To be called when something is asked of it. */
+  /** Wakes up the replica. Must be called for each request to it. */
   stir(): void {
     this.sleep.stir()
   }
 
-  /** True when the replica must not sleep: somebody waits for it, or it does something that needs ticks. */
+  /** True if the replica must not hibernate: a request is waiting for it, or it is doing something that needs ticks. */
   get hasWork(): boolean {
     if (this.#stopped !== undefined || !this.isIdle || !this.hasData || !this.reads.isEmpty) return true
     if (this.merging !== undefined || this.knownMergedInto !== undefined) return true
     return this.isLeader && (this.#proposer.count > 0 || !this.isCaughtUp || this.#handOver.isOpen)
   }
 
-  /** Gives Raft a message from another peer. */
+  /** Steps a message from another peer into Raft. */
   step({ from, message }: PeerMessage): void {
     if (!this.#voteEmbargo.lets(message)) return
     if (message.type === 'propose' && !isForwardable(message.entries)) return
     this.members.heard(from)
-    // A late heartbeat response must not wake a sleeping region.
+    // A late heartbeat response must not wake up a hibernating region.
     if (message.type !== 'heartbeat-response') this.sleep.stir(from.id)
     const isQuestion = message.type === 'read-index' && this.isLeader
     const forRaft = isQuestion ? this.reads.askedByFollower(message) : message
@@ -245,9 +254,10 @@ export class Replica {
     try {
       this.node.step(forRaft)
     } catch (error) {
-      // The answer of a peer that this replica does not know yet, or any more. The two have not applied the same changes of members.
+      // A response from a peer that this replica does not know yet, or no longer knows: the two have applied different
+      // conf changes.
       if (error instanceof RaftPeerNotFoundError) return
-      // A follower has forwarded a command, which Raft cannot take now. The follower's store tries again.
+      // Raft dropped a command that a follower forwarded. The follower's store retries.
       if (!(error instanceof RaftProposalDroppedError)) throw error
     }
     if (message.type === 'timeout-now' && this.node.role === 'follower') {
@@ -265,12 +275,12 @@ export class Replica {
   }
 
   /**
-   * Proposes a command. Resolves when it is applied on this store. A plain write may resolve before that, when it is decided: a majority
-   * has it, and reads wait until the engine has it, too.
+   * Proposes a command. Resolves when it is applied on this store. A plain write may resolve earlier, once it is
+   * committed and staged; reads then wait until it is in the engine.
    *
-   * A leader that is deposed goes on waiting for the outcome of commands that Raft has taken: see `Proposals`.
-   * @throws NotLeaderError, EpochNotMatchError and other region errors, PeerChangeError, SplitError, MergeError: the command has no effect
-   * and never will. WriteOutcomeUnknownError: it may have an effect, now or later
+   * A deposed leader keeps waiting for the outcome of commands that Raft has accepted: see `Proposals`.
+   * @throws NotLeaderError, EpochNotMatchError and other region errors, PeerChangeError, SplitError, MergeError: the
+   * command has no effect and never will. WriteOutcomeUnknownError: it may take effect, now or later
    */
   propose(command: RegionCommand, onStage?: (stage: WriteStage) => void): Promise<void> {
     return new Promise((resolve, reject) => {
@@ -289,49 +299,55 @@ export class Replica {
 
   #refusalOf({ body }: RegionCommand): Error | undefined {
     if (this.#stopped !== undefined) return this.#stopped
-    // Raft would forward the command to the leader, and nobody here would hear of its outcome.
+    // Raft would forward the command to the leader, and this replica would never learn its outcome.
     if (!this.isLeader) return new NotLeaderError(this.regionId, this.leader)
     if (this.merging !== undefined && body.type !== 'rollback-merge') return new MergingModeError(this.regionId)
     return undefined
   }
 
-  /** Gives the writes that wait for the next turn to Raft now. For callers that need to know where the log ends. */
+  /** Proposes the waiting writes now instead of in the next poll round, for callers that need the final last index. */
   proposeWaiting(): void {
     this.#proposer.flush()
   }
 
-  /** Proposes a command whose outcome nobody waits for. Raft forwards it to the leader. Without a leader it is lost. */
+  /**
+   * Proposes a command without waiting for its outcome. A follower forwards it to the leader. Without a leader it is
+   * dropped.
+   */
   suggest(command: RegionCommand): void {
     this.sleep.stir()
     this.#proposer.suggest(command)
     this.#deps.onWork()
   }
 
-  /** Resolves when this replica leads, and has applied everything that was committed before. With a single voter that is soon. */
+  /**
+   * Resolves when this replica is the leader and has applied everything committed earlier. This is quick for a single
+   * voter.
+   */
   awaitLeading(): Promise<void> {
     if (this.isCaughtUp) return Promise.resolve()
     return this.#stopped === undefined ? this.#whenLeading.wait() : Promise.reject(this.#stopped)
   }
 
-  /** True when this replica leads, and has applied everything that was committed before it did. */
+  /** True if this replica is the leader and has applied everything committed before its term. */
   get isCaughtUp(): boolean {
     return this.isLeader && this.#state.progress.applied.term === this.term
   }
 
-  /** For a leader: the members that have been silent for `downMs`. */
+  /** Leader only: the peers that have sent nothing for `downMs`. */
   downPeers(downMs: number): DownPeer[] {
     return this.members.down(downMs, Math.max(this.#leadsSince, this.sleep.wokenAt))
   }
 
-  /** For a leader: the members that need a snapshot, because the log no longer has their next entry. */
+  /** Leader only: the peers that need a snapshot, because the log no longer has their next entry. */
   get pendingPeers(): Peer[] {
     return this.members.pending
   }
 
   /**
-   * Offers leadership to a voter, as soon as the store's observers are ready. The offer ends when the voter does not take it within an
-   * election timeout. Resolves when the offer is made.
-   * @throws NotLeaderError, and what an observer rejects with
+   * Starts a leader transfer once the store's observers are ready, and resolves when it has started. Raft aborts a
+   * transfer that does not finish within an election timeout.
+   * @throws NotLeaderError, and errors from an observer
    */
   transferLeader(to: PeerId): Promise<void> {
     return this.handOver(() => {
@@ -341,18 +357,21 @@ export class Replica {
     })
   }
 
-  /** Calls `giveAway`, which gives the region away by a transfer or a merge, when the store's observers are ready: see {@link HandOver}. */
+  /**
+   * Calls `action`, which starts a leader transfer or a merge, once the store's observers are ready: see
+   * {@link Handover}.
+   */
   handOver(giveAway: () => void | Promise<void>): Promise<void> {
     this.sleep.stir()
     return this.#handOver.run(giveAway)
   }
 
-  /** True while the replica waits until it may be handed over. */
+  /** True while a `handover` call is in progress. */
   get isHandingOver(): boolean {
     return this.#handOver.isRunning
   }
 
-  /** Removes entries from memory that are not needed there. A leader also proposes to drop old entries from the log. */
+  /** Evicts entries that are no longer needed from the cache. A leader also proposes to compact the log. */
   collectLog(options: LogGcOptions): void {
     this.#logCollector.evict()
     const index = this.isLeader ? this.#logCollector.round(options) : undefined
@@ -361,7 +380,10 @@ export class Replica {
     this.propose({ epoch: this.region.epoch, body }).catch(() => {})
   }
 
-  /** Messages to that store are being lost. A leader sends less to its member there. A follower whose leader is there wakes. */
+  /**
+   * Reports that messages to a store are being lost. A leader throttles replication to its peer there. A follower whose
+   * leader is there wakes up.
+   */
   unreachable(storeId: StoreId): void {
     const lost = this.members.lost(storeId)
     if (!this.isLeader) {
@@ -370,13 +392,14 @@ export class Replica {
     }
     for (const { id } of lost) {
       this.node.reportUnreachable(id)
-      // While leadership is offered, writes are refused, for up to an election timeout. An offer to itself takes back the lost one.
+      // Writes are rejected during a transfer, for up to an election timeout. A transfer to the leader itself aborts
+      // it.
       if (this.node.status.transferee === id) this.node.transferLeader(this.meta.id)
     }
     this.#deps.onWork()
   }
 
-  /** What the store has to do for this replica now; `undefined` when there is nothing. */
+  /** Returns the replica's next Ready, or `undefined` if there is none. */
   collect(): ReplicaWork | undefined {
     // A late callback must not make a destroyed replica write to its log again.
     if (this.#stopped !== undefined) return undefined
@@ -390,24 +413,27 @@ export class Replica {
     return { term, vote, commit }
   }
 
-  /** To be called before the work with this number is written. Calls `sent` when this work and all before it are durable. */
+  /**
+   * Must be called before the Ready with this number is written. Calls `onPersisted` when it and all earlier ones are
+   * durable.
+   */
   track(number: number, sent: () => void): void {
     this.#work.track(number, sent)
   }
 
-  /** To be called when the work with this number is durable. */
+  /** Must be called when the Ready with this number is durable. */
   durable(number: number): void {
     this.#work.durable(number)
     if (this.node.hasReady) this.#deps.onWork()
   }
 
-  /** To be called when a member has received a snapshot, or when that has failed. */
+  /** Must be called when sending a snapshot to a peer has succeeded or failed. */
   snapshotSent(to: PeerId, isTaken: boolean): void {
     this.node.reportSnapshot(to, isTaken)
     this.#deps.onWork()
   }
 
-  /** To be called when a snapshot is applied and durable, and before `durable`. */
+  /** Must be called when a snapshot is applied and durable, and before `durable`. */
   restored(region: Region, position: LogPosition): void {
     this.#state = { region, progress: { applied: position, truncated: position }, merging: undefined }
     this.restoredEpoch = region.epoch
@@ -418,7 +444,7 @@ export class Replica {
     this.reads.applied(position.index)
   }
 
-  /** To be called when the engine has these entries, in the order of the log. */
+  /** Must be called, in log order, when entries are in the engine. */
   applied(entries: readonly AppliedEntry[]): void {
     for (const entry of entries) {
       const { progress } = entry.after
@@ -445,21 +471,21 @@ export class Replica {
     this.#deps.onWork()
   }
 
-  /** Raft puts an empty entry in the place of a change of members that it does not allow. */
+  /** Raft replaces a conf change that it rejects with an empty entry. */
   #overruled(): Error {
-    return new PeerChangeError(this.region, 'another change of its peers is under way')
+    return new PeerChangeError(this.region, 'another conf change is in progress')
   }
 
   /**
-   * Stops the replica. Reads and commands that wait get `refusal`, and so does everything that is asked of it from now on. Commands that
-   * Raft has taken may still take effect, so they get a WriteOutcomeUnknownError with this reason.
+   * Stops the replica. Waiting reads and commands, and all later requests, fail with `rejection`. Commands that Raft
+   * has accepted may still take effect, so they fail with a WriteOutcomeUnknownError with this reason.
    */
   stop(refusal: RegionError, reason: UnknownOutcomeReason): void {
     this.#stopped = refusal
     this.#whenLeading.reject(refusal)
     this.reads.failAll(refusal)
     this.#proposer.stop(refusal, reason)
-    // Observers of the store hear that a leader goes, but not that the whole store closes or has failed.
+    // Observers are notified when a leader is destroyed, but not when the whole store closes or fails.
     if (reason === 'replica-gone') this.#changeRole('follower')
   }
 

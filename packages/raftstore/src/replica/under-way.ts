@@ -4,7 +4,7 @@ interface Work {
   readonly sent: () => void
 }
 
-/** The work of a replica that is not known to be durable yet, in order. */
+/** The Readies of a replica that are not known to be durable yet, in order. */
 export class UnderWay {
   readonly #work: Work[] = []
 
@@ -12,12 +12,15 @@ export class UnderWay {
     return this.#work.length === 0
   }
 
-  /** `sent` is called when this work and all before it are durable. */
+  /** `onPersisted` is called when this Ready and all earlier ones are durable. */
   add(number: number, sent: () => void): void {
     this.#work.push({ number, isDurable: false, sent })
   }
 
-  /** The work with this number is durable. Yields, in order, the work that has now become durable together with all before it. */
+  /**
+   * Marks a Ready as durable. Yields, in order, the numbers of the Readies that are now durable together with all
+   * earlier ones.
+   */
   *durable(number: number): IterableIterator<number> {
     const done = this.#work.find((work) => work.number === number)
     if (done !== undefined) done.isDurable = true

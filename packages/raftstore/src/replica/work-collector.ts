@@ -10,7 +10,7 @@ import type { ReplicaWork } from './replica-options.ts'
 import type { ReplicaReads } from './replica-reads.ts'
 import { UnderWay } from './under-way.ts'
 
-/** What the collector needs to know about its replica, as it is now. */
+/** The live replica state that the collector reads. */
 export interface WorkFacts extends SenderFacts {
   readonly regionId: RegionId
   readonly hardState: HardState
@@ -21,11 +21,11 @@ export interface WorkFacts extends SenderFacts {
 
 export interface WorkCollectorDeps {
   readonly reads: ReplicaReads
-  /** Raft has another role for the replica, or another leader. */
+  /** Called when the replica's role or leader changes. */
   readonly onRole: (role: RaftRole) => void
 }
 
-/** Turns what Raft has ready into work for the store, and remembers which work is not done yet. */
+/** Converts Raft's Readies into tasks for the store, and tracks which are not finished yet. */
 export class WorkCollector {
   readonly #replica: WorkFacts
   readonly #deps: WorkCollectorDeps
@@ -33,10 +33,10 @@ export class WorkCollector {
   #applyingIndex: LogIndex
   #isRestoring = false
   #hasWrittenPeerId = false
-  /** For a leader: no snapshot that may still be in flight has a greater index. */
+  /** Leader only: no snapshot that may still be in flight has a greater index. */
   sentSnapshotIndex: LogIndex = 0
 
-  /** `applied`: the last entry that the engine had when the replica was opened. */
+  /** `applied` is the replica's applied index when it was opened. */
   constructor(replica: WorkFacts, applied: LogIndex, deps: WorkCollectorDeps) {
     this.#replica = replica
     this.#applyingIndex = applied
@@ -58,11 +58,14 @@ export class WorkCollector {
     return this.#isRestoring
   }
 
-  /** What the store has to do now; `undefined` when there is nothing. `isIdle`: all earlier work is durable and applied. */
+  /**
+   * Returns the next Ready, or `undefined` if there is none. `isIdle` reports whether all earlier ones are durable and
+   * applied.
+   */
   collect(isIdle: () => boolean): ReplicaWork | undefined {
     const { node, log } = this.#replica
     if (!node.hasReady) return undefined
-    // A snapshot replaces everything, so no other work of this replica may be under way.
+    // A snapshot replaces everything, so no other Ready of this replica may be in flight.
     if (this.#isRestoring || (node.pendingSnapshot !== undefined && !isIdle())) return undefined
     const { reads, onRole } = this.#deps
     const ready = node.ready()
@@ -103,12 +106,12 @@ export class WorkCollector {
     this.#underWay.add(number, sent)
   }
 
-  /** The work with this number is durable. */
+  /** Marks the Ready with this number as durable. */
   durable(number: number): void {
     for (const done of this.#underWay.durable(number)) this.#replica.node.persisted(done)
   }
 
-  /** A snapshot is applied that ends with the entry at `index`. */
+  /** Records that a snapshot at `index` has been applied. */
   restored(index: LogIndex): void {
     this.#isRestoring = false
     this.#applyingIndex = index
@@ -118,7 +121,7 @@ export class WorkCollector {
     const outgoing: PeerMessage[] = []
     for (const message of messages) {
       const to = this.#replica.members.byId(message.to)
-      // The receiver was removed just now, or this replica has not heard of it yet.
+      // The receiver was just removed, or is not known to this replica yet.
       if (to === undefined) continue
       if (message.snapshot !== undefined)
         this.sentSnapshotIndex = Math.max(this.sentSnapshotIndex, message.snapshot.index)

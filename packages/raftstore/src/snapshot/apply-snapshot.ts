@@ -29,7 +29,10 @@ export interface IncomingSnapshot {
   readonly hardState: HardState
 }
 
-/** A region that ends on this store because a snapshot covers its range. Other stores have merged it into `mergedInto`. */
+/**
+ * A region that is removed from this store because a snapshot covers its range. Other stores have merged it into
+ * `mergedInto`.
+ */
 export interface ReplacedRegion {
   readonly region: Region
   readonly mergedInto: Region
@@ -39,17 +42,21 @@ export interface ReplacedRegion {
 const maxBatchBytes = 1024 * 1024
 
 /**
- * Replaces the data and the log of a replica by a Raft snapshot. `before` is the region as this store knew it, if it did. Other stores have
- * merged the regions of `replaced` into this one.
+ * Replaces the data and the log of a replica by a Raft snapshot. `before` is the region as this store knew it, if it
+ * did. Other stores have merged the regions of `replaced` into this one.
  *
- * 1. Engine, synced: the region is `applying`, at the snapshot's position, and the regions of `replaced` get tombstones.
- * 2. Log engine, synced: the region's log is empty, and begins behind that position.
- * 3. Engine: the data of the old and of the new range is deleted, and the snapshot's is written. Then, synced, the region is `normal`.
+ * 1. Engine, synced: the region is `applying`, at the snapshot's position, and the regions of `replaced` get
+ *    tombstones.
+ * 2. Log engine, synced: the region's log is empty, and starts after that position.
+ * 3. Engine: the data of the old and of the new range is deleted, and the snapshot's is written. Then, synced, the
+ *    region is `normal`.
  *
- * After a crash between these steps the next start calls {@link finishSnapshot}. It needs the snapshot's file, which is kept until the end.
+ * After a crash between these steps the next start calls {@link finishSnapshot}. It needs the snapshot's file, which is
+ * kept until the end.
  *
- * Resolves to false when the file is damaged or missing. The region then stays `applying`, without data but with its range, term and vote,
- * until another snapshot is applied. No committed entry is lost: the snapshot was never acknowledged, and a quorum has what it covers.
+ * Resolves to false when the file is corrupt or missing. The region then stays `applying`, without data but with its
+ * range, term and vote, until another snapshot is applied. No committed entry is lost: the snapshot was never
+ * acknowledged, and a quorum has what it covers.
  */
 export async function applySnapshot(
   deps: ApplySnapshotDeps,
@@ -87,7 +94,7 @@ function tombstoneChanges({ region, mergedInto: target }: ReplacedRegion): KeyCh
   ]
 }
 
-/** Steps 2 and 3 of {@link applySnapshot}, which can be repeated. The result is the same. */
+/** Steps 2 and 3 of {@link applySnapshot}, with the same return value. Idempotent. */
 export async function finishSnapshot(
   deps: ApplySnapshotDeps,
   { region, position, hardState }: IncomingSnapshot,
@@ -117,7 +124,7 @@ export async function finishSnapshot(
     deps.onSnapshotDamaged?.(region.id, error)
     await deleteData(engine, region)
   }
-  // This write is synced, which makes all that was written before it durable, too.
+  // Syncing this write also makes all earlier ones durable.
   await engine.write(records, { sync: true })
   await spool.remove(name)
   return isApplied

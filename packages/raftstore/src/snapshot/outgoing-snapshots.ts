@@ -29,7 +29,9 @@ export interface OutgoingSnapshotsDeps {
   readonly onFailed: (error: Error) => void
 }
 
-/** How long a snapshot is kept for further followers. Meanwhile the engine cannot free old data that the snapshot shows. */
+/**
+ * How long a snapshot is kept for other followers. Until then the engine cannot free old data that the snapshot pins.
+ */
 const keptMs = 30_000
 
 /** The Raft snapshots that this store sends. Each is a snapshot of the engine, which is held for as long as it is being read. */
@@ -43,7 +45,10 @@ export class OutgoingSnapshots {
     this.#deps = deps
   }
 
-  /** A snapshot with the region's present epoch, at index `atLeast` or later. `undefined` while it is being made: Raft asks again. */
+  /**
+   * Returns a snapshot with the region's current epoch at index `atLeast` or later; `undefined` while it is being
+   * generated, and Raft retries.
+   */
   want({ id: regionId, epoch }: Region, atLeast: LogIndex): Snapshot | undefined {
     const current = this.#current.get(regionId)
     // A new peer cannot use a snapshot from before it was added.
@@ -70,7 +75,10 @@ export class OutgoingSnapshots {
     return undefined
   }
 
-  /** The data of a snapshot that `want` has returned; `undefined` when it was dropped since. The caller releases it. */
+  /**
+   * Acquires the data of a snapshot returned by `request`; `undefined` if it has been dropped since. The caller must
+   * release it.
+   */
   take(
     { index }: Snapshot,
     regionId: RegionId,
@@ -88,7 +96,7 @@ export class OutgoingSnapshots {
     return { region: taken.region, engine: taken.engine, release }
   }
 
-  /** To be called when the region's replica leaves the store. */
+  /** Must be called when the region's replica is removed from the store. */
   drop(regionId: RegionId): void {
     const current = this.#current.get(regionId)
     if (current !== undefined) this.#retire(regionId, current)

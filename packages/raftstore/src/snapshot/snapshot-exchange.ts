@@ -11,9 +11,9 @@ import { snapshotChunks } from './snapshot-source.ts'
 import type { SnapshotName } from './snapshot-spool.ts'
 import { TakenSnapshots } from './taken-snapshots.ts'
 
-/** Replicas that stand in the key range of a region whose snapshot is to be restored on this store. */
+/** The local replicas that overlap the key range of an incoming snapshot. */
 export interface SnapshotObstacles {
-  /** Replicas that have to stay. While there is one, the snapshot is refused. */
+  /** Replicas that must stay. The snapshot is rejected while there is one. */
   readonly obstacles: readonly Replica[]
   /** Replicas of regions that were merged on other stores. They are removed when the snapshot is restored. */
   readonly replaced: readonly Replica[]
@@ -31,7 +31,7 @@ export interface SnapshotExchangeDeps extends ApplySnapshotDeps {
 export interface SnapshotCounts {
   readonly sending: number
   readonly receiving: number
-  /** Received, and to be applied or being applied. */
+  /** Received, and waiting to be applied or being applied. */
   readonly applying: number
 }
 
@@ -39,7 +39,7 @@ export interface SnapshotApplication {
   readonly replaced: readonly ReplacedRegion[]
   readonly ready: () => Promise<void>
   readonly onRestored: () => void
-  /** Called instead of `onRestored` when the file was damaged, with what is on disk now. */
+  /** Called instead of `onRestored` when the file was corrupt, with what is on disk now. */
   readonly onDamaged: (stored: IncomingSnapshot) => void
 }
 
@@ -48,12 +48,12 @@ export interface SnapshotExchangeOptions {
 }
 
 /**
- * Sends Raft snapshots to other stores, and receives theirs. A snapshot is how a new replica gets its data, and how a replica catches up
- * that lacks entries which the leader has dropped from its log.
+ * Sends and receives Raft snapshots. A snapshot initializes a new replica, or catches up one that needs entries which
+ * the leader has compacted.
  *
- * The leader's store reads the region from a snapshot of its engine, in chunks. The receiver writes the chunks to a file. When the file is
- * durable, Raft accepts the snapshot, and {@link applySnapshot} replaces the data of the replica. Entries behind the snapshot come by the
- * log.
+ * The leader's store streams the region from an engine snapshot in chunks, which the receiver writes to a file. When
+ * the file is durable, Raft accepts the snapshot and {@link applySnapshot} replaces the replica's data. Later entries
+ * are replicated through the log.
  */
 export class SnapshotExchange {
   readonly #deps: SnapshotExchangeDeps
@@ -79,7 +79,7 @@ export class SnapshotExchange {
     return this.#outgoing.want(region, atLeast)
   }
 
-  /** To be called when the region's replica leaves the store. */
+  /** Must be called when the region's replica is removed from the store. */
   forget(regionId: RegionId): void {
     for (const name of this.#taken.forget(regionId)) this.#remove(name)
     this.#outgoing.drop(regionId)
@@ -107,23 +107,24 @@ export class SnapshotExchange {
   }
 
   /**
-   * Receives what `send` of another store sends. Resolves when the data is here, whole and durable. Then the message may go to Raft.
-   * @throws SnapshotRefusedError, SnapshotCorruptionError, NoSpaceError, FileIoError
+   * Receives a snapshot from another store's `send`. Resolves when it is complete and durable; the message may then be
+   * stepped into Raft.
+   * @throws SnapshotRejectedError, SnapshotCorruptionError, NoSpaceError, FileIoError
    */
   async receive({ regionId, to, message }: PeerMessage, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const { snapshot } = message
-    if (snapshot === undefined) throw new SnapshotRefusedError(regionId, 'the message has none')
+    if (snapshot === undefined) throw new SnapshotRefusedError(regionId, 'the message contains no snapshot')
     const region = decodeSnapshotData(snapshot.data)
-    if (region.id !== regionId) throw new SnapshotRefusedError(regionId, `it is of region ${region.id}`)
+    if (region.id !== regionId) throw new SnapshotRefusedError(regionId, `it belongs to region ${region.id}`)
     if (!region.peers.some(({ id, storeId }) => id === to.id && storeId === to.storeId)) {
       throw new SnapshotRefusedError(regionId, `peer ${to.id} is not among its peers`)
     }
     this.#refuseOverlap(region)
-    if (this.#receiving.has(regionId)) throw new SnapshotRefusedError(regionId, 'another one is coming in')
+    if (this.#receiving.has(regionId)) throw new SnapshotRefusedError(regionId, 'another snapshot of the region is being received')
     this.#receiving.add(regionId)
     try {
       await this.#deps.spool.receive({ regionId, index: snapshot.index, term: snapshot.term }, region, chunks)
-      // Another region may have come to cover keys of this one in the meantime.
+      // Another region may have started to overlap this one during the transfer.
       if (this.#deps.obstaclesTo(region).obstacles.length > 0) this.discard({ regionId, message })
       this.#refuseOverlap(region)
     } finally {
@@ -132,8 +133,8 @@ export class SnapshotExchange {
   }
 
   /**
-   * To be called when Raft has seen the message of a received snapshot. `pending` is the snapshot that Raft has accepted, if any. When that
-   * is another one, the file of the received snapshot is removed.
+   * Must be called after the message of a received snapshot was stepped into Raft. `pending` is the snapshot that Raft
+   * has accepted, if any. If that is a different one, the file of the received snapshot is removed.
    */
   stepped(message: PeerMessage, pending: Snapshot | undefined): void {
     const { snapshot } = message.message
@@ -156,22 +157,28 @@ export class SnapshotExchange {
     this.#deps.spool.remove(name).catch(this.#deps.onFailed)
   }
 
-  /** True when the message may go to Raft. Another region may have come to cover keys of the snapshot since it was received. */
+  /**
+   * True if the message may be stepped into Raft. Another region may have started to overlap the snapshot since it was
+   * received.
+   */
   admits({ message: { snapshot } }: PeerMessage): boolean {
     if (snapshot === undefined) return false
     const region = decodeSnapshotData(snapshot.data)
     return !this.#taken.meets(region) && this.#deps.obstaclesTo(region).obstacles.length === 0
   }
 
-  /** The replicas of other regions in the snapshot's range. Here `obstacles` are replicas whose removal has begun since `admits`. */
+  /**
+   * The replicas of other regions in the snapshot's range. Here `blockers` are replicas whose removal started after
+   * `canStep`.
+   */
   placeOf({ data }: Snapshot): SnapshotObstacles {
     return this.#deps.obstaclesTo(decodeSnapshotData(data))
   }
 
   /**
-   * Replaces the replica's data by the snapshot's. One snapshot is applied after another, because each writes as fast as the disk can.
-   * The replicas of `replaced` have stopped, and `ready` resolves when none of their writes is under way. Resolves when the snapshot is
-   * applied or found damaged, or when an engine has failed, which stops the store.
+   * Replaces the replica's data with the snapshot's. Snapshots are applied one at a time, because each saturates the
+   * disk. The replicas of `replaced` are stopped, and `ready` resolves when none of their writes is in flight. Resolves
+   * when the snapshot is applied or found corrupt, or when an engine has failed, which stops the store.
    */
   apply(
     replica: Replica,
@@ -197,7 +204,7 @@ export class SnapshotExchange {
     return this.#applying
   }
 
-  /** Resolves when the snapshots that `apply` was called for so far are applied, or have failed. */
+  /** Resolves when all snapshots passed to `apply` so far are applied or have failed. */
   drained(): Promise<void> {
     return this.#applying
   }
@@ -213,7 +220,7 @@ export class SnapshotExchange {
     const { id, startKey, endKey } = obstacle.region
     throw new SnapshotRefusedError(
       region.id,
-      `region ${id} has [${toHex(startKey)}, ${toHex(endKey)}) here, which is in its way`,
+      `it overlaps the local region ${id}, [${toHex(startKey)}, ${toHex(endKey)})`,
     )
   }
 }

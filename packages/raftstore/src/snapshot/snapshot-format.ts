@@ -1,7 +1,7 @@
 import { type Checksum, type ColumnFamily, StrataError } from '@stratakv/core'
 
 /*
- * The format of a region's data on its way to another store: a sequence of chunks, each with a checksum of its own.
+ * The transfer format of a region's data: a sequence of chunks, each with its own checksum.
  *
  *   data   01 <family u8> <pair>* <crc32c u32le>      pair: <key length u32le> <key> <value length u32le> <value>
  *   end    02 <pairs u48le> <chunks u32le> <crc32c u32le>
@@ -16,11 +16,11 @@ const endBytes = 1 + 6 + 4 + crcBytes
 
 export const snapshotFamilies: readonly ColumnFamily[] = ['default', 'lock', 'write']
 
-/** A chunk of a snapshot is damaged, missing, or out of order. The whole snapshot is discarded. */
+/** A chunk of a snapshot is corrupt, missing, or out of order. The whole snapshot is discarded. */
 export class SnapshotCorruptionError extends StrataError {
   readonly code = 'RAFTSTORE_SNAPSHOT_CORRUPTION'
   constructor(detail: string, options?: ErrorOptions) {
-    super(`a snapshot is damaged: ${detail}`, options)
+    super(`snapshot is corrupt: ${detail}`, options)
   }
 }
 
@@ -72,11 +72,11 @@ function sealed(bytes: Uint8Array, view: DataView, checksum: Checksum): Uint8Arr
 
 /** Keys and values are views of `bytes`. @throws SnapshotCorruptionError */
 export function decodeChunk(bytes: Uint8Array, checksum: Checksum): SnapshotChunk {
-  if (bytes.length < 2 + crcBytes) throw new SnapshotCorruptionError(`a chunk of ${bytes.length} bytes`)
+  if (bytes.length < 2 + crcBytes) throw new SnapshotCorruptionError(`chunk is too short (${bytes.length} bytes)`)
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   const end = bytes.length - crcBytes
   if (checksum.crc32c(bytes.subarray(0, end)) !== view.getUint32(end, true)) {
-    throw new SnapshotCorruptionError('the checksum of a chunk is wrong')
+    throw new SnapshotCorruptionError('chunk checksum mismatch')
   }
   if (bytes[0] === endKind && bytes.length === endBytes) {
     const pairCount = view.getUint32(1, true) + view.getUint16(5, true) * 2 ** 32
@@ -84,13 +84,13 @@ export function decodeChunk(bytes: Uint8Array, checksum: Checksum): SnapshotChun
   }
   const cf = snapshotFamilies[bytes[1]!]
   if (bytes[0] !== dataKind || cf === undefined) {
-    throw new SnapshotCorruptionError(`a chunk of kind ${bytes[0]}, family ${bytes[1]}`)
+    throw new SnapshotCorruptionError(`unknown chunk kind ${bytes[0]} or column family ${bytes[1]}`)
   }
   const pairs: SnapshotPair[] = []
   let at = 2
   const part = (): Uint8Array => {
     const length = at + 4 <= end ? view.getUint32(at, true) : Number.POSITIVE_INFINITY
-    if (at + 4 + length > end) throw new SnapshotCorruptionError('a pair reaches behind its chunk')
+    if (at + 4 + length > end) throw new SnapshotCorruptionError('a key-value pair extends past the end of its chunk')
     at += 4 + length
     return bytes.subarray(at - length, at)
   }
@@ -98,7 +98,10 @@ export function decodeChunk(bytes: Uint8Array, checksum: Checksum): SnapshotChun
   return { type: 'data', cf, pairs }
 }
 
-/** Checks the chunks of one snapshot as they come: none is missing or repeated, and all keys are in order and within the region. */
+/**
+ * Checks the chunks of one snapshot as they arrive: none is missing or repeated, and all keys are in order and within
+ * the region.
+ */
 export class SnapshotChecker {
   readonly #holds: (key: Uint8Array) => boolean
   readonly #compare: (left: Uint8Array, right: Uint8Array) => number
@@ -119,11 +122,11 @@ export class SnapshotChecker {
 
   /** @throws SnapshotCorruptionError */
   next(chunk: SnapshotChunk): void {
-    if (this.#isComplete) throw new SnapshotCorruptionError('a chunk comes behind the last')
+    if (this.#isComplete) throw new SnapshotCorruptionError('unexpected chunk after the end marker')
     if (chunk.type === 'end') {
       if (chunk.pairCount !== this.#pairCount || chunk.chunkCount !== this.#chunkCount) {
         throw new SnapshotCorruptionError(
-          `${this.#pairCount} pairs in ${this.#chunkCount} chunks came, and ${chunk.pairCount} in ${chunk.chunkCount} were sent`,
+          `received ${this.#pairCount} pairs in ${this.#chunkCount} chunks, expected ${chunk.pairCount} in ${chunk.chunkCount}`,
         )
       }
       this.#isComplete = true
@@ -131,14 +134,14 @@ export class SnapshotChecker {
     }
     this.#chunkCount++
     const family = snapshotFamilies.indexOf(chunk.cf)
-    if (family < this.#family) throw new SnapshotCorruptionError('its families are out of order')
+    if (family < this.#family) throw new SnapshotCorruptionError('column families are out of order')
     if (family > this.#family) this.#lastKey = undefined
     this.#family = family
     for (const { key } of chunk.pairs) {
       if (this.#lastKey !== undefined && this.#compare(this.#lastKey, key) >= 0) {
-        throw new SnapshotCorruptionError('its keys are out of order')
+        throw new SnapshotCorruptionError('keys are out of order')
       }
-      if (!this.#holds(key)) throw new SnapshotCorruptionError('a key is not of its region')
+      if (!this.#holds(key)) throw new SnapshotCorruptionError('a key is outside the region')
       this.#lastKey = key
       this.#pairCount++
     }

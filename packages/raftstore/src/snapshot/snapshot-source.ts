@@ -7,7 +7,7 @@ export interface SnapshotSourceOptions {
   readonly chunkBytes: number
 }
 
-/** The region's data in chunks. Each is read when it is asked for. The caller releases the engine's snapshot afterwards. */
+/** Yields the region's data in chunks, reading each on demand. The caller releases the engine snapshot afterwards. */
 export async function* snapshotChunks(
   engine: EngineSnapshot,
   { startKey, endKey }: Region,

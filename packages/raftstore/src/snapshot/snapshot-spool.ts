@@ -14,7 +14,7 @@ import {
 } from '@stratakv/core'
 import { decodeChunk, SnapshotChecker, type SnapshotChunk, SnapshotCorruptionError } from './snapshot-format.ts'
 
-/** Names a Raft snapshot: its region, and the position of the last entry that it holds. */
+/** Identifies a Raft snapshot: its region, and the position of the last entry that it holds. */
 export interface SnapshotName {
   readonly regionId: RegionId
   readonly term: Term
@@ -24,8 +24,8 @@ export interface SnapshotName {
 const lengthBytes = 4
 
 /**
- * The Raft snapshots that this store has received, one file each. A file is a sequence of chunks, each after its length (u32le). It gets
- * its final name when it is whole and durable, so that a replica can begin anew with it after a crash.
+ * Stores received Raft snapshots, one file each. A file is a sequence of length-prefixed (u32le) chunks. It gets its
+ * final name once it is complete and durable, so that it can be applied again after a crash.
  */
 export class SnapshotSpool {
   readonly #fileSystem: FileSystem
@@ -42,7 +42,7 @@ export class SnapshotSpool {
   /** Creates the directory, and removes files that were not complete when the store stopped. */
   static async open(fileSystem: FileSystem, directory: string, checksum: Checksum): Promise<SnapshotSpool> {
     await fileSystem.createDirectory(directory)
-    // The directory's own name has to survive a power cut, or the files in it are lost.
+    // The directory entry must survive a power failure, or the files in the directory are lost.
     await fileSystem.syncDirectory(parentDirectory(directory))
     for (const { name } of await fileSystem.list(directory)) {
       if (name.endsWith('.incoming')) await fileSystem.remove(`${directory}/${name}`)
@@ -67,7 +67,7 @@ export class SnapshotSpool {
         await file.writeAt([length, chunk], offset)
         offset += lengthBytes + chunk.length
       }
-      if (!checker.isComplete) throw new SnapshotCorruptionError('it was cut off')
+      if (!checker.isComplete) throw new SnapshotCorruptionError('the stream ended before the end marker')
       await file.sync('all')
     } catch (error) {
       await file.close()
@@ -83,7 +83,7 @@ export class SnapshotSpool {
     return (await this.#fileSystem.stat(this.#pathOf(name))) !== undefined
   }
 
-  /** The chunks with data. @throws SnapshotCorruptionError, also when the file is missing or unreadable */
+  /** Yields the data chunks. @throws SnapshotCorruptionError, also when the file is missing or unreadable */
   async *read(name: SnapshotName, region: Region): AsyncGenerator<SnapshotChunk & { readonly type: 'data' }> {
     let file: File | undefined
     try {
@@ -93,7 +93,7 @@ export class SnapshotSpool {
         const length = new DataView((await readExactly(file, offset, lengthBytes)).buffer).getUint32(0, true)
         const size = await file.sizeBytes()
         if (offset + lengthBytes + length > size)
-          throw new SnapshotCorruptionError('its file ends in the middle of a chunk')
+          throw new SnapshotCorruptionError('the file is truncated inside a chunk')
         const chunk = decodeChunk(await readExactly(file, offset + lengthBytes, length), this.#checksum)
         checker.next(chunk)
         if (chunk.type === 'data') yield chunk
@@ -107,7 +107,9 @@ export class SnapshotSpool {
     }
   }
 
-  /** Removes the file of a snapshot. A missing file is no error, because two callers may remove it at the same time. */
+  /**
+   * Removes the file of a snapshot. A missing file is not an error, because two callers may remove it at the same time.
+   */
   async remove(name: SnapshotName): Promise<void> {
     try {
       await this.#fileSystem.remove(this.#pathOf(name))
@@ -135,6 +137,6 @@ function checkerOf({ startKey, endKey }: Region): SnapshotChecker {
 async function readExactly(file: File, offset: number, length: number): Promise<Uint8Array> {
   const bytes = new Uint8Array(length)
   const count = await file.readAt(bytes, offset)
-  if (count < length) throw new SnapshotCorruptionError('its file ends too early')
+  if (count < length) throw new SnapshotCorruptionError('the file is truncated')
   return bytes
 }

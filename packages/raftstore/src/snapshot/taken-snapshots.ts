@@ -22,7 +22,10 @@ export class TakenSnapshots {
     return this.#all.some((taken) => isSame(taken, name))
   }
 
-  /** Adds a snapshot that Raft has accepted. Returns older ones of the region that were not begun: their files are not needed any more. */
+  /**
+   * Adds a snapshot that Raft has accepted. Returns the region's older snapshots that were still waiting, whose files
+   * are no longer needed.
+   */
   add(name: SnapshotName, region: Region): readonly SnapshotName[] {
     if (this.has(name)) return []
     const given = this.forget(name.regionId)
@@ -30,17 +33,20 @@ export class TakenSnapshots {
     return given
   }
 
-  /** To be called when the snapshot begins to be applied. */
+  /** Marks the snapshot as being applied. */
   begin(name: SnapshotName): void {
     for (const taken of this.#all) if (isSame(taken, name)) taken.isBegun = true
   }
 
-  /** To be called when the snapshot is applied. */
+  /** Must be called when the snapshot has been applied. */
   end(name: SnapshotName): void {
     this.#all = this.#all.filter((taken) => !isSame(taken, name))
   }
 
-  /** Drops and returns the region's snapshots that were not begun. One that is being applied keeps its range until it ends. */
+  /**
+   * Drops and returns the region's waiting snapshots. One that is being applied keeps its range reserved until it
+   * finishes.
+   */
   forget(regionId: RegionId): readonly SnapshotName[] {
     const dropped = this.#all.filter((taken) => taken.regionId === regionId && !taken.isBegun)
     this.#all = this.#all.filter((taken) => !dropped.includes(taken))

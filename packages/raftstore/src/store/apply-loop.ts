@@ -23,7 +23,7 @@ interface NumberedTask extends ApplyTask {
   readonly number: number
 }
 
-/** A task whose entries are decided, for the engine. */
+/** A task whose entries have been executed and staged for the engine. */
 interface DecidedTask {
   readonly target: ApplyTarget
   readonly number: number
@@ -31,7 +31,7 @@ interface DecidedTask {
   readonly decided: readonly AppliedEntry[]
 }
 
-/** True when a batch has to end with this entry: its hash is of the engine's data without any later entry. */
+/** True if a batch must end with this entry, because its hash must not include any later entry. */
 function isLastOfBatch({ effect }: AppliedEntry): boolean {
   return effect?.type === 'compute-hash'
 }
@@ -57,9 +57,12 @@ export interface ApplyLoopDeps {
   readonly onFailed: (error: Error) => void
   readonly reserveSplit: ApplyContext['reserveSplit']
   readonly targetOf: (regionId: RegionId) => MergeCandidate | undefined
-  /** Keys of a region are deleted from the engine. `keyCount` is Infinity for a range. */
+  /** Called when keys of a region are deleted from the engine. `keyCount` is Infinity for a range. */
   readonly onDeleted: (region: Region, keyCount: number) => void
-  /** True when writes may be answered as soon as they are decided. If not, they are answered when the engine has them. */
+  /**
+   * True if writes may be acknowledged as soon as they are staged. Otherwise they are acknowledged once they are in the
+   * engine.
+   */
   readonly answersEarly: () => boolean
 }
 
@@ -71,11 +74,14 @@ export interface ApplyLoopOptions {
 /**
  * Applies the committed entries of all regions, in two steps:
  *
- * 1. An entry is decided as soon as it comes: the loop works out what it changes. A plain write can be answered then.
- * 2. After `start` the engine gets the decided changes, one batch after another. Each batch also says how far every region is applied.
+ * 1. An entry is executed as soon as it arrives, and its changes are staged in the write batch. A plain write can be
+ *    acknowledged then.
+ * 2. After `start`, the staged changes are written to the engine, one batch at a time. Each batch includes the apply
+ *    state of its regions.
  *
- * Most batches are not synced. After a crash the engine may lack them, and their entries are applied again: the Raft log keeps an entry
- * until the engine has made its changes durable. A batch is synced when it changes regions themselves, as splits and merges do.
+ * Most batches are not synced. After a crash the engine may lack them, and their entries are applied again: the Raft
+ * log keeps an entry until its changes are durable in the engine. A batch is synced if it changes region metadata, as
+ * splits and merges do.
  */
 export class ApplyLoop {
   readonly #engine: KvEngine
@@ -92,11 +98,11 @@ export class ApplyLoop {
   #addedCount = 0
   #decidedBytes = 0
   #isFailed = false
-  /** These three count tasks since the loop was made. */
+  /** These three count tasks since the loop was created. */
   #decidedCount = 0
   #startedCount = 0
   #appliedCount = 0
-  /** True when somebody waits until the engine has a decided entry. */
+  /** True if a caller is waiting for a staged entry to reach the engine. */
   #isUrgent = false
   #isRunning = false
   #batch: Promise<void> = Promise.resolve()
@@ -117,8 +123,8 @@ export class ApplyLoop {
   }
 
   /**
-   * Adds committed entries. They are decided before this returns, unless a full batch is waiting already. The engine gets them after
-   * `start`.
+   * Adds committed entries. They are staged before this returns, unless a full batch is already waiting. They are
+   * written after `start`.
    */
   add({ target, entries }: ApplyTask): void {
     if (this.#isFailed) return
@@ -126,17 +132,17 @@ export class ApplyLoop {
     this.#decide()
   }
 
-  /** True when entries are decided for which `start` was not called yet. */
+  /** True if entries have been staged since the last `start`. */
   get isWaiting(): boolean {
     return this.#startedCount < this.#decidedCount && this.#decided.length > 0
   }
 
-  /** True when the next batch should be written now: it is full, or somebody waits for one of its entries. */
+  /** True if the next batch should be written now: it is full, or a caller is waiting for one of its entries. */
   get isUrgent(): boolean {
     return this.#isUrgent || this.#decidedBytes >= this.#maxBatchBytes
   }
 
-  /** Gives the engine what is decided by now. */
+  /** Starts writing everything staged so far to the engine. */
   start(): void {
     if (!this.isWaiting) return
     this.#startedCount = this.#decidedCount
@@ -146,8 +152,8 @@ export class ApplyLoop {
   }
 
   /**
-   * Resolves when the engine has all entries that were added before this call, of one target or of all; also when the loop has failed.
-   * Later entries are not waited for: there might always be some.
+   * Resolves when all entries added before this call, for one target or for all, are in the engine, or when the loop
+   * has failed. It ignores later entries, which might never stop arriving.
    */
   async drained(target?: ApplyTarget): Promise<void> {
     const pending = [...this.#written, ...this.#decided, ...this.#queue]
@@ -164,9 +170,10 @@ export class ApplyLoop {
     return (this.#written[0] ?? this.#decided[0] ?? this.#queue[0])?.number ?? Number.POSITIVE_INFINITY
   }
 
-  /** Resolves when the engine has everything that is decided by now, or when the loop has failed. */
+  /** Resolves when everything staged so far is in the engine, or when the loop has failed. */
   async applied(): Promise<void> {
-    // Read before `start`, which can decide more tasks than it starts. Waiting for those would spin on a batch that has settled.
+    // Read before `start`, which can stage more tasks than it starts. Waiting for those would spin on a batch that has
+    // settled.
     const count = this.#decidedCount
     this.start()
     while (this.#appliedCount < count && !this.#isFailed) await this.#nextBatch()
@@ -199,7 +206,7 @@ export class ApplyLoop {
     this.#onFailed(error)
   }
 
-  /** Decides tasks until the next batch is full. */
+  /** Stages tasks until the next batch is full. */
   #decide(): void {
     try {
       while (this.#queue.length > 0 && this.#decidedBytes < this.#maxBatchBytes) this.#decideNext()
@@ -255,14 +262,14 @@ export class ApplyLoop {
         mustSync ||= effect !== undefined && !unsynced.has(effect.type)
       }
       if (deletedCount > 0) this.#onDeleted(target.state.region, deletedCount)
-      // The apply state is written right after the target's last entry. At the end of the batch it would bring back one that a merge
-      // deletes.
+      // Write the apply state right after the target's last entry. At the end of the batch it would recreate a record
+      // that a merge deletes.
       if (lastOf.get(target) !== task) continue
       const { region, progress } = decided.at(-1)!.after
       steps.push({ type: 'put', cf: 'raft', key: applyStateKey(region.id), value: encodeApplyState(progress) })
     }
     const written = this.#write(steps, mustSync)
-    // There is room for the next batch.
+    // Stage the next batch while this one is being written.
     this.#decide()
     await written
     this.#written = []
@@ -277,7 +284,7 @@ export class ApplyLoop {
     for (const { effect: earlier } of effect.caughtUp) this.#endSource(earlier)
   }
 
-  /** The engine gets puts and deletes in batches. A range delete is a call of its own, in its place among them. */
+  /** Writes puts and deletes in batches. A range delete is a separate engine call, issued in order between them. */
   async #write(steps: readonly EngineStep[], sync: boolean): Promise<void> {
     const pending: Promise<void>[] = []
     let batch: KeyChange[] = []

@@ -1,7 +1,10 @@
 import type { Clock, Instant, Timer } from '@stratakv/core'
 import type { ApplyLoop } from './apply-loop.ts'
 
-/** After a read had to wait for the engine, writes wait for it too for this long, because more reads are likely. */
+/**
+ * Early acknowledgement is disabled for this long after a read had to wait for the engine, because more reads are
+ * likely.
+ */
 const readersStayMs = 1000
 
 export interface ApplyPaceDeps {
@@ -12,16 +15,18 @@ export interface ApplyPaceDeps {
 }
 
 export interface ApplyPaceOptions {
-  /** How long answered writes gather before the engine gets them, while no read waits for them. */
+  /**
+   * How long acknowledged writes are batched before they are written to the engine, unless a read is waiting for them.
+   */
   readonly applyDelayMs: number
 }
 
 /**
- * Decides when the engine gets decided writes, and who waits for it: writers or readers.
+ * Decides when staged writes are flushed to the engine, and whether writers or readers wait for that.
  *
- * While nobody reads what was just written, plain writes are answered first. They gather for a few milliseconds, so that many share one
- * batch. When a read has to wait for the engine, the engine gets them at once. For a second after that, writes are answered only when the
- * engine has them. It then gets them after the next turn, because the write to the log goes first.
+ * While no read needs fresh writes, plain writes are acknowledged early and batched for a few milliseconds. A read that
+ * has to wait for the engine triggers an immediate flush. For a second after that, writes are acknowledged only once
+ * they are in the engine. They are then flushed after the next poll round, because the log write has priority.
  */
 export class ApplyPace {
   readonly #deps: ApplyPaceDeps
@@ -35,12 +40,12 @@ export class ApplyPace {
     this.#delayMs = applyDelayMs
   }
 
-  /** True for a while after a read had to wait for the engine. Writes are not answered early then. */
+  /** True for a while after a read had to wait for the engine. Writes are not acknowledged early then. */
   get hasReaders(): boolean {
     return this.#deps.clock.now() < this.#readersUntil
   }
 
-  /** To be called at the end of each turn. */
+  /** Must be called at the end of each poll round. */
   turned(): void {
     const { clock, applyLoop, schedule, isTurnScheduled } = this.#deps
     if (!applyLoop.isWaiting || this.#isScheduled) return
@@ -59,7 +64,7 @@ export class ApplyPace {
     schedule(() => (isTurnScheduled() ? schedule(start) : start()))
   }
 
-  /** To be called when a read waits until the engine has decided entries. */
+  /** Must be called when a read waits for staged entries to reach the engine. */
   readerWaits(): void {
     const { clock, applyLoop } = this.#deps
     this.#readersUntil = clock.now() + readersStayMs

@@ -34,9 +34,9 @@ export interface ReplicaSurroundings {
   readonly snapshots: SnapshotExchange
   readonly proposeWaits: ProposeWaits
   readonly readGuard: () => ReplicaReadGuard | undefined
-  /** The engine has these entries of the replica. */
+  /** Called when entries of the replica are in the engine. */
   readonly onApplied: (replica: Replica, entries: readonly AppliedEntry[]) => void
-  /** The log engine has failed, and the store has to stop. */
+  /** Called when the log engine fails. The store must stop. */
   readonly onFailed: (error: Error) => void
 }
 
@@ -85,7 +85,7 @@ export function connectReplica(
       readGuard,
       onRoleChange: (isLeader) => {
         const { region, term } = replica
-        // A region is made with the initial term, so the term of its first leader is the next one.
+        // A region is created with the initial term, so its first leader has the next term.
         const isFirst = term === initialTerm + 1
         if (isLeader) observers.tell((observer) => observer.onBeginLeading?.(region, term, isFirst))
         else observers.tell((observer) => observer.onEndLeading?.(region))
@@ -100,7 +100,10 @@ export function connectReplica(
   return replica
 }
 
-/** For observers, which also write when the disk is nearly full: a region that they hold back could not leave the store. */
+/**
+ * Proposes an observer's write. It bypasses the disk space gate, since a region that an observer blocks could never
+ * leave a full store.
+ */
 async function writeTo(replica: Replica, changes: readonly Modify[], maxWriteBytes: number): Promise<void> {
   const { epoch, id } = replica.region
   const writeBytes = changesBytes(changes)

@@ -22,12 +22,15 @@ export interface ConsistencyCheckDeps {
   readonly clock: Clock
   readonly checksum: Checksum
   readonly replicas: ReplicaTable
-  /** A replica here differs from its leader's, or could not be read. */
+  /** Called when a local replica differs from its leader or cannot be read. */
   readonly onFailed: (error: Error) => void
 }
 
 export interface ConsistencyCheckOptions {
-  /** `raftstore.consistency-check-interval`; 0: this store begins no checks, but takes part in those of others. */
+  /**
+   * `raftstore.consistency-check-interval`. With 0 this store starts no checks, but still takes part in those of other
+   * stores.
+   */
   readonly intervalMs: number
 }
 
@@ -41,17 +44,17 @@ interface Found {
 }
 
 /**
- * First byte of a command's `context`: the hash is of all keys and values. (TiKV
+ * First byte of a command's `context`: the hash covers all keys and values. (TiKV
  * components/raftstore/src/coprocessor/consistency_check.rs.)
  */
 const rawMethod = 0
 
-/** Other work may run each time after so many entries, so that a large region does not block the event loop. */
+/** The scan yields after this many entries, so that a large region does not block the event loop. */
 const sliceCount = 2_000
 
 /**
- * In each interval, compares the replicas of one region: the one that was compared longest ago. The leader proposes a command at which
- * every replica computes a hash of its data. Then it proposes its own hash. A store whose replica has another hash stops.
+ * In each interval, checks the least recently checked region. The leader proposes ComputeHash, at which every replica
+ * hashes its data, and then VerifyHash with its own hash. A store whose replica has a different hash stops.
  */
 export class ConsistencyCheck {
   readonly #deps: ConsistencyCheckDeps
@@ -71,14 +74,14 @@ export class ConsistencyCheck {
     this.#arm()
   }
 
-  /** Number of checks in which a replica here was equal to its leader's. */
+  /** Number of checks in which a local replica matched its leader. */
   get agreedCount(): number {
     return this.#agreedCount
   }
 
-  /** To be called when the entry at `index` is the last one applied: the hash is of the engine's data at this moment. */
+  /** Must be called while the entry at `index` is the last one applied, because it hashes the engine's current data. */
   compute(region: Region, index: LogIndex, context: Uint8Array): void {
-    // This store does not know other methods, and does not compare its replica then.
+    // This store supports no other method, and skips such a check.
     if (this.#isClosed || context[0] !== rawMethod) return
     const found: Found = { index }
     this.#found.set(region.id, found)
@@ -91,22 +94,22 @@ export class ConsistencyCheck {
       .finally(() => snapshot.release())
   }
 
-  /** The leader had this hash at `index`. */
+  /** Verifies the local hash against the leader's hash at `index`. */
   verify(regionId: RegionId, index: LogIndex, hash: Uint8Array): void {
     const found = this.#found.get(regionId)
-    // The replica has not applied that entry: it is new, or has got a snapshot since.
+    // The replica has not applied that entry: it is new, or has received a snapshot since.
     if (this.#isClosed || found?.index !== index) return
     found.expected = hash
     this.#compare(regionId, found)
   }
 
-  /** To be called when the region's replica is removed or replaced. */
+  /** Must be called when the region's replica is removed or replaced. */
   forget(regionId: RegionId): void {
     this.#found.delete(regionId)
     this.#begunAt.delete(regionId)
   }
 
-  /** Ends a computation that is running. */
+  /** Aborts a running computation. */
   async close(): Promise<void> {
     this.#isClosed = true
     this.#timer?.cancel()
@@ -132,7 +135,7 @@ export class ConsistencyCheck {
     this.#propose(next.regionId, { type: 'compute-hash', context: Uint8Array.of(rawMethod) })
   }
 
-  /** A command that is lost is not repeated, because the next interval brings another check. */
+  /** A lost command is not retried, because the next interval starts another check. */
   #propose(regionId: RegionId, body: CommandBody): void {
     const replica = this.#deps.replicas.get(regionId)
     if (replica?.isLeader) replica.propose({ epoch: replica.region.epoch, body }).catch(() => {})

@@ -18,11 +18,14 @@ export interface EntryEffectsDeps {
   readonly compactor: LogCompactor
   readonly observers: RegionObservers
   readonly isStopped: () => boolean
-  /** Handles a message that came too early. */
+  /** Redelivers a message that arrived before its region was created. */
   readonly receive: (message: PeerMessage) => void
 }
 
-/** What a store does when its engine has entries: it tells the replica and the observers, and follows splits, merges and other changes. */
+/**
+ * Handles the side effects of applied entries: notifies the replica and the observers, and reacts to splits, merges and
+ * other admin commands.
+ */
 export class EntryEffects {
   readonly #deps: EntryEffectsDeps
 
@@ -30,7 +33,7 @@ export class EntryEffects {
     this.#deps = deps
   }
 
-  /** The engine has these entries of the replica. */
+  /** Must be called when entries of the replica are in the engine. */
   applied(replica: Replica, entries: readonly AppliedEntry[]): void {
     const { replicas, observers, lives, storeId, isStopped } = this.#deps
     const { isLeader, region: before } = replica

@@ -1,6 +1,6 @@
 import type { RegionId, RegionReads } from '@stratakv/core'
 
-/** A replica, as far as its reads matter here. */
+/** The part of a replica that {@link HotReads} reads. */
 export interface ReadSource {
   readonly regionId: RegionId
   /** Size of what was read since the replica was opened. */
@@ -8,17 +8,20 @@ export interface ReadSource {
   readonly keysRead: number
 }
 
-// Less is no news in the 10 s between two heartbeats, and 1000 regions are enough to find out what makes a store busy. The numbers are TiKV's
-// (tikv v6.1.0 components/raftstore/src/store/worker/pd.rs).
+// Less than this is insignificant over the 10 s between store heartbeats, and 1000 regions are enough to find a
+// store's hotspots. The thresholds are TiKV's (tikv v6.1.0 components/raftstore/src/store/worker/pd.rs).
 const minBytes = 80 * 1024
 const minKeys = 1280
 const maxRegions = 1000
 
-/** Finds the regions that a store reads most, whether it leads them or not. */
+/** Finds a store's read hotspots, among both leaders and followers. */
 export class HotReads {
   readonly #before = new WeakMap<ReadSource, { readonly bytesRead: number; readonly keysRead: number }>()
 
-  /** What was read since the last call, with the most bytes first. Regions that are hardly read are left out. */
+  /**
+   * Returns the read flow per region since the last call, by descending bytes. Regions below the thresholds are
+   * omitted.
+   */
   take(replicas: Iterable<ReadSource>): RegionReads[] {
     const hot: RegionReads[] = []
     for (const replica of replicas) {

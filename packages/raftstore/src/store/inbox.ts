@@ -14,7 +14,10 @@ export interface InboxDeps {
   readonly transport: PeerTransport
 }
 
-/** The messages from other stores. They wait for the next turn, and then go to their replicas. Some create a replica, or end one. */
+/**
+ * Queues messages from other stores until the next poll round, and then routes them to their replicas. Some create or
+ * destroy a replica.
+ */
 export class Inbox {
   readonly #deps: InboxDeps
   #waiting: PeerMessage[] = []
@@ -24,7 +27,7 @@ export class Inbox {
     this.#deps = deps
   }
 
-  /** Number of messages that no replica here could take. */
+  /** Number of messages that no local replica could handle. */
   get droppedCount(): number {
     return this.#droppedCount
   }
@@ -33,7 +36,7 @@ export class Inbox {
     this.#waiting.push(message)
   }
 
-  /** Handles the messages that wait. Those that come meanwhile wait for the next call. */
+  /** Handles the queued messages. Those that arrive meanwhile wait for the next call. */
   deliver(): void {
     if (this.#waiting.length === 0) return
     const messages = this.#waiting
@@ -55,8 +58,8 @@ export class Inbox {
       }
     } else if (replica === undefined || route === 'drop') this.#droppedCount++
     else if (route === 'destroy') lives.destroy(replica)
-    else if (route === 'heed-merge') replica.knownMergedInto = message.mergedInto
-    else if (route === 'bury') transport.send(tombstoneFor(replica, message))
+    else if (route === 'record-merge') replica.knownMergedInto = message.mergedInto
+    else if (route === 'send-tombstone') transport.send(tombstoneFor(replica, message))
     else if (message.extra !== undefined) replica.sleep.heed(message, message.extra)
     else if (message.message.type !== 'snapshot') replica.step(message)
     else if (snapshots.admits(message)) {
@@ -65,7 +68,7 @@ export class Inbox {
     } else snapshots.discard(message)
   }
 
-  /** Tells the sender that its region was merged, if this store remembers that. */
+  /** Notifies the sender that its region was merged, if a local tombstone records that. */
   #answerForBuried(message: PeerMessage): void {
     this.#droppedCount++
     const { replicas, transport } = this.#deps
@@ -76,8 +79,9 @@ export class Inbox {
   }
 
   /**
-   * True when a replica may be created for the message. The message must have the region's range, as the first one of a candidate or leader
-   * has. No other region here may cover keys of that range, so that two regions never claim the same key.
+   * True if a replica may be created for the message. The message must carry the region's range, as the first one from
+   * a candidate or leader does. No other local region may overlap that range, so that two regions never own the same
+   * key.
    */
   #mayCreate({ regionId, to, range, isTombstone }: PeerMessage): boolean {
     const { replicas } = this.#deps

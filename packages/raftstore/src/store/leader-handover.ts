@@ -2,17 +2,17 @@ import { type Clock, type Instant, type PeerId, sleep } from '@stratakv/core'
 import type { Replica } from '../replica/replica.ts'
 import type { ReplicaTable } from './replica-table.ts'
 
-/** How often to check whether the offers were taken. An offer takes a round of messages and a write to the log. */
+/** How often to check whether the transfers have finished. A transfer takes a round trip and a log write. */
 const lookMs = 10
-/** Clients have found a store again when it has been back for this long, ms. */
+/** Clients have reconnected to a store once it has been back for this long. */
 const steadyMs = 10_000
-/** A successor that lacks no more entries than this can lead soon: they go to it in a message or two. */
+/** A target that lacks at most this many entries can catch up in a message or two. */
 const maxCloseCount = 1000
 
 /**
- * Offers the leadership of each region that is led here to a voter on another store. Resolves when no region is left that could be offered, or
- * `timeoutMs` have passed. Without this, nobody leads those regions for an election timeout after the store has gone. A region whose other
- * voters are away stays led here.
+ * Transfers the leadership of every region that this store leads to a voter on another store. Resolves when no
+ * transferable region is left, or after `timeoutMs`. Without this, those regions have no leader for an election timeout
+ * after the store shuts down. A region whose other voters are down keeps its leader.
  */
 export async function handOverLeaders(
   { replicas, clock }: { readonly replicas: ReplicaTable; readonly clock: Clock },
@@ -22,7 +22,7 @@ export async function handOverLeaders(
   while (offerAll(replicas, clock.now()) && clock.now() < deadline) await sleep(clock, lookMs)
 }
 
-/** True when some region is still led here and has a successor. */
+/** Starts the transfers. Returns true if this store still leads a region that has a transfer target. */
 function offerAll(replicas: ReplicaTable, now: Instant): boolean {
   let isOpen = false
   let turn = 0
@@ -31,10 +31,10 @@ function offerAll(replicas: ReplicaTable, now: Instant): boolean {
     if (successor === undefined) continue
     isOpen = true
     if (replica.isHandingOver) continue
-    // Raft ends an offer when the successor does not answer within an election timeout.
+    // Raft aborts a transfer if the target does not respond within an election timeout.
     const { transferee } = replica.node.status
     if (transferee === 0 || !follows(replica, transferee)) {
-      // What has failed is tried again in the next round.
+      // A failed transfer is retried in the next round.
       replica.transferLeader(successor).catch(() => {})
     }
   }
@@ -42,9 +42,9 @@ function offerAll(replicas: ReplicaTable, now: Instant): boolean {
 }
 
 /**
- * Voters that are close behind take turns, so that no other store gets all leaders of this one. Stores that were away lately are left out,
- * because clients wait for up to some seconds before they try such a store again. If all were, the successor is the one whose store has been
- * there the longest. If no voter is close, it is the one that lacks the fewest entries.
+ * Picks round-robin among the caught-up voters, so that no single store receives all leaders. Stores that were recently
+ * down are skipped, because clients back off from them for up to several seconds. If all were, picks the one that has
+ * been up the longest. If no voter is caught up, picks the one with the smallest lag.
  */
 function successorOf(replica: Replica, now: Instant, turn: number): PeerId | undefined {
   if (!replica.isLeader) return undefined
@@ -60,8 +60,8 @@ function successorOf(replica: Replica, now: Instant, turn: number): PeerId | und
 }
 
 /**
- * True when the member can lead at once: messages reach it, and it lacks few entries. From the offer until it leads, writes of the region are
- * refused. With a member that has just come back, that could take until the next heartbeat.
+ * True if the peer can become leader quickly: it is reachable and lacks few entries. The region rejects writes during a
+ * transfer, which could last until the next heartbeat if the peer has only just come back.
  */
 export function isCloseBehind(replica: Replica, id: PeerId): boolean {
   const { node } = replica
@@ -69,8 +69,8 @@ export function isCloseBehind(replica: Replica, id: PeerId): boolean {
 }
 
 /**
- * True when messages reach the member: Raft only probes a member that is away. Whether the member was active lately does not matter, because
- * Raft forgets that of all members once in an election timeout, until they answer again.
+ * True if the peer is reachable: Raft only probes a peer that is down. The recent-active flag is no use here, because
+ * Raft clears it for all peers once per election timeout.
  */
 function follows(replica: Replica, id: PeerId): boolean {
   return replica.node.progress.get(id)?.state === 'replicate'

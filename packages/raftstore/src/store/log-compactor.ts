@@ -8,8 +8,8 @@ export interface LogCompactorDeps {
 }
 
 /**
- * Removes dropped entries from the log engine, for all regions at once. First it syncs the engine. Before that, only the log can bring back
- * changes that a crash takes from the engine.
+ * Removes compacted entries from the log engine, for all regions in one write. It syncs the KV engine first, because
+ * until then only the log can restore changes that a crash loses.
  */
 export class LogCompactor {
   readonly #deps: LogCompactorDeps
@@ -57,7 +57,7 @@ export class LogCompactor {
     try {
       await this.#deps.engine.syncWal()
       const changes = due.map(([regionId, index]) => ({ type: 'compact', regionId, index }) as const)
-      // Not synced: entries that come back after a crash are ignored, and removed later.
+      // Not synced: entries that reappear after a crash are ignored, and removed later.
       await this.#deps.logEngine.write(changes, { sync: false })
     } catch (error) {
       this.#deps.onFailed(error as Error)

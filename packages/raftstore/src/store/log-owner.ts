@@ -8,11 +8,11 @@ const ownerRegionId: RegionId = 0
 const ownerKey: Uint8Array = Uint8Array.of(0x01)
 
 /**
- * Checks that the Raft log and the data belong to one store. The log of another store might seem to go on where this data ends, but its
- * votes and entries are those of other peers. A log without an owner gets this store's identity. An engine without a store ident is not
- * checked.
+ * Checks that the Raft log and the data belong to the same store. Another store's log might appear to continue where
+ * this data ends, but its votes and entries belong to other peers. A log without an owner gets this store's identity.
+ * An engine without a store ident is not checked.
  *
- * @throws ForeignRaftLogError, StateRecordError
+ * @throws RaftLogMismatchError, StateRecordError
  */
 export async function claimLog(engine: KvEngine, logEngine: RaftLogEngine): Promise<void> {
   const own = await engine.get('default', storeIdentKey)

@@ -3,12 +3,12 @@ import { type Clock, NoSpaceError, type RaftLogEngine, type RegionId, type Timer
 export interface LogPurgerDeps {
   readonly logEngine: RaftLogEngine
   readonly clock: Clock
-  /** Old files cannot be removed because of these regions: their old entries should be dropped. */
+  /** Called with the regions that keep old log files from being purged. Their logs should be compacted. */
   readonly onHeldBack: (regions: readonly RegionId[]) => void
   readonly onFailed: (error: Error) => void
 }
 
-/** Lets the log engine free disk space from time to time. */
+/** Periodically purges the log engine to free disk space. */
 export class LogPurger {
   readonly #deps: LogPurgerDeps
   readonly #intervalMs: number
@@ -42,7 +42,7 @@ export class LogPurger {
       const heldBack = await this.#deps.logEngine.purge()
       if (!this.#isClosed && heldBack.length > 0) this.#deps.onHeldBack(heldBack)
     } catch (error) {
-      // A purge needs some space itself. On a full disk it fails, and is tried again later.
+      // A purge needs some space itself. On a full disk it fails, and is retried later.
       if (!this.#isClosed && !(error instanceof NoSpaceError)) this.#deps.onFailed(error as Error)
     }
   }

@@ -2,17 +2,17 @@ import type { RaftLogChange, RaftLogEngine, RegionId } from '@stratakv/core'
 
 export interface LogWriterOptions {
   /**
-   * `raftstore.store-io-pool-size`: how many writes may be under way at once. Changes that come in the meantime share the next write. 0:
-   * one write, and the store takes no turn until it is done. The event loop goes on.
+   * `raftstore.store-io-pool-size`: maximum number of writes in flight. Changes that arrive meanwhile share the next
+   * write. 0 allows one write and suspends poll rounds until it is done, without blocking the event loop.
    */
   readonly poolSize: number
 }
 
 export interface LogWriterEvents {
-  /** A write is done, and there may be room for the next. */
+  /** Called when a write has finished, so the next one may start. */
   readonly onWritten: () => void
   /**
-   * The log engine has failed, or a `durable` function has thrown. None of the changes that are under way counts as durable. Must not
+   * Called when the log engine fails or a `durable` callback throws. No change in flight counts as durable. Must not
    * throw.
    */
   readonly onFailed: (error: Error) => void
@@ -27,15 +27,16 @@ interface Batch {
   isWritten: boolean
   /** Positions in `changes` at which another write to the engine begins. */
   readonly cuts: number[]
-  /** Size of the entries after the last cut. */
+  /** Size of the entries after the last split point. */
   bytes: number
 }
 
 /**
- * Writes the log changes of all regions, in one synced write a turn. Calls back when they are durable, in the order in which they came.
+ * Writes the log changes of all regions, with one synced write per poll round. Calls back in submission order when they
+ * are durable.
  *
- * Raft Engine can group writes as well, for callers that write on their own. This class is still needed: it keeps the number of writes under
- * way within `poolSize`, and regions need one promise a turn, not one each.
+ * Raft Engine has its own group commit for independent callers. This class is still needed: it limits the writes in
+ * flight to `poolSize`, and uses one promise per round instead of one per region.
  */
 export class LogWriter {
   readonly #engine: RaftLogEngine
@@ -53,14 +54,14 @@ export class LogWriter {
     this.#events = events
   }
 
-  /** True when the store must not take a turn, because a write is under way. */
+  /** True if poll rounds must wait for the write in flight. */
   get isStalled(): boolean {
     return this.#poolSize === 0 && this.#underWay.length > 0
   }
 
   /**
-   * Resolves when all changes that were added before this call are durable, of one region or of all; at once after a failure. Later changes
-   * are not waited for.
+   * Resolves when all changes added before this call, for one region or for all, are durable; immediately after a
+   * failure. It ignores later changes.
    */
   async drained(regionId?: RegionId): Promise<void> {
     const concerns = ({ changes, durable }: Batch) =>
@@ -76,7 +77,7 @@ export class LogWriter {
   /** Adds changes to the next write. Their buffers belong to the writer until it calls `durable`. */
   add(changes: readonly RaftLogChange[], durable: () => void): void {
     const batch = this.#next
-    // Only here can a write be cut: the entries of a region and its Raft state must be written atomically.
+    // Only here can a write be split: the entries of a region and its Raft state must be written atomically.
     if (batch.bytes >= maxWriteBytes) {
       batch.cuts.push(batch.changes.length)
       batch.bytes = 0
@@ -88,7 +89,7 @@ export class LogWriter {
     batch.durable.push(durable)
   }
 
-  /** Starts a write with the changes that were added, if one more may be under way. */
+  /** Starts a write of the added changes, if another write may be in flight. */
   flush(): void {
     if (this.#next.durable.length === 0 || this.#hasFailed) return
     if (this.#underWay.length >= Math.max(1, this.#poolSize) || this.#dependsOnWriteInFlight()) return
@@ -99,8 +100,9 @@ export class LogWriter {
   }
 
   /**
-   * A log engine goes on with the next write after one has failed. If both were for the same region, its log would have a gap, or a Raft
-   * state that describes entries which were never written. So each region has at most one write in flight.
+   * A log engine continues with the next write after one has failed. If both were for the same region, its log would
+   * have a gap, or a Raft state that describes entries which were never written. So each region has at most one write
+   * in flight.
    */
   #dependsOnWriteInFlight(): boolean {
     if (this.#underWay.length === 0) return false
@@ -108,7 +110,7 @@ export class LogWriter {
     return this.#underWay.some(({ changes }) => changes.some(({ regionId }) => regionIds.has(regionId)))
   }
 
-  /** Never rejects, because nobody awaits it. */
+  /** Never rejects, because it is not awaited. */
   async #write(batch: Batch): Promise<void> {
     try {
       const { changes, cuts } = batch
@@ -128,7 +130,7 @@ export class LogWriter {
     }
   }
 
-  /** Calls back in the order in which changes were added: a write that is done waits for those before it. */
+  /** Calls back in submission order: a finished write waits for earlier ones. */
   #report(): void {
     while (!this.#hasFailed && this.#underWay[0]?.isWritten) {
       for (const durable of this.#underWay.shift()!.durable) durable()

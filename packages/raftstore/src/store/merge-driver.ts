@@ -6,7 +6,7 @@ import { entriesBehind, isSameRegion, type MergeLimits, mergeCommand } from '../
 import type { Replica } from '../replica/replica.ts'
 import type { ReplicaTable } from './replica-table.ts'
 
-/** What this store knows of the target of a merge, from its replica or from the tombstone of one. */
+/** What this store knows about a merge target, from its replica or its tombstone. */
 export interface TargetFacts {
   readonly epoch: RegionEpoch
   /** True when the target has a replica on this store. */
@@ -16,11 +16,12 @@ export interface TargetFacts {
 }
 
 /**
- * What to do about a prepared merge, as far as this store can tell from its own replica of the target:
- * - `commit`: the target still has the epoch for which the merge was prepared. Only with that epoch can it take over the source.
- * - `roll-back`: the target has passed that epoch entry by entry, and the source is still here. All replicas of the target have the same
- *   log, so none of them will ever take over the source.
- * - `wait`: this store cannot tell. If the target has passed the epoch by a snapshot, the merge may be among the entries that it has
+ * Decides what to do about a prepared merge, based on the local state of the target:
+ * - `commit`: the target still has the epoch for which the merge was prepared. The merge can be committed only at that
+ *   epoch.
+ * - `roll-back`: the target has passed that epoch by applying entries, and the source still exists. All replicas of the
+ *   target have the same log, so none will ever commit the merge.
+ * - `wait`: unknown. If the target passed the epoch through a snapshot, the merge may be among the entries that it
  *   skipped.
  */
 export function mergeVerdict(
@@ -35,7 +36,7 @@ export function mergeVerdict(
   return isThat && target.isHere ? 'commit' : 'wait'
 }
 
-/** True when `epoch` is later than `mark`. */
+/** True if either counter of `epoch` is greater than that of `other`. */
 export function isPast(epoch: RegionEpoch, mark: RegionEpoch): boolean {
   return epoch.version > mark.version || epoch.confVer > mark.confVer
 }
@@ -44,11 +45,11 @@ export interface MergeDriverDeps {
   readonly storeId: StoreId
   readonly replicas: ReplicaTable
   readonly limits: MergeLimits
-  /** Removes a replica whose region has ended. */
+  /** Destroys a replica whose region no longer exists. */
   readonly destroy: (replica: Replica) => void
 }
 
-/** Prepares merges on a store, and finishes them or rolls them back. Each call of `check` repeats commands that were lost. */
+/** Prepares, commits and rolls back the merges on a store. Each call of `check` retries commands that were lost. */
 export class MergeDriver {
   readonly #deps: MergeDriverDeps
 
@@ -58,7 +59,7 @@ export class MergeDriver {
 
   /** See `RaftStore.mergeInto`. */
   async begin(sourceId: RegionId, target: Region): Promise<void> {
-    // What is impossible now is refused before observers write anything for it.
+    // Reject an impossible merge before observers write anything for it.
     this.#prepareCommand(sourceId, target)
     const source = this.#deps.replicas.get(sourceId)!
     await source.handOver(() => source.propose(this.#prepareCommand(sourceId, target)))
@@ -71,10 +72,10 @@ export class MergeDriver {
     const into = replicas.get(target.id)
     if (source === undefined) throw new RegionNotFoundError(sourceId)
     if (into === undefined || !isSameRegion(into.region, target) || into.merging !== undefined) {
-      throw new MergeError(source.region, `region ${target.id} is not the same on store ${storeId}`)
+      throw new MergeError(source.region, `target region ${target.id} is missing, has changed or is merging on store ${storeId}`)
     }
     for (const { merging } of replicas.values()) {
-      if (merging?.target.id === sourceId) throw new MergeError(source.region, 'another region is to become part of it')
+      if (merging?.target.id === sourceId) throw new MergeError(source.region, 'another region is being merged into this one')
     }
     return mergeCommand(source, into.region, limits)
   }
@@ -110,9 +111,10 @@ export class MergeDriver {
   }
 
   /**
-   * The source was merged on other stores. Its replica here is removed when no replica of the target can take it over any more: none is here
-   * or will come, or the one that is here has skipped the merge. It does so by a Raft snapshot that lacks the source's keys, because the
-   * target was split after the merge. The source would then keep the region that has these keys now from coming here.
+   * Handles a source that was merged on other stores. Its local replica is destroyed once no local target can commit
+   * the merge: either none exists or will be created, or the existing one has skipped the merge. That happens through a
+   * Raft snapshot without the source's keys, when the target was split after the merge. The source would then block the
+   * region that now owns those keys from moving to this store.
    */
   #endOrphan(source: Replica, { id, peers, epoch }: Region): void {
     const { replicas, storeId } = this.#deps

@@ -4,15 +4,15 @@ import type { PeerMessage } from '../peer-message.ts'
 import type { Replica } from '../replica/replica.ts'
 
 /**
- * What a store does with a message:
- * - `drop`: nothing
- * - `create`: create the replica that the message is for, if that is possible
- * - `destroy`: remove the replica that is here, because its peer is no longer a member of the region
- * - `heed-merge`: remember that the region was merged on other stores
- * - `bury`: tell the sender that it is no longer a member of the region
- * - `step`: give the message to the replica
+ * How a store handles a message:
+ * - `drop`: ignore it
+ * - `create`: create the replica that the message is for, if possible
+ * - `destroy`: destroy the local replica, because its peer is no longer a member of the region
+ * - `record-merge`: record that the region was merged on other stores
+ * - `send-tombstone`: notify the sender that it is no longer a member of the region
+ * - `step`: pass the message to the replica
  */
-export type MessageRoute = 'drop' | 'heed-merge' | 'create' | 'destroy' | 'bury' | 'step'
+export type MessageRoute = 'drop' | 'record-merge' | 'create' | 'destroy' | 'send-tombstone' | 'step'
 
 /** `replica`: the region's replica on the store that has received the message. */
 export function routeOf(message: PeerMessage, replica: Replica | undefined): MessageRoute {
@@ -20,12 +20,12 @@ export function routeOf(message: PeerMessage, replica: Replica | undefined): Mes
   if (replica === undefined) return 'create'
   if (replica.meta.id > to.id) return 'drop'
   if (replica.meta.id === to.id && message.mergedInto !== undefined) {
-    // An uninitialized replica has no data that the target could take over.
-    return replica.isInitialized ? 'heed-merge' : 'destroy'
+    // An uninitialized replica has no data to merge into the target.
+    return replica.isInitialized ? 'record-merge' : 'destroy'
   }
   if (replica.meta.id < to.id || (isTombstone && epoch.confVer > replica.region.epoch.confVer)) return 'destroy'
   if (isTombstone) return 'drop'
-  return isStale(replica, message) ? 'bury' : 'step'
+  return isStale(replica, message) ? 'send-tombstone' : 'step'
 }
 
 /** True when the sender was removed from the region, and does not know that. */
@@ -33,13 +33,13 @@ function isStale({ region, isInitialized }: Replica, { from, epoch }: PeerMessag
   return isInitialized && epoch.confVer < region.epoch.confVer && !region.peers.some(({ id }) => id === from.id)
 }
 
-/** An answer that tells the sender that it is no longer a member of the region. */
+/** Builds the response that notifies the sender that it is no longer a member of the region. */
 export function tombstoneFor({ regionId, region, meta }: Replica, { from }: PeerMessage): PeerMessage {
   const message = newMessage('heartbeat', from.id, meta.id, 0)
   return { regionId, from: meta, to: from, epoch: region.epoch, range: undefined, isTombstone: true, message }
 }
 
-/** An answer that tells the sender that its region was merged into another. */
+/** Builds the response that notifies the sender that its region was merged into another. */
 export function mergedNotice(region: Region, mergedInto: Region, { from, to }: PeerMessage): PeerMessage {
   const { id: regionId, epoch } = region
   const message = newMessage('heartbeat', from.id, to.id, 0)

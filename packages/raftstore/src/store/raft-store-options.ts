@@ -27,17 +27,18 @@ export interface RaftStoreDeps {
   /** Keeps received Raft snapshots, in the directory `snapshotDirectory`. */
   readonly fileSystem: FileSystem
   /**
-   * True when writes may be answered before the engine has them. Default: always. If the engine then fails to take a write, the region
-   * cannot be read here before a restart. On a disk that is nearly full it is better to wait for the engine: see `DiskSpaceGate.isRoomy`.
+   * True if writes may be acknowledged before they reach the engine. Default: always. If the engine write then fails,
+   * the region cannot be read on this store until a restart. On a nearly full disk it is better to wait for the engine:
+   * see `DiskSpaceGate.hasDiskHeadroom`.
    */
   readonly mayAnswerEarly?: () => boolean
   /** Called when a received snapshot cannot be read back. Its replica serves nothing until the leader has sent another. Must not throw. */
   readonly onSnapshotDamaged?: (regionId: RegionId, error: Error) => void
-  /** Runs the store's next turn soon, but not within the call. Default: `queueMicrotask`. */
+  /** Schedules the store's next poll round. Must not run it synchronously. Default: `queueMicrotask`. */
   readonly schedule?: (turn: () => void) => void
 }
 
-/** A region that has a replica on a store. This is a copy, which does not change later. */
+/** A point-in-time copy of a region that has a replica on a store. */
 export interface RegionView {
   readonly region: Region
   readonly isLeader: boolean
@@ -55,15 +56,23 @@ export interface RaftStoreOptions extends ReplicaOptions {
   readonly storeId: StoreId
   /** `raftstore.raft-base-tick-interval`. */
   readonly baseTickMs: number
-  /** `raftstore.store-io-pool-size`: how many writes of the log may be under way at once. With 0 the store takes no turn during a write. */
+  /**
+   * `raftstore.store-io-pool-size`: maximum number of log writes in flight. With 0, poll rounds are suspended during a
+   * write.
+   */
   readonly storeIoPoolSize: number
   /** Approximate size limit of one batch that the apply loop writes to the engine. */
   readonly maxApplyBatchBytes: number
-  /** How long answered writes gather before the engine gets them, while no read waits for them. */
+  /**
+   * How long acknowledged writes are batched before they are written to the engine, unless a read is waiting for them.
+   */
   readonly applyDelayMs: number
-  /** `raftstore.consistency-check-interval`: how often the replicas of one region that is led here are compared; 0 = never. */
+  /**
+   * `raftstore.consistency-check-interval`: how often one of the regions that this store leads is checked. 0 disables
+   * checks.
+   */
   readonly consistencyCheckMs: number
-  /** `raftstore.raft-log-compact-sync-interval`: how often dropped entries are removed from the log engine. */
+  /** `raftstore.raft-log-compact-sync-interval`: how often compacted entries are removed from the log engine. */
   readonly logCompactSyncMs: number
   /** `raftstore.raft-engine-purge-interval`: how often the log engine frees disk space. */
   readonly logPurgeMs: number
@@ -74,7 +83,8 @@ export interface RaftStoreOptions extends ReplicaOptions {
 }
 
 /**
- * TiKV 6.1's defaults, but for `storeIoPoolSize`: this store goes on working while its log is written. Some options have no key in TiKV.
+ * TiKV 6.1's defaults, except for `storeIoPoolSize`: the log is written asynchronously. Some options have no TiKV
+ * config key.
  */
 export const defaultRaftStoreOptions: Omit<RaftStoreOptions, 'storeId' | 'snapshotDirectory'> = {
   baseTickMs: 1000,
@@ -87,7 +97,7 @@ export const defaultRaftStoreOptions: Omit<RaftStoreOptions, 'storeId' | 'snapsh
   hibernation: { isOn: true, staleCheckTicks: 300 },
   storeIoPoolSize: 1,
   maxApplyBatchBytes: MiB(1),
-  // So the engine gets at most a few hundred batches a second, and not one for each write of the log.
+  // This limits the engine to a few hundred batches per second, instead of one per log write.
   applyDelayMs: 5,
   consistencyCheckMs: 0,
   logCompactSyncMs: 2000,

@@ -60,9 +60,9 @@ const guardCheck = is.implementing('ReplicaReadGuard', 'check', 'errorOf')
 /**
  * Runs the replicas of one store on one event loop.
  *
- * This class puts the parts of a store together, and has what others may ask of it. The work is done in `Turns`. A turn does not wait
- * for anything, and no disk is written within it. It runs in one go, so the functions that it calls have to be quick: `send` of the
- * transport, `onStage` of a write, and those of a `RegionObserver`.
+ * This class wires the store's components together and provides its public API. The work is done in `RaftPoller`. A
+ * poll round is synchronous and does no disk I/O, so the callbacks that it invokes must be fast: the transport's
+ * `send`, a write's `onStage`, and the methods of a `RegionObserver`.
  */
 export class RaftStore {
   readonly storeId: StoreId
@@ -81,8 +81,8 @@ export class RaftStore {
   readonly #observers = new RegionObservers()
   #readGuard: ReplicaReadGuard | undefined
   /**
-   * Resolves when the store has stopped by itself, because an engine has failed or something has thrown that must not. The store has to be
-   * closed and opened anew.
+   * Resolves when the store has stopped after an engine failure or an unexpected exception. It must then be closed and
+   * reopened.
    */
   readonly failed: Promise<Error>
   #reportFailure: (error: Error) => void = () => {}
@@ -224,9 +224,9 @@ export class RaftStore {
   }
 
   /**
-   * Opens the replicas that the engine has records of. Removals and snapshots that a crash has interrupted are finished first. A replica
-   * that is its region's only voter campaigns at once.
-   * @throws StateRecordError, ForeignRaftLogError, RaftLogLostError
+   * Opens the replicas recorded in the engine, after finishing removals and snapshots that a crash interrupted. A
+   * replica that is its region's only voter campaigns immediately.
+   * @throws StateRecordError, RaftLogMismatchError, RaftLogLostError
    */
   static async open(deps: RaftStoreDeps, options: RaftStoreOptions): Promise<RaftStore> {
     checkArgument('deps', deps, raftStoreDepsCheck)
@@ -243,7 +243,7 @@ export class RaftStore {
     return store
   }
 
-  /** The regions that have a replica here, in no order. A replica that does not know its range yet is left out. */
+  /** The regions with an initialized local replica, in no particular order. */
   views(): RegionView[] {
     const views: RegionView[] = []
     for (const { region, isLeader, isInitialized } of this.replicas.values()) {
@@ -258,20 +258,26 @@ export class RaftStore {
     return replica?.isInitialized ? { region: replica.region, isLeader: replica.isLeader } : undefined
   }
 
-  /** What the replica here knows about its region and leader; `undefined` when it is missing or has no data yet. Wakes no sleeping region. */
+  /**
+   * What the local replica knows about its region and leader; `undefined` if it is missing or has no data yet. Does not
+   * wake up a hibernating region.
+   */
   replicaView(regionId: RegionId): ReplicaView | undefined {
     checkArgument('regionId', regionId, is.unsigned)
     const replica = this.replicas.get(regionId)
     return replica?.hasData ? replicaView(replica, this.clock.now()) : undefined
   }
 
-  /** Resolves when every region whose only voter is here is led, and its engine has all writes that were ever answered. */
+  /** Resolves when every region whose only voter is local has a leader and has applied all acknowledged writes. */
   async awaitSoleLeaders(): Promise<void> {
     for (const replica of this.replicas.values())
       if (isSoleVoter(replica.region, replica.meta)) await replica.awaitLeading()
   }
 
-  /** Tells `observer` which regions are led here, and from now on what happens to all regions. Returns a function that ends this. */
+  /**
+   * Registers `observer`. It is first notified of the regions that this store leads, and then of all region events.
+   * Returns a function that unregisters it.
+   */
   observe(observer: RegionObserver): () => void {
     checkArgument('observer', observer, regionObserverCheck)
     for (const { leadingTerm, region } of this.replicas.values()) {
@@ -281,8 +287,8 @@ export class RaftStore {
   }
 
   /**
-   * Checks what transactions read at followers of the regions that are led here. Until this is called, other stores wait with such reads.
-   * Reads without transactions need no guard.
+   * Installs the guard that checks transactional follower reads of the regions that this store leads. Until then such
+   * reads wait. Non-transactional reads need no guard.
    */
   guardReads(guard: ReplicaReadGuard): void {
     checkArgument('guard', guard, guardCheck)
@@ -294,45 +300,48 @@ export class RaftStore {
     return this.#readGuard
   }
 
-  /** Number of consistency checks in which a replica here was equal to its leader's. */
+  /** Number of consistency checks in which a local replica matched its leader. */
   get agreedReplicaCount(): number {
     return this.#consistency.agreedCount
   }
 
-  /** Resolves when the engine has every write that was answered before this call. For callers that change the engine directly. */
+  /**
+   * Resolves when every write acknowledged before this call is in the engine. For callers that modify the engine
+   * directly.
+   */
   awaitApplied(): Promise<void> {
     return this.#applyLoop.applied()
   }
 
-  /** Resolves when everything that the Raft log was given before this call is durable; at once after a failure. */
+  /** Resolves when everything submitted to the Raft log before this call is durable; immediately after a failure. */
   awaitLogged(): Promise<void> {
     return this.#writer.drained()
   }
 
   /**
-   * How long writes waited from being proposed until they were committed, in ms: the 99th percentile since the last call; `undefined` when
-   * there were none.
+   * The 99th percentile of the time from proposal to commit since the last call, in ms; `undefined` if there were no
+   * writes.
    */
   takeProposeWaitMs(): number | undefined {
     return this.#proposeWaits.take()
   }
 
-  /** The regions that were read most on this store since the last call, whether it leads them or not. */
+  /** The store's read hotspots since the last call, among both leaders and followers. */
   takeHotReads(): readonly RegionReads[] {
     return this.#hotReads.take(this.replicas.values())
   }
 
-  /** The Raft snapshots that are under way now. */
+  /** The numbers of Raft snapshots in flight. */
   get snapshotCounts(): SnapshotCounts {
     return this.#snapshots.counts
   }
 
-  /** Number of messages that no replica here could take. */
+  /** Number of messages that no local replica could handle. */
   get droppedMessageCount(): number {
     return this.#inbox.droppedCount
   }
 
-  /** Takes a message from another store. It is handled in the next turn. */
+  /** Queues a message from another store for the next poll round. */
   receive(message: PeerMessage): void {
     checkArgument('message', message, is.anyObject)
     if (this.#isStopped) return
@@ -341,9 +350,9 @@ export class RaftStore {
   }
 
   /**
-   * Receives a Raft snapshot from another store. Resolves when it is here, whole and durable, and its sender can be told so. It is applied
-   * later, if Raft accepts it.
-   * @throws SnapshotRefusedError, SnapshotCorruptionError, NoSpaceError, FileIoError
+   * Receives a Raft snapshot from another store. Resolves when it is complete and durable, and can be acknowledged to
+   * the sender. It is applied later, if Raft accepts it.
+   * @throws SnapshotRejectedError, SnapshotCorruptionError, NoSpaceError, FileIoError
    */
   async receiveSnapshot(message: PeerMessage, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     checkArgument('message', message, is.anyObject)
@@ -351,15 +360,18 @@ export class RaftStore {
     const { regionId, to } = message
     const replica = this.replicas.get(regionId)
     if (this.#isStopped) throw new SnapshotRefusedError(regionId, 'the store is stopped')
-    if (to.storeId !== this.storeId) throw new SnapshotRefusedError(regionId, `it is for store ${to.storeId}`)
+    if (to.storeId !== this.storeId) throw new SnapshotRefusedError(regionId, `it is addressed to store ${to.storeId}`)
     if (replica?.meta.id !== to.id) {
-      throw new SnapshotRefusedError(regionId, `peer ${to.id} is not here`)
+      throw new SnapshotRefusedError(regionId, `peer ${to.id} does not exist on this store`)
     }
     await this.#snapshots.receive(message, chunks)
     this.receive(message)
   }
 
-  /** To be called when messages to another store are being lost. Leaders here send less to their members there, until these answer. */
+  /**
+   * Reports that messages to another store are being lost. Local leaders throttle replication to their peers there
+   * until those respond.
+   */
   reportUnreachable(storeId: StoreId): void {
     checkArgument('storeId', storeId, is.unsigned)
     if (this.#isStopped) return
@@ -369,8 +381,8 @@ export class RaftStore {
   }
 
   /**
-   * Begins to merge a region that is led here into `target`. Resolves when the merge is prepared. From then on the stores go on by
-   * themselves: the target takes over the region, or the merge is rolled back when that is impossible.
+   * Starts merging a region that this store leads into `target`. Resolves when the merge is prepared. The stores then
+   * commit it in the background, or roll it back if that is impossible.
    * @throws MergeError, RegionNotFoundError, NotLeaderError, MergingModeError
    */
   async mergeInto(regionId: RegionId, target: Region): Promise<void> {
@@ -379,36 +391,35 @@ export class RaftStore {
     return this.#merges.begin(regionId, target)
   }
 
-  /**
-   * Removes this store's replica of a region if `region`, as the placement driver knows it, has a newer epoch and no longer has the peer.
-   */
+  /** Destroys the local replica if `region`, as PD knows it, has a newer epoch and no longer contains the peer. */
   removeIfStale(region: Region): void {
     checkArgument('region', region, regionCheck)
     if (!this.#isStopped) this.#lives.destroyIfStale(region)
   }
 
-  /** The error that has stopped the store; `undefined` while it works. */
+  /** The error that stopped the store; `undefined` while it is running. */
   get failure(): Error | undefined {
     return this.#failure
   }
 
   /**
-   * Tells the leaders of all regions that this store is there. To be called once the store can be reached: leaders then send at once what
-   * its replicas lack. Without this they notice with their next heartbeat, and if another store is lost before that, the region has no majority.
+   * Notifies the leaders of all regions that this store is up, so that they catch up its replicas immediately. Call it
+   * once the store is reachable. Otherwise leaders notice only with their next heartbeat, and a region loses its quorum
+   * if another store fails before that.
    */
   greetMembers(): void {
     for (const replica of this.replicas.values()) if (!replica.isLeader) replica.members.greet()
   }
 
-  /** Offers the leadership of every region that is led here to other stores. The store goes on working. */
+  /** Transfers the leadership of every region that this store leads to other stores. The store keeps running. */
   async handOverLeaders(timeoutMs: number): Promise<void> {
     checkArgument('timeoutMs', timeoutMs, is.anyNumber)
     return handOverLeaders(this, timeoutMs)
   }
 
   /**
-   * Frees some disk space: drops old log entries, and compacts the engine where most keys were deleted. To be called from time to time
-   * while the disk is nearly full. Calls must not overlap.
+   * Frees disk space: compacts Raft logs, and compacts the engine where the most keys were deleted. Call it
+   * periodically while the disk is nearly full. Calls must not overlap.
    */
   async relieveDisk(): Promise<void> {
     this.#collectLogs([...this.replicas.values()].map(({ regionId }) => regionId))
@@ -417,8 +428,8 @@ export class RaftStore {
   }
 
   /**
-   * Stops all replicas, and waits until nothing is written to this store's disks any more. It does not wait for other stores: writes
-   * without an outcome get a WriteOutcomeUnknownError. The caller closes the engines afterwards. Idempotent.
+   * Stops all replicas and waits for the store's disk writes to finish. It does not wait for other stores: writes
+   * without an outcome fail with a WriteOutcomeUnknownError. The caller closes the engines afterwards. Idempotent.
    */
   close(): Promise<void> {
     this.#closing ??= this.#close()
@@ -472,7 +483,7 @@ export class RaftStore {
     return replica
   }
 
-  /** Drops all log entries that every replica has, however few they are. */
+  /** Compacts all log entries that every replica has, ignoring the threshold. */
   #collectLogs(regions: readonly RegionId[]): void {
     if (this.#isStopped) return
     for (const id of regions) this.replicas.get(id)?.collectLog({ ...this.#options.logGc, threshold: 1 })

@@ -4,7 +4,7 @@ import { logicalEndKey, logicalKey } from '../keys.ts'
 
 /** The observers of a store. */
 export class RegionObservers {
-  /** Replaced when an observer comes or goes, so that a loop over it is not disturbed. */
+  /** Copy-on-write, so that observers can be added and removed during an iteration. */
   #observers: readonly RegionObserver[] = []
   #hearsWrites = false
 
@@ -19,7 +19,7 @@ export class RegionObservers {
     this.#hearsWrites = observers.some(({ onWrite }) => onWrite !== undefined)
   }
 
-  /** True when an observer wants to hear of writes. */
+  /** True if an observer implements `onWrite`. */
   get hearsWrites(): boolean {
     return this.#hearsWrites
   }
@@ -28,7 +28,7 @@ export class RegionObservers {
     for (const observer of this.#observers) call(observer)
   }
 
-  /** To be called for each entry that the engine has, if `hearsWrites` is true. */
+  /** Must be called for each applied entry while `observesWrites` is true. */
   applied(entry: AppliedEntry): void {
     if (entry.keysWritten === 0) return
     const { region, progress } = entry.after
@@ -36,7 +36,7 @@ export class RegionObservers {
     this.tell((observer) => observer.onWrite?.(region, write))
   }
 
-  /** Resolves when all observers are ready for the hand-over; `undefined` when none has to be asked. */
+  /** Resolves when all observers are ready for the handover; `undefined` if none implements the hook. */
   beforeHandOver(region: Region, write: WriteBeforeHandOver): Promise<void> | undefined {
     const asked = this.#observers.filter(({ beforeHandOver }) => beforeHandOver !== undefined)
     if (asked.length === 0) return undefined
@@ -44,7 +44,7 @@ export class RegionObservers {
   }
 }
 
-/** A change of the engine, with keys as the region's users know them. */
+/** Converts an engine mutation to one with logical keys. */
 function changeOf(step: EngineStep): Modify {
   if (step.type === 'delete-range') {
     return { ...step, start: logicalKey(step.start), end: logicalEndKey(step.end) }

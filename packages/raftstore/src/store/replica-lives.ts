@@ -46,22 +46,23 @@ export interface ReplicaLivesHost {
   readonly storeId: StoreId
   readonly isStopped: () => boolean
   readonly addReplica: (loaded: LoadedReplica, meta: Peer, isRestored?: boolean) => Replica
-  /** The replica was stopped, and must not be asked for work any more. */
+  /** Called when a replica has been stopped and must no longer be polled. */
   readonly onGone: (replica: Replica) => void
   readonly observers: RegionObservers
   readonly onFailed: (error: Error) => void
 }
 
 /**
- * Creates and removes the replicas of a store.
+ * Creates and destroys the replicas of a store.
  *
- * A store never decides by itself that a replica has to go. The members of a region decide it, by an entry in the log that removes the peer
- * or merges the region. The store hears of it in one of these ways:
+ * A store never decides on its own to destroy a replica. The Raft group does, through a log entry that removes the peer
+ * or merges the region. The store learns of it in one of these ways:
  * - The replica applies the entry that removes its peer.
- * - Another member says that the peer is not in the region any more, or sends a message to a newer peer on this store.
- * - The replica has had no leader for long, and the placement driver knows a newer epoch of the region without the peer (`StalePeers`).
- * - The target of a merge takes over the region on this store, by the log or by a snapshot.
- * - Another member says that the region was merged, and the target will not come to this store (`MergeDriver`).
+ * - Another peer sends a tombstone message, or a message addressed to a newer peer on this store.
+ * - The replica has had no leader for a long time, and PD has a newer epoch of the region without the peer
+ *   (`StalePeerChecker`).
+ * - The merge target absorbs the region on this store, through the log or a snapshot.
+ * - Another peer reports that the region was merged, and the target will not be created on this store (`MergeDriver`).
  */
 export class ReplicaLives {
   readonly #deps: ReplicaLivesDeps
@@ -76,7 +77,7 @@ export class ReplicaLives {
     this.#host = host
   }
 
-  /** Opens the replicas and tombstones of a store that starts. @throws StateRecordError, RaftLogLostError */
+  /** Loads the replicas and tombstones at startup. @throws StateRecordError, RaftLogLostError */
   async load(records: readonly RegionRecord[]): Promise<void> {
     const { engine, logEngine, replicas } = this.#deps
     const { storeId } = this.#host
@@ -101,7 +102,7 @@ export class ReplicaLives {
       const peerId = await logEngine.get(id, peerIdKey)
       if (peerId !== undefined) replicas.markRemovedUpTo(id, decodePeerId(peerId) - 1)
     }
-    // No replica may run before all are loaded: applying a merge or a split looks at the others.
+    // No replica may run before all are loaded: applying a merge or a split reads the others.
     for (const replica of removed) this.destroy(replica)
     for (const replica of replicas.values()) if (isSoleVoter(replica.region, replica.meta)) replica.campaign()
   }
@@ -123,13 +124,13 @@ export class ReplicaLives {
   }
 
   /**
-   * Creates the replica that a message is for. It does not know its region yet: a snapshot brings that, together with the data. It may have
-   * voted before a restart, so its hard state is read first.
+   * Creates an uninitialized replica for a message. A snapshot later provides its region and data. It may have voted
+   * before a restart, so its hard state is read first.
    */
   create(message: PeerMessage): void {
     const { regionId, to } = message
     const finish = (hardState: HardState) => {
-      // A split may have created the replica while the log engine was asked.
+      // A split may have created the replica during the log engine read.
       if (this.#host.isStopped() || this.#deps.replicas.occupant(regionId) !== undefined) return
       if (this.#splitting.has(regionId)) return
       // A peer with a term may have renewed a leader's lease just before a restart.
@@ -146,8 +147,8 @@ export class ReplicaLives {
   }
 
   /**
-   * Creates the replicas of the regions that a split of `region` has made. Their data is here already. `campaigns`: true when `region` is led
-   * here.
+   * Creates the replicas of the regions split off from `region`. Their data is already in the engine. `shouldCampaign`
+   * is true if this store leads `region`.
    */
   addSplit(region: Region, created: readonly Region[], campaigns: boolean): void {
     const replicas = created.map((each) => this.#addCreated(each))
@@ -156,13 +157,13 @@ export class ReplicaLives {
     if (campaigns) for (const replica of replicas) replica?.campaign()
   }
 
-  /** Returns the new replica if it may campaign at once. */
+  /** Returns the new replica if it may campaign immediately. */
   #addCreated(region: Region): Replica | undefined {
     const reserved = this.#splitting.get(region.id)
     if (reserved === undefined) return undefined
     this.#splitting.delete(region.id)
     const meta = region.peers.find(({ storeId }) => storeId === this.#host.storeId)!
-    // A message from a store that was faster may have created the replica before, and it may have voted.
+    // A message from a faster store may already have created the replica, and it may have voted.
     const early = this.#deps.replicas.occupant(region.id)
     const hardState = early?.hardState ?? this.#earlierHardStates.get(region.id)
     early?.stop(new RegionNotFoundError(region.id), 'replica-gone')
@@ -183,11 +184,11 @@ export class ReplicaLives {
       reserved.mustDestroy = true
       return
     }
-    // The target of a merge has the data already, and `takeOver` is about to end this replica.
+    // The merge target already owns the data, and `finishMerge` is about to remove this replica.
     if (replica.applying.isMerged) return
     this.#stop(replica)
     const go = async () => {
-      // Writes that have begun must not reach the engines after the tombstone.
+      // Writes in flight must not reach the engines after the tombstone.
       if (replica.isRestoring) await this.#deps.snapshots.drained()
       await this.#drained(replica)
       const { region } = replica.applying.state
@@ -211,14 +212,14 @@ export class ReplicaLives {
     if (!isMember && region.epoch.confVer > replica.region.epoch.confVer) this.destroy(replica)
   }
 
-  /** This store's replica of a region that a merge is to take over. */
+  /** The local replica of a merge source. */
   mergeCandidate(regionId: RegionId): MergeCandidate | undefined {
     const replica = this.#deps.replicas.get(regionId)
     const entries: MergeCandidate['entries'] = (from, to) => replica!.log.entries(from, to, Number.POSITIVE_INFINITY)
     return replica && { target: replica.applying, entries }
   }
 
-  /** Ends the replica of a merge's source. In the engine the source is a part of `into` already. */
+  /** Removes the replica of a merge source. In the engine the source is already part of `into`. */
   takeOver({ source, caughtUp }: ApplyEffect & { readonly type: 'commit-merge' }, into: Region): void {
     const { observers } = this.#host
     for (const entry of caughtUp) {
@@ -228,25 +229,28 @@ export class ReplicaLives {
       if (effect?.type === 'commit-merge') this.takeOver(effect, after.region)
     }
     const replica = this.#deps.replicas.occupant(source.id)
-    assert(replica !== undefined, 'a source is here until it is taken over')
+    assert(replica !== undefined, 'a merge source exists until the merge is finished')
     this.#leave(replica, source, into)
     observers.tell((observer) => observer.onRegionChange?.({ type: 'merge', region: into, source }))
     const clean = async () => {
-      // Writes that have begun must not reach the log engine after its end.
+      // Writes in flight must not reach the log engine after the log is cleaned.
       await this.#deps.writer.drained(source.id)
       await this.#deps.logEngine.write([{ type: 'clean', regionId: source.id }], { sync: true })
     }
     this.#change(source.id, clean())
   }
 
-  /** Replaces the replica's data by a snapshot. Also ends replicas in the snapshot's range whose regions were merged on other stores. */
+  /**
+   * Replaces the replica's data with a snapshot. Also removes replicas in the snapshot's range whose regions were
+   * merged on other stores.
+   */
   restore(replica: Replica, work: ReplicaWork & { readonly snapshot: Snapshot }): void {
     const { replicas, snapshots, writer } = this.#deps
     const place = snapshots.placeOf(work.snapshot)
     const going = place.obstacles.map(({ regionId }) => replicas.changeOf(regionId))
     const replaced = place.replaced.map((source) => {
       const { region, knownMergedInto: mergedInto } = source
-      assert(mergedInto !== undefined, 'a snapshot takes the place of what is known to be merged')
+      assert(mergedInto !== undefined, 'a snapshot replaces only replicas that are known to be merged')
       this.#leave(source, region, mergedInto)
       return { region, mergedInto }
     })
@@ -271,7 +275,10 @@ export class ReplicaLives {
     for (const { region } of replaced) this.#change(region.id, done)
   }
 
-  /** Replaces a replica by what a restart would load. That drops its unsent responses, which acknowledge the damaged snapshot. */
+  /**
+   * Replaces a replica with what a restart would load. That drops its unsent responses, which acknowledge the corrupt
+   * snapshot.
+   */
   #reopenWithoutData(replica: Replica, { region, position, hardState }: IncomingSnapshot): void {
     if (this.#host.isStopped()) return
     if (replica.stopped !== undefined) {
@@ -292,7 +299,7 @@ export class ReplicaLives {
     this.#host.addReplica(loaded, replica.meta, true).knownMergedInto = replica.knownMergedInto
   }
 
-  /** Resolves when no write of a stopped replica is under way. */
+  /** Resolves when no write of a stopped replica is in flight. */
   async #drained({ applying, regionId }: Replica): Promise<void> {
     await this.#deps.applyLoop.drained(applying)
     await this.#deps.writer.drained(regionId)
@@ -304,7 +311,7 @@ export class ReplicaLives {
     this.#deps.snapshots.forget(replica.regionId)
   }
 
-  /** Ends a replica whose region was merged into `mergedInto`. `region` is the last that is known of it. */
+  /** Removes a replica whose region was merged into `mergedInto`. `region` is its last known state. */
   #leave(replica: Replica, region: Region, mergedInto: Region): void {
     const { restoredEpoch, meta } = replica
     this.#stop(replica)

@@ -16,8 +16,9 @@ export interface DestroyReplicaDeps {
 }
 
 /**
- * Removes the state, the log and the data of a replica, and leaves a tombstone. The tombstone is written first, so that the next start can
- * finish the removal after a crash. `region` has to include the replica's own peer. `hasData`: false when the replica never knew its range.
+ * Removes the state, the log and the data of a replica, and leaves a tombstone. The tombstone is written first, so that
+ * the next start can finish the removal after a crash. `region` has to include the replica's own peer. `hasData`: false
+ * for an uninitialized replica.
  */
 export async function destroyReplica(
   { engine, logEngine }: DestroyReplicaDeps,
@@ -55,7 +56,7 @@ export async function finishInterrupted(deps: ApplySnapshotDeps, records: readon
     if (state !== 'applying') continue
     const record = await engine.get('raft', applyStateKey(id))
     if (record === undefined)
-      throw new StateRecordError(applyStateKey(id), 'a snapshot is being applied, and nothing says which')
+      throw new StateRecordError(applyStateKey(id), 'the region is applying a snapshot but has no apply state')
     const { applied } = decodeApplyState(applyStateKey(id), record)
     const raftRecord = await logEngine.get(id, raftStateKey)
     const { term, vote } = raftRecord === undefined ? { term: 0, vote: 0 } : decodeRaftState(raftRecord).hardState

@@ -4,34 +4,36 @@ import type { ApplyProgress, MergeState } from '../region-state.ts'
 import { type ReplicaView, replicaView } from '../replica/replica-view.ts'
 import { type RaftStore, raftStoreCheck } from './raft-store.ts'
 
-/** Everything about a replica that helps to find out why its region does not go on. This is a copy, which does not change later. */
+/** A point-in-time copy of a replica's state, for diagnosing a region that makes no progress. */
 export interface ReplicaStatus extends ReplicaView {
-  /** True while the region hibernates, because nobody writes to it. */
+  /** True while the region hibernates because it is idle. */
   readonly isAsleep: boolean
-  /** The merge into another region that is prepared. */
+  /** The prepared merge into another region, if any. */
   readonly merging: MergeState | undefined
   readonly role: RaftRole
   readonly hardState: HardState
   readonly progress: ApplyProgress
-  /** What this replica knows of the members' logs, itself included. Empty unless it leads. */
+  /** The replication progress of all peers, including this one. Empty unless this replica is the leader. */
   readonly members: readonly MemberStatus[]
 }
 
 export interface MemberStatus {
   readonly peerId: PeerId
   readonly isLearner: boolean
-  /** Up to here the member has the leader's log. */
+  /** The peer's log matches the leader's up to this index. */
   readonly match: LogIndex
   readonly next: LogIndex
   readonly state: ProgressState
-  /** True while the leader waits for an answer before it sends more. */
+  /** True while the leader waits for a response before it sends more. */
   readonly isPaused: boolean
-  /** Index of the snapshot that the member is getting, or 0. */
+  /** Index of the snapshot being sent to the peer, or 0. */
   readonly pendingSnapshot: LogIndex
   readonly isRecentlyActive: boolean
 }
 
-/** `undefined` when the store has no replica of the region, or one without data. Wakes no sleeping region. */
+/**
+ * `undefined` when the store has no replica of the region, or one without data. Does not wake up a hibernating region.
+ */
 export function replicaStatus(store: RaftStore, regionId: RegionId): ReplicaStatus | undefined {
   checkArgument('store', store, raftStoreCheck)
   checkArgument('regionId', regionId, is.unsigned)

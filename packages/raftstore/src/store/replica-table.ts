@@ -3,40 +3,39 @@ import { rangesMeet } from '../key-range.ts'
 import type { PeerMessage } from '../peer-message.ts'
 import type { Replica } from '../replica/replica.ts'
 
-/** What a store remembers of a region whose replica it has removed. */
+/** What a store remembers about a region whose replica it has destroyed. */
 export interface Tombstone {
   /** The region as the replica knew it last. */
   readonly region: Region
   /** Epoch of the last Raft snapshot that was restored into the replica. */
   readonly restoredEpoch: RegionEpoch | undefined
-  /** The region that has taken this one over, if it was merged. */
+  /** The merge target, if the region was merged. */
   readonly mergedInto: Region | undefined
 }
 
 /**
- * Votes are kept for this many regions, some hundred bytes each. The leaders of further ones are elected later. One split can make hundreds of
- * regions: tools that load data and TiDB cut a table into as many in advance.
+ * Vote requests are kept for at most this many regions, at a few hundred bytes each. Further regions elect their
+ * leaders later. One split can create hundreds of regions, because bulk loaders and TiDB pre-split tables.
  */
 const maxEarlyVoteCount = 4096
 
 /**
- * Everything that a store knows about its replicas: the live ones, those that are being created or removed, and the tombstones of those
- * that are gone.
+ * The registry of a store's replicas: live ones, those being created or destroyed, and tombstones (TiKV's `StoreMeta`).
  *
- * Look-ups return live replicas only. A replica that is being removed takes part in nothing, but its data is on disk until the removal is
- * finished. Code that needs to know whether a key range is free asks {@link occupants}.
+ * Lookups return live replicas only. A replica that is being destroyed is inactive, but its data stays on disk until
+ * the removal finishes. Use {@link occupants} to check whether a key range is free.
  */
 export class ReplicaTable {
   /** Live replicas, and those that are being removed. */
   readonly #replicas = new Map<RegionId, Replica>()
-  /** Creations and removals that are under way. */
+  /** Creations and removals in progress. */
   readonly #changes = new Map<RegionId, Promise<void>>()
   readonly #tombstones = new Map<RegionId, Tombstone>()
   /** The greatest id of a removed peer, by region. Ids of peers only grow. */
   readonly #removedPeerIds = new Map<RegionId, number>()
   /** Oldest first. */
   readonly #earlyVotes = new Map<RegionId, PeerMessage>()
-  /** Replicas that know their range, by ascending start key. Rebuilt when it is asked for after a change. */
+  /** Initialized replicas by ascending start key. Rebuilt lazily after a change. */
   #ordered: readonly Replica[] | undefined
 
   /** The live replica of a region. */
@@ -55,8 +54,8 @@ export class ReplicaTable {
   }
 
   /**
-   * Up to `maxCount` regions before `region`, the nearest first. A client that asks with an old epoch needs them: a region that is split
-   * keeps its last piece, and the other pieces lie before it.
+   * Up to `maxCount` regions before `region`, nearest first. A client with a stale epoch needs them, because a split
+   * region keeps its last range and the new regions precede it.
    */
   before({ startKey }: Pick<Region, 'startKey'>, maxCount: number): Region[] {
     const ordered = this.#inOrder()
@@ -74,12 +73,12 @@ export class ReplicaTable {
     return this.#replicas.get(regionId)
   }
 
-  /** As {@link occupant}, of every region. */
+  /** Like {@link occupant}, for all regions. */
   occupants(): IterableIterator<Replica> {
     return this.#replicas.values()
   }
 
-  /** Occupants whose range meets the given one, by ascending start key. The region `id` itself is left out. */
+  /** Occupants that overlap the given range, by ascending start key. The region `id` itself is excluded. */
   occupantsOf({ id, startKey, endKey }: Pick<Region, 'startKey' | 'endKey'> & { readonly id?: RegionId }): Replica[] {
     return this.#inOrder().filter(({ region }) => region.id !== id && rangesMeet(region, { startKey, endKey }))
   }
@@ -89,12 +88,12 @@ export class ReplicaTable {
     this.#ordered = undefined
   }
 
-  /** To be called when a replica's range or epoch has changed. */
+  /** Must be called when a replica's range or epoch has changed. */
   moved(): void {
     this.#ordered = undefined
   }
 
-  /** Removes the replica and remembers it. `peer` is the replica's own, where that is known. */
+  /** Replaces the replica with a tombstone. `peer` is the replica's own peer, if known. */
   bury(peer: Peer | undefined, tombstone: Tombstone): void {
     const { id } = tombstone.region
     this.#replicas.delete(id)
@@ -122,7 +121,7 @@ export class ReplicaTable {
     return this.#changes.size > 0 && this.#changes.has(regionId)
   }
 
-  /** Resolves when the creation or removal that is under way is finished. */
+  /** Resolves when the creation or removal in progress has finished. */
   changeOf(regionId: RegionId): Promise<void> | undefined {
     return this.#changes.get(regionId)
   }
@@ -135,14 +134,14 @@ export class ReplicaTable {
     this.#changes.set(regionId, done)
   }
 
-  /** Resolves when no creation or removal is under way. */
+  /** Resolves when no creation or removal is in progress. */
   async settled(): Promise<void> {
     await Promise.all(this.#changes.values())
   }
 
   /**
-   * Keeps a request for a vote of a replica that does not exist yet. When a region is split, the store that leads it is the first to apply
-   * the split, and its new region asks for votes before other stores have got there. Without this the new region would have no leader for
+   * Keeps a vote request for a replica that does not exist yet. The leader's store applies a split first, so its new
+   * region requests votes before other stores have created theirs. Without this the new region would have no leader for
    * an election timeout. (TiKV components/raftstore/src/store/fsm/store.rs, pending_msgs.)
    */
   keepEarlyVote(message: PeerMessage): void {

@@ -5,11 +5,12 @@ import { isPast } from './merge-driver.ts'
 import type { ReplicaTable } from './replica-table.ts'
 
 /**
- * The replicas of other regions that a snapshot of `region` meets on this store. Two regions must never cover the same key here, so a
- * snapshot is refused while there is an obstacle. A replica gives way to the snapshot only when another store has said that its region was
- * merged.
+ * The local replicas of other regions that a snapshot of `region` overlaps. Two regions must never cover the same key
+ * on a store, so the snapshot is rejected while there is a blocker. It replaces a replica only if another store has
+ * reported that the replica's region was merged.
  *
- * A region that is merging into `region` is an obstacle, too: the merge may be among the entries that the snapshot skips.
+ * A region that is merging into `region` is also a blocker, because the merge may be among the entries that the
+ * snapshot skips.
  */
 export function snapshotObstacles(region: Region, replicas: ReplicaTable): SnapshotObstacles {
   const merging = [...replicas.occupants()].filter(({ merging: merge, knownMergedInto, regionId }) => {
@@ -21,8 +22,9 @@ export function snapshotObstacles(region: Region, replicas: ReplicaTable): Snaps
 }
 
 /**
- * A replica that covers keys of `region`, so that no replica of `region` may be created; `undefined` when there is none. Replicas that will
- * give way to the new replica's snapshot do not count: the snapshot cannot come before the new replica is here.
+ * A replica that overlaps `region` and so prevents creating a replica of it; `undefined` if there is none. Replicas
+ * that the new replica's snapshot will replace do not count, because the snapshot cannot arrive before the new replica
+ * exists.
  */
 export function creationObstacle(
   region: Pick<Region, 'id' | 'startKey' | 'endKey'>,
@@ -36,7 +38,7 @@ function sorted(regionId: RegionId, met: readonly Replica[], replicas: ReplicaTa
     // A replica that is being removed will delete its range, and must do so before the snapshot writes there.
     if (stopped !== undefined || target === undefined) return false
     if (target.id === regionId) return true
-    // The target's replica on this store may still take over the region, by applying the merge.
+    // The local replica of the target may still absorb the region by applying the merge.
     const replica = replicas.occupant(target.id)
     return replica === undefined || (met.includes(replica) && replica.knownMergedInto !== undefined)
   }

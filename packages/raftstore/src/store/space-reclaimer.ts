@@ -6,7 +6,7 @@ export interface SpaceReclaimerDeps {
   readonly clock: Clock
 }
 
-/** A region is not compacted again sooner, however many keys are deleted in the meantime. */
+/** Minimum time between two compactions of a region, however many keys are deleted. */
 const restMs = 60_000
 
 interface Garbage {
@@ -15,8 +15,8 @@ interface Garbage {
 }
 
 /**
- * Counts the deleted keys of each region, and compacts the engine where there are most. An engine does this by itself in the end, which may
- * be too late for a disk that is nearly full.
+ * Counts the deleted keys of each region, and compacts the range with the most. The engine eventually does this itself,
+ * which may be too late for a nearly full disk.
  */
 export class SpaceReclaimer {
   readonly #deps: SpaceReclaimerDeps

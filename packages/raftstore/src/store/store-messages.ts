@@ -5,7 +5,10 @@ import { decodePeerMessage, encodePeerMessage } from '../wire/peer-message-recor
 import type { RaftStore } from './raft-store.ts'
 
 export interface StoreMessagesEvents {
-  /** A message or snapshot from the store `from` was refused. The sender is told of a refused snapshot, and Raft repeats a message. */
+  /**
+   * Called when a message or snapshot from the store `from` is rejected. The sender is notified of a rejected snapshot,
+   * and Raft retransmits messages.
+   */
   readonly onRefused?: (from: StoreId, error: Error) => void
 }
 
@@ -31,7 +34,7 @@ export class StoreMessages implements PeerTransport {
     this.#events = events
   }
 
-  /** Starts the transport. `store` gets the messages that come in. */
+  /** Starts the transport and delivers incoming messages to `store`. */
   deliverTo(store: RaftStore): void {
     const guarded = (from: StoreId, bytes: Uint8Array): PeerMessage => {
       const message = decodePeerMessage(bytes)

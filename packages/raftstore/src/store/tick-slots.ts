@@ -1,20 +1,23 @@
 import type { Instant, RegionId } from '@stratakv/core'
 
-/** Replicas that may have their ticks in the same moment. Heartbeats to a hundred regions take a few milliseconds of the event loop. */
+/**
+ * Number of replicas that may be ticked together. Heartbeats for a hundred regions occupy the event loop for a few
+ * milliseconds.
+ */
 const replicasPerSlot = 100
-/** With more slots, the timer would cost more than it evens out. */
+/** With more slots, the timer overhead would outweigh the smoothing. */
 const maxSlotCount = 16
 
 /**
- * Spreads the ticks of many replicas over the time between two ticks. If all of them had their ticks at once, a store with thousands of regions
- * would send thousands of heartbeats in one moment, and every client would wait for that.
+ * Staggers the ticks of many replicas over the tick interval. Otherwise a store with thousands of regions would send
+ * thousands of heartbeats in one burst, and delay every client.
  *
- * Invariant: two ticks of a replica are at least a tick interval apart. Leases rest on this: a follower that counts too fast would vote for
- * another leader while the lease still holds.
+ * Invariant: two ticks of a replica are at least a tick interval apart. Leases depend on this: a follower that ticks
+ * too fast would vote for another leader while the lease is still valid.
  */
 export class TickSlots {
   readonly #tickMs: number
-  /** When each slot last had its tick, or is taken to have had it. */
+  /** When each slot was last ticked, or is treated as having been. */
   #tickedAt: Instant[]
 
   constructor(tickMs: number, now: Instant) {
@@ -28,8 +31,8 @@ export class TickSlots {
   }
 
   /**
-   * Gives a tick to the slots that are due.
-   * @returns tells which regions belong to them; `undefined` when none is due
+   * Ticks the slots that are due.
+   * @returns a predicate for the regions in those slots; `undefined` if none is due
    */
   take(now: Instant): ((id: RegionId) => boolean) | undefined {
     const due = new Set<number>()
@@ -43,8 +46,8 @@ export class TickSlots {
   }
 
   /**
-   * Makes more slots if there are many replicas. Every slot then waits for a whole tick at least, so some ticks come late once. There are never
-   * fewer slots again: a number that goes up and down would delay ticks each time.
+   * Adds slots if there are many replicas. Every slot then waits at least a full interval, so some ticks are late once.
+   * Slots are never removed, because a fluctuating count would delay ticks each time.
    */
   spread(replicaCount: number, now: Instant): void {
     let slotCount = 1

@@ -13,7 +13,7 @@ export interface TicksDeps {
   readonly isStopped: () => boolean
 }
 
-/** What a store does from time to time: it gives its replicas their ticks, collects old log entries, and goes on with merges. */
+/** Drives a store's periodic work: Raft ticks, log GC and merge checks. */
 export class Ticks {
   readonly #deps: TicksDeps
   readonly #options: RaftStoreOptions
@@ -34,7 +34,7 @@ export class Ticks {
 
   start(): void {
     const { clock, isStopped, turns } = this.#deps
-    // Whole milliseconds: a timer for the tiny rest that rounding can leave would fire in the same moment again.
+    // Round up: a timer for a sub-millisecond remainder would fire again without time advancing.
     const waitMs = Math.max(0, Math.ceil(this.#slots.dueAt - clock.now()))
     this.#timer = clock.after(waitMs, () => {
       if (!isStopped()) turns.tick()
@@ -47,7 +47,8 @@ export class Ticks {
   }
 
   /**
-   * Takes the ticks that are due, at the beginning of a turn. Turns can be late, and the time until the next tick counts from the turn.
+   * Takes the ticks that are due, at the start of a poll round. A round can be late, and the next interval counts from
+   * it.
    * @returns as {@link TickSlots.take}
    */
   take(): ((id: RegionId) => boolean) | undefined {

@@ -17,24 +17,24 @@ export interface TurnsDeps {
   readonly writer: LogWriter
   readonly applyLoop: ApplyLoop
   readonly transport: PeerTransport
-  /** Runs a function soon, but not within the call. */
+  /** Runs a function soon, but not synchronously. */
   readonly schedule: (run: () => void) => void
   readonly isStopped: () => boolean
-  /** Takes the ticks that are due: tells which regions get one. */
+  /** Takes the ticks that are due. Returns a predicate for the regions to tick. */
   readonly takeTicks: () => ((id: RegionId) => boolean) | undefined
-  /** Called at the end of each turn. */
+  /** Called at the end of each poll round. */
   readonly onTurned: () => void
 }
 
 /**
- * The turns of a store. Messages, commands and ticks mark replicas as having work. A turn takes the work of all of them. It sends the messages
- * that may go at once, gives everything that has to be durable to the log engine in one write, and gives the committed entries to the apply
- * loop.
+ * The store's poll loop. Messages, commands and ticks mark replicas as dirty, and a poll round collects the Ready of
+ * each. It sends the messages that need not wait for persistence, submits all log changes to the log engine in one
+ * write, and passes committed entries to the apply loop.
  */
 export class Turns {
   readonly #deps: TurnsDeps
   readonly #dirty = new Set<Replica>()
-  /** Messages to be sent at the end of the turn. */
+  /** Messages to be sent at the end of the round. */
   #outbox: PeerMessage[] = []
   #isTickDue = false
   #isScheduled = false
@@ -43,12 +43,12 @@ export class Turns {
     this.#deps = deps
   }
 
-  /** True when a turn will come soon. */
+  /** True if a poll round is scheduled. */
   get isScheduled(): boolean {
     return this.#isScheduled
   }
 
-  /** Asks for a turn. */
+  /** Schedules a poll round. */
   schedule(): void {
     const { isStopped, schedule, writer, applyLoop } = this.#deps
     if (this.#isScheduled || isStopped()) return
@@ -60,24 +60,24 @@ export class Turns {
     })
   }
 
-  /** The replica may have work. */
+  /** Polls the replica in the next round. */
   mark(replica: Replica): void {
     this.#dirty.add(replica)
     this.schedule()
   }
 
-  /** The replica must not be asked for work any more. */
+  /** Stops polling the replica. */
   forget(replica: Replica): void {
     this.#dirty.delete(replica)
   }
 
-  /** Sends a message at the end of the next turn, after Raft's messages. */
+  /** Sends a message at the end of the next round, after Raft's messages. */
   tell(message: PeerMessage): void {
     this.#outbox.push(message)
     this.schedule()
   }
 
-  /** Gives replicas a tick in the next turn. Ticks that were missed are not made up for: elections would come too soon. */
+  /** Ticks replicas in the next round. Missed ticks are not replayed, because elections would then start too soon. */
   tick(): void {
     this.#isTickDue = true
     this.schedule()

@@ -67,14 +67,14 @@ function fromRequest({ cmdType, put, delete: removed, deleteRange }: raftCmd.Req
     const { cf, startKey, endKey } = deleteRange
     return { type: 'delete-range', cf: familyOf(cf), start: startKey, end: endKey }
   }
-  throw new CommandRecordError(`request of type ${cmdType}`)
+  throw new CommandRecordError(`unsupported or incomplete request of type ${cmdType}`)
 }
 
-/** TiKV leaves the name of the default family out. */
+/** TiKV omits the name of the default column family. */
 function familyOf(name: string): ColumnFamily {
   if (name === '') return 'default'
   const family = columnFamilies.find((known) => known === name)
-  if (family === undefined) throw new CommandRecordError(`column family ${name}`)
+  if (family === undefined) throw new CommandRecordError(`unknown column family ${name}`)
   return family
 }
 
@@ -174,11 +174,11 @@ function fromAdmin(request: raftCmd.AdminRequest): CommandBody {
     const { index, hash, context } = verifyHash
     return { type: 'verify-hash', index, hash, context }
   }
-  throw new CommandRecordError(`admin command of type ${cmdType}`)
+  throw new CommandRecordError(`unsupported or incomplete admin command of type ${cmdType}`)
 }
 
 function regionOf(message: metapb.Region | undefined): Region {
-  if (message === undefined) throw new CommandRecordError('a merge without a region')
+  if (message === undefined) throw new CommandRecordError('merge command without a region')
   return regionFromMessage(message)
 }
 
@@ -186,7 +186,7 @@ function fromChangePeer({ changeType, peer }: raftCmd.ChangePeerRequest): PeerCo
   for (const type of ['add-node', 'remove-node', 'add-learner-node'] as const) {
     if (changeTypes[type] === changeType && peer !== undefined) return { type, peer: peerFromMessage(peer) }
   }
-  throw new CommandRecordError(`change of type ${changeType}${peer === undefined ? ' without a peer' : ''}`)
+  throw new CommandRecordError(`invalid conf change of type ${changeType}${peer === undefined ? ' without a peer' : ''}`)
 }
 
 function fromSplit({ splitKey, newRegionId: regionId, newPeerIds: peerIds }: raftCmd.SplitRequest): SplitPart {

@@ -12,11 +12,11 @@ const extraTypes: Readonly<Record<PeerExtra, ExtraMessageType>> = {
 }
 const extraOf = new Map(Object.entries(extraTypes).map(([extra, number]) => [number, extra as PeerExtra]))
 
-/** A message from another store cannot be read. It is dropped, and Raft repeats what was lost. */
+/** A message from another store cannot be decoded. It is dropped, and Raft retransmits. */
 export class PeerMessageError extends StrataError {
   readonly code = 'RAFTSTORE_PEER_MESSAGE'
   constructor(detail: string, options?: ErrorOptions) {
-    super(`a message of another store cannot be read: ${detail}`, options)
+    super(`cannot decode a Raft message from another store: ${detail}`, options)
   }
 }
 
@@ -32,7 +32,8 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
       isTombstone,
       mergeTarget: mergedInto && regionToMessage(mergedInto),
       ...(range && { startKey: range.startKey, endKey: range.endKey }),
-      // The range of all keys has two empty bounds, which look like no range at all. So a mark says whether there is one.
+      // The full key range has two empty bounds and is indistinguishable from no range, so a marker flags its
+      // presence.
       extraCtx: range === undefined ? noBytes : rangeMark,
       extraMsg: extra && ExtraMessage.create({ type: extraTypes[extra] }),
       message: messageToRecord(message.message),
@@ -64,9 +65,9 @@ function peerMessageOf(record: RaftMessage): PeerMessage {
     mergeTarget,
     extraMsg,
   } = record
-  if (regionId === 0) throw new PeerMessageError('it names no region')
-  if (fromPeer === undefined || toPeer === undefined) throw new PeerMessageError('it names no peers')
-  if (message === undefined) throw new PeerMessageError('it has no Raft message')
+  if (regionId === 0) throw new PeerMessageError('the region id is missing')
+  if (fromPeer === undefined || toPeer === undefined) throw new PeerMessageError('the sender or the receiver is missing')
+  if (message === undefined) throw new PeerMessageError('the message body is missing')
   return {
     regionId,
     from: checkedPeer(peerFromMessage(fromPeer)),
@@ -82,7 +83,7 @@ function peerMessageOf(record: RaftMessage): PeerMessage {
 
 function checkedExtra({ type }: ExtraMessage): PeerExtra {
   const extra = extraOf.get(type)
-  if (extra === undefined) throw new PeerMessageError(`its extra has the type ${type}`)
+  if (extra === undefined) throw new PeerMessageError(`unsupported ExtraMessage type ${type}`)
   return extra
 }
 
@@ -92,5 +93,5 @@ function checkedPeer(peer: Peer): Peer {
 }
 
 const noBytes = new Uint8Array(0)
-/** Marks a message that has a range. The mark is ours: TiKV knows from the type of the message whether there is a range. */
+/** Marks a message that has a range. The marker is specific to StrataKV: TiKV infers this from the message type. */
 const rangeMark = Uint8Array.of(1)

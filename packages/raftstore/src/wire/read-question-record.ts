@@ -1,15 +1,15 @@
 import { concatBytes, type ReplicaRead } from '@stratakv/core'
 import { ReadIndexRequest } from '@stratakv/proto/kvrpcpb'
 
-/** A question for the index up to which a replica must have applied the log before some reads. */
+/** The context of a ReadIndex request for a batch of reads. */
 export interface ReadQuestion {
   readonly id: number
-  /** The reads that the store of the leader has to check. */
+  /** The reads that the leader's store must check. */
   readonly reads: readonly ReplicaRead[]
 }
 
 export interface RefusedRead {
-  /** Position of the read in the question, from 0. */
+  /** Position of the read in the request, from 0. */
   readonly position: number
   /** See `ReplicaReadGuard.check`. */
   readonly refusal: Uint8Array
@@ -21,10 +21,11 @@ export interface ReadAnswer {
 }
 
 /**
- * Questions and answers travel in Raft's messages `read-index` and `read-index-response`. Both begin with the id of the question as a float of
- * 8 bytes. Parts follow, each with a head of 9 bytes: its kind, a position, and the length of its body. The numbers are big-endian.
- * - A question has a part of kind `read` for each read. Its body is a kvrpcpb.ReadIndexRequest.
- * - An answer has a part of kind `refusal` for each read that is refused.
+ * Contexts travel in Raft's `read-index` messages, and results in `read-index-response`. Both start with the request id
+ * as an 8-byte float. Parts follow, each with a 9-byte header: its kind, a position, and the length of its body.
+ * Numbers are big-endian.
+ * - A context has a part of kind `read` for each read. Its body is a kvrpcpb.ReadIndexRequest.
+ * - A result has a part of kind `rejection` for each rejected read.
  */
 const partKinds = { read: 0x72, refusal: 0x6c } as const
 
@@ -50,7 +51,7 @@ export function encodeReadQuestion({ id, reads }: ReadQuestion): Uint8Array {
   )
 }
 
-/** Returns `undefined` for bytes that are no question. */
+/** Returns `undefined` for malformed input. */
 export function decodeReadQuestion(bytes: Uint8Array): ReadQuestion | undefined {
   try {
     const record = decode(bytes)
@@ -71,7 +72,10 @@ export function encodeReadAnswer({ id, refused }: ReadAnswer): Uint8Array {
   )
 }
 
-/** Returns `undefined` for bytes that are no answer. A leader's own question comes back as it was, and counts as an answer without refusals. */
+/**
+ * Returns `undefined` for malformed input. A leader's own context is echoed unchanged, and decodes as a result without
+ * rejections.
+ */
 export function decodeReadAnswer(bytes: Uint8Array): ReadAnswer | undefined {
   const record = decode(bytes)
   if (record === undefined) return undefined

@@ -3,7 +3,7 @@ import { regionFromMessage, regionToMessage } from '@stratakv/proto'
 import { RaftSnapshotData } from '@stratakv/proto/raft-serverpb'
 import { CommandRecordError } from './command-record-error.ts'
 
-/** TiKV's version of snapshots that are sent as files. Our data travels in chunks of our own format. */
+/** TiKV's snapshot version for file-based snapshots. StrataKV streams the data in its own chunk format. */
 const snapshotVersion = 2
 
 /** Encodes the `data` of a Raft snapshot: raft_serverpb.RaftSnapshotData, of which we use only the region. */

@@ -3,7 +3,7 @@ import { encodeWith } from '@stratakv/proto'
 import { maxEntryHeadBytes } from '@stratakv/raft/wire'
 import type { RegionCommand } from '../command/region-command.ts'
 
-/** Tags of raft_cmdpb and metapb: the field number times 8, and the kind of its value. Each is a single byte. */
+/** Tags of raft_cmdpb and metapb: the field number times 8, plus the wire type. Each is a single byte. */
 const tags = {
   request: { header: 0x0a, requests: 0x12 },
   header: { regionEpoch: 0x2a },
@@ -16,21 +16,23 @@ const cmdTypes = { put: 3, delete: 4 } as const
 
 const entryHeadRoom = new Uint8Array(maxEntryHeadBytes)
 
-/** A command with the bytes that stand for it in the log. */
+/** A command together with its encoding. */
 export interface EncodedCommand {
-  /** The bytes in front of it are free for `putEntryHead`, which makes the log's record of it. */
+  /** The bytes before this view are reserved for `putEntryHead`, which turns it into a log record in place. */
   readonly data: Uint8Array
-  /** The same command, with keys and values that are views of `data`. So its caller may use the original buffers again. */
+  /** The same command, with keys and values that are views of `data`, so the caller may reuse the original buffers. */
   readonly command: RegionCommand
 }
 
 /**
- * Encodes a write of puts and deletes as `encodeCommand` does. The command comes back as views of the bytes, so the leader need not decode
- * what it has just encoded. Returns `undefined` for a write that contains a range delete, which is rare.
+ * Encodes a write of puts and deletes as `encodeCommand` does. The command is returned as views of the bytes, so the
+ * leader need not decode what it has just encoded. Returns `undefined` for a write that contains a range delete, which
+ * is rare.
  */
 export function encodeWrite(epoch: RegionEpoch, changes: readonly Modify[]): EncodedCommand | undefined {
   if (!changes.every(isKeyChange)) return undefined
-  // Sizes of what is behind each key and value. The writer goes from back to front, so their places are known only at the end.
+  // The number of bytes after each key and value. The writer works backwards, so absolute offsets are known only at
+  // the end.
   const behindKeys: number[] = []
   const behindValues: number[] = []
   let dataBytes = 0

@@ -9,7 +9,7 @@ const electionMs = 2 * electionTicks * baseTickMs
 
 type PeerOfRegion = Pick<Replica, 'region'>
 
-/** Disturbs a cluster at random: by crashes, faults of the network, slow disks, and changes of its regions. */
+/** Injects random faults into a cluster: crashes, network faults, slow disks and region changes. */
 export class ClusterChaos {
   readonly #cluster: SimulatedCluster
   readonly #random: SeededRandom
@@ -82,7 +82,7 @@ export class ClusterChaos {
     await this.#cluster.clock.advance(this.#below(electionMs))
   }
 
-  /** Proposes a random change that a placement driver could order. Does not wait for its outcome. */
+  /** Proposes a random change that PD could request. Does not wait for its outcome. */
   #command(): void {
     const stores = this.#cluster.stores
     if (stores.length === 0) return
@@ -134,7 +134,7 @@ export class ClusterChaos {
     const follower = this.#storeIds.find((id) => !leads.includes(id))
     if (follower !== undefined && this.#below(2) === 0) {
       // The follower lacks entries of the source when the merge begins.
-      this.#count('merge behind a back')
+      this.#count('merge with a partitioned follower')
       const others = this.#storeIds.filter((id) => id !== follower)
       cluster.network.cut([follower], others)
       cluster.network.cut(others, [follower])
@@ -168,7 +168,7 @@ export class ClusterChaos {
     if (learners.length > 0 && this.#below(2) === 0) return [promote()]
     if (learners.length > 0) return [{ type: 'remove-node', peer: this.#one(learners) }]
     if (free.length > 0 && this.#below(2) === 0) return [add()]
-    // At least three stay, so that one may always be away.
+    // Keep at least three voters, so that one can always be down.
     if (demotable.length > 2) return [{ type: 'remove-node', peer: this.#one(demotable) }]
     return undefined
   }
@@ -193,7 +193,7 @@ export class ClusterChaos {
     leaders.sort((left, right) => compareBytes(left.region.startKey, right.region.startKey))
     let at = new Uint8Array(0) as Uint8Array
     for (const { region } of leaders) {
-      if (compareBytes(at, region.startKey) !== 0) throw new Error(`nobody leads what is before region ${region.id}`)
+      if (compareBytes(at, region.startKey) !== 0) throw new Error(`the range before region ${region.id} has no leader`)
       at = region.endKey
       for (const { id, storeId, role } of region.peers) {
         const replica = this.#cluster.store(storeId)?.store.replicas.get(region.id)
@@ -202,15 +202,15 @@ export class ClusterChaos {
         const leader = leaders.find((candidate) => candidate.regionId === region.id)!
         if (replica.progress.applied.index !== leader.progress.applied.index) {
           throw new Error(
-            `region ${region.id} has applied ${replica.progress.applied.index} on store ${storeId}, ${leader.progress.applied.index} is it`,
+            `region ${region.id} has applied index ${replica.progress.applied.index} on store ${storeId}, expected ${leader.progress.applied.index}`,
           )
         }
       }
     }
-    if (at.length > 0) throw new Error('nobody leads the last region')
+    if (at.length > 0) throw new Error('the last region has no leader')
   }
 
-  /** The data that a store has in a range, as text. */
+  /** The data that a store has in a range, as a string. */
   async dataOf(storeId: StoreId, startKey: Uint8Array, endKey: Uint8Array): Promise<string> {
     const lowerBound = Uint8Array.of(0x7a, ...startKey)
     const upperBound = endKey.length === 0 ? Uint8Array.of(0x7b) : Uint8Array.of(0x7a, ...endKey)

@@ -22,7 +22,7 @@ async function write(cluster: SimulatedCluster, key: string, value: string): Pro
 }
 
 describe('the replicas of a region', () => {
-  it('are found equal, between writes and however many wait to be applied together', async () => {
+  it('pass the consistency check between writes, however many entries are applied in one batch', async () => {
     const cluster = await startChecked()
     for (let at = 0; at < 200; at++) {
       await write(cluster, `key ${at % 7}`, `value ${at}`)
@@ -36,7 +36,7 @@ describe('the replicas of a region', () => {
     await cluster.close()
   })
 
-  it('are found to differ in one value, and the store that has the other one stops', async () => {
+  it('fail the check if one value differs, which stops the diverged store', async () => {
     const cluster = await startChecked()
     await write(cluster, 'key', 'right')
     await cluster.clock.advance(2 * intervalMs)
@@ -48,12 +48,12 @@ describe('the replicas of a region', () => {
     expect(other.store.failure).toBeInstanceOf(InconsistentReplicaError)
     expect(other.store.failure).toMatchObject({ code: 'RAFTSTORE_INCONSISTENT_REPLICA', regionId: 1 })
     for (const { id, store } of cluster.stores) if (id !== other.id) expect(store.failure).toBeUndefined()
-    // The two that agree go on.
+    // The two matching stores keep running.
     await write(cluster, 'key', 'next')
     await cluster.close()
   })
 
-  it('that were away, or came by a snapshot, are compared once they are there', async () => {
+  it('are checked after they come back or are created by a snapshot', async () => {
     const cluster = await startChecked()
     const leader = cluster.leaderOf(1)!.store
     const away = cluster.stores.find(({ id }) => id !== leader.id)!.id

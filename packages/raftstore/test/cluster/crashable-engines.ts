@@ -18,11 +18,11 @@ export interface CrashableEngines {
   readonly logEngine: RaftLogEngine
   readonly logDisk: SlowDisk
   readonly kvDisk: SlowDisk
-  /** Cuts the power. The engines never answer again. Returns what the next process finds. */
+  /** Simulates a power failure. The engines never respond again. Returns the state that a restart finds. */
   crash(): Promise<StoredEngines>
 }
 
-/** The engines as they are after a power cut. */
+/** The engines as they are after a power failure. */
 export interface StoredEngines {
   readonly engine: KvEngine
   readonly logEngine: RaftLogEngine
@@ -43,7 +43,7 @@ export async function crashableEngines(
   const kvDisk = new SlowDisk(clock, random.fork('kv'), latencyMs)
   const liveLog = await copyOfLog(stored.logEngine)
   const live = await copyOf(stored.engine)
-  /** Done in the live engine, not durable yet. */
+  /** Operations applied to the live engine but not durable yet. */
   const unsynced: EngineWork[] = []
 
   const logEngine = overriding(liveLog, {

@@ -6,7 +6,7 @@ import { electionMs, learner, Scenario, text } from './scenario.ts'
 
 type Damage = 'corrupt' | 'truncated' | 'missing'
 
-/** Damages the end of the snapshot that the store has begun to apply, and holds back further ones. */
+/** Corrupts the end of the snapshot that the store has started to apply, and holds back further ones. */
 async function damageSnapshot(s: Scenario, storeId: number, damage: Damage) {
   await s.until(() => s.replica(storeId)?.isRestoring)
   const disk = s.cluster.diskOf(storeId)
@@ -22,7 +22,7 @@ async function damageSnapshot(s: Scenario, storeId: number, damage: Damage) {
   return s.holdSnapshots(storeId, 1)
 }
 
-/** Voter 103 has the key `a`, and is applying a damaged snapshot that also has `b`. */
+/** Voter 103 has the key `a`, and is applying a corrupt snapshot that also has `b`. */
 async function start(damage: Damage, paddingBytes = 0) {
   const s = await Scenario.start({ storeCount: 3 })
   await s.put('a')
@@ -48,11 +48,11 @@ async function expectRecovery(s: Scenario) {
   await s.end()
 }
 
-describe('a snapshot file that is damaged on disk', () => {
+describe('a snapshot file that is corrupted on disk', () => {
   it.each<Damage>(['corrupt', 'truncated', 'missing'])(
     'is requested again, and no partial data is served: %s',
     async (damage) => {
-      // More than one engine batch precedes the damage.
+      // More than one engine batch precedes the corruption.
       const { s, held } = await start(damage, 2 ** 20)
       await s.until(() => held.messages.length > 0)
       expect(await s.value(3, 'a')).toBeUndefined()

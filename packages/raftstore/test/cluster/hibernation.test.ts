@@ -7,7 +7,7 @@ const staleCheckTicks = 100
 const regionId = 1
 const put = { type: 'put', cf: 'default', key: Uint8Array.of(0x61), value: Uint8Array.of(1) } as const
 
-/** Three stores, whose region sleeps. */
+/** Three stores whose region is hibernating. */
 async function startAsleep() {
   const options = { hibernation: { isOn: true, staleCheckTicks } }
   const cluster = await SimulatedCluster.start(seededRandom(1), { storeCount: 3, options })
@@ -26,8 +26,8 @@ async function write(cluster: SimulatedCluster): Promise<void> {
   await cluster.clock.settle(store.kv.write({ regionId }, [put]), 5_000)
 }
 
-describe('a region that nobody asks anything', () => {
-  it('says nothing, until it is heard once in a while', async () => {
+describe('an idle region', () => {
+  it('sends no messages except for the periodic stale check', async () => {
     const cluster = await startAsleep()
     const { sentCount } = cluster.network
     await cluster.clock.advance((staleCheckTicks * baseTickMs) / 2)
@@ -39,7 +39,7 @@ describe('a region that nobody asks anything', () => {
     await cluster.close()
   })
 
-  it('takes a write at once, and sleeps again', async () => {
+  it('accepts a write immediately, and hibernates again', async () => {
     const cluster = await startAsleep()
     const { term } = cluster.leaderOf(regionId)!.replica
     await write(cluster)
@@ -52,7 +52,7 @@ describe('a region that nobody asks anything', () => {
 
   it('keeps its leader on a network that is slower than the heartbeats', async () => {
     const cluster = await startAsleep()
-    // An answer takes up to two ticks, but messages of different ticks stay in order.
+    // A response takes up to two ticks, but messages of different ticks stay in order.
     cluster.network.latencyMs = 0.3 * baseTickMs
     const { term } = cluster.leaderOf(regionId)!.replica
     for (let round = 0; round < 20; round++) {
@@ -63,7 +63,7 @@ describe('a region that nobody asks anything', () => {
     await cluster.close()
   })
 
-  it('asks the others before it reads, as its lease has ended', async () => {
+  it('uses ReadIndex for a read, because its lease has expired', async () => {
     const cluster = await startAsleep()
     const { store, replica } = cluster.leaderOf(regionId)!
     expect(replica.reads.isLocal(cluster.clock.now())).toBe(false)
@@ -74,7 +74,7 @@ describe('a region that nobody asks anything', () => {
     await cluster.close()
   })
 
-  it('answers no read from a leader that sleeps on the wrong side of a cut', async () => {
+  it('serves no read from a hibernating leader on the minority side of a partition', async () => {
     const cluster = await startAsleep()
     const { store: old } = cluster.leaderOf(regionId)!
     const others = cluster.stores.filter(({ id }) => id !== old.id)
@@ -93,7 +93,7 @@ describe('a region that nobody asks anything', () => {
   })
 
   it.each([1, 2])(
-    'has a new leader soon when the old one is gone and %i of its stores is asked',
+    'elects a new leader quickly when the old one is down and %i of its stores receive a request',
     async (askedCount) => {
       const cluster = await startAsleep()
       await cluster.crashStore(cluster.leaderOf(regionId)!.store.id)
@@ -108,7 +108,7 @@ describe('a region that nobody asks anything', () => {
     },
   )
 
-  it('has a new leader when others tell that the store of the old one is away', async () => {
+  it('elects a new leader when the store of the old one is reported unreachable', async () => {
     const cluster = await startAsleep()
     const { id } = cluster.leaderOf(regionId)!.store
     await cluster.crashStore(id)
@@ -118,7 +118,7 @@ describe('a region that nobody asks anything', () => {
     await cluster.close()
   })
 
-  it('does not wait for another election timeout when its leader has been away for longer', async () => {
+  it('does not wait for another election timeout when its leader has been down for longer', async () => {
     const cluster = await startAsleep()
     const { id } = cluster.leaderOf(regionId)!.store
     await cluster.crashStore(id)
@@ -130,7 +130,7 @@ describe('a region that nobody asks anything', () => {
     await cluster.close()
   })
 
-  it('has a new leader in the end though nobody asks', async () => {
+  it('eventually elects a new leader even without requests', async () => {
     const cluster = await startAsleep()
     await cluster.crashStore(cluster.leaderOf(regionId)!.store.id)
     await cluster.clock.advance(2 * staleCheckTicks * baseTickMs + 3 * electionMs)
@@ -138,7 +138,7 @@ describe('a region that nobody asks anything', () => {
     await cluster.close()
   })
 
-  it('keeps its leader when a follower starts anew', async () => {
+  it('keeps its leader when a follower restarts', async () => {
     const cluster = await startAsleep()
     const { store, replica } = cluster.leaderOf(regionId)!
     const { term } = replica
@@ -152,7 +152,7 @@ describe('a region that nobody asks anything', () => {
     await cluster.close()
   })
 
-  it('does not sleep while a member is away', async () => {
+  it('does not hibernate while a peer is down', async () => {
     const cluster = await startAsleep()
     const { store } = cluster.leaderOf(regionId)!
     await cluster.crashStore(cluster.stores.find(({ id }) => id !== store.id)!.id)

@@ -17,7 +17,7 @@ function followersOf(cluster: SimulatedCluster): StoreId[] {
 }
 
 describe('a store that is about to close', () => {
-  it('hands its regions to stores that have followed, and is done as soon as they lead', async () => {
+  it('transfers its leaders to caught-up followers, and finishes as soon as they lead', async () => {
     const { cluster, leader } = await startLed()
     const startedAt = cluster.clock.now()
     await cluster.clock.settle(leader.store.handOverLeaders(5000), 5000)
@@ -26,7 +26,7 @@ describe('a store that is about to close', () => {
     await cluster.close()
   })
 
-  it('hands them over at any moment, also while Raft asks anew who is there', async () => {
+  it('transfers them at any time, even just after check-quorum has cleared the active flags', async () => {
     for (let ms = 0; ms < electionTicks * baseTickMs; ms += baseTickMs / 2) {
       const { cluster, leader } = await startLed(5000 + ms)
       await cluster.clock.settle(leader.store.handOverLeaders(5000), 5000)
@@ -35,7 +35,7 @@ describe('a store that is about to close', () => {
     }
   })
 
-  it('hands them to the store that has been there the longest, which clients are connected to', async () => {
+  it('transfers them to the store that has been up the longest, which clients are connected to', async () => {
     for (const at of [0, 1]) {
       const { cluster, leader } = await startLed()
       const [away, steady] = at === 0 ? followersOf(cluster) : followersOf(cluster).reverse()
@@ -69,7 +69,7 @@ describe('a store that is about to close', () => {
     await cluster.close()
   })
 
-  it('does not wait for stores that are away, and tells who writes that the outcome is unknown', async () => {
+  it('does not wait for stores that are down, and fails pending writes with an unknown outcome', async () => {
     const { cluster, leader } = await startLed()
     for (const { id } of cluster.stores) if (id !== leader.id) await cluster.crashStore(id)
     const outcome = leader.kv.write({ regionId: 1 }, [put]).catch((error: unknown) => error)
@@ -80,7 +80,7 @@ describe('a store that is about to close', () => {
   })
 })
 
-it('a region can be written to again as soon as the store that was to lead it is found to be away', async () => {
+it('a region accepts writes again as soon as the transfer target is found unreachable', async () => {
   const { cluster, leader } = await startLed()
   const [away] = followersOf(cluster)
   const { replica } = cluster.leaderOf(1)!
@@ -93,7 +93,7 @@ it('a region can be written to again as soon as the store that was to lead it is
   await cluster.close()
 })
 
-it('a store that is back hears at once what it has missed, and not with the next heartbeat', async () => {
+it('a restarted store catches up immediately, without waiting for the next heartbeat', async () => {
   const cluster = await SimulatedCluster.start(seededRandom(1), { storeCount: 3, options: { heartbeatTicks: 9 } })
   await cluster.clock.advance(5000)
   const { store: leader, replica } = cluster.leaderOf(1)!

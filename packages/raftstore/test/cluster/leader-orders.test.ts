@@ -6,7 +6,7 @@ import { baseTickMs, electionTicks, SimulatedCluster } from './simulated-cluster
 const electionMs = 2 * electionTicks * baseTickMs
 const far = 2 ** 30
 
-it('an order to give the leadership to a store that is just back is carried out at once', async () => {
+it('a transfer-leader operator to a store that has just restarted is executed immediately', async () => {
   const cluster = await SimulatedCluster.start(seededRandom(1), { storeCount: 3, options: { heartbeatTicks: 9 } })
   const { clock } = cluster
   const orders = new Map<StoreId, (operator: RegionOperator) => void>()

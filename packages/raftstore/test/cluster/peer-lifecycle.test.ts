@@ -94,7 +94,7 @@ describe('a restart', () => {
   })
 })
 
-describe('an uninitialized peer that has heard from a leader', () => {
+describe('an uninitialized peer that has received a message from a leader', () => {
   it('grants no vote during the lease after a restart', async () => {
     const s = await Scenario.start({ options })
     s.holdSnapshots(4, 1)
@@ -114,7 +114,10 @@ describe('an uninitialized peer that has heard from a leader', () => {
 })
 
 describe('the vote of an uninitialized peer', () => {
-  /** Peer 205 has replaced 204 in region 2. Store 4 has heard of neither, and its snapshot of region 1 from before the split is held. */
+  /**
+   * Peer 205 has replaced 204 in region 2. Store 4 knows neither, and its snapshot of region 1 from before the split is
+   * held.
+   */
   async function startUnaware() {
     const s = await Scenario.start({ options })
     const granted: string[] = []
@@ -307,7 +310,7 @@ describe('a split that is applied after messages have created the new peer', () 
     await s.end()
   })
 
-  it('does not let the peer vote during the lease of the leader that it has heard from', async () => {
+  it('does not let the peer vote during the lease of a leader that has contacted it', async () => {
     const { s, applySplit } = await startLate()
     await applySplit()
     await s.until(() => s.replica(4, 2)!.isInitialized)
@@ -393,7 +396,7 @@ describe('a removed peer', () => {
     await s.end()
   })
 
-  it('obeys a tombstone message that gives it another role', async () => {
+  it('is destroyed by a tombstone message that names another role', async () => {
     const s = await Scenario.start({ options })
     s.isolate(3)
     await s.add(learner(103, 3))

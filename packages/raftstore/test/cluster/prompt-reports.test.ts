@@ -6,7 +6,7 @@ import { baseTickMs, electionTicks, SimulatedCluster } from './simulated-cluster
 const regularMs = 60_000
 const peerDownMs = 30_000
 const electionMs = 2 * electionTicks * baseTickMs
-/** A message and its answer on the simulated network, with a write to the disk in between. */
+/** One round trip on the simulated network, including a disk write. */
 const roundMs = 10
 
 let cluster: SimulatedCluster
@@ -42,15 +42,15 @@ beforeEach(async () => {
 })
 afterEach(async () => {
   for (const agent of agents) await agent.close()
-  // Writes that are under way take simulated time.
+  // Writes in flight take simulated time.
   await cluster.clock.settle(cluster.close(), electionMs)
 })
 
 const leader = () => cluster.leaderOf(1)!
 const other = (): StoreId => cluster.stores.find(({ id }) => id !== leader().store.id)!.id
 
-describe('the placement driver is told at once', () => {
-  it('of a new leader, and when the others have answered it', async () => {
+describe('a region heartbeat is sent immediately', () => {
+  it('by a new leader, and again when the other peers have responded', async () => {
     const to = other()
     reports.length = 0
     let ledAt = 0
@@ -65,14 +65,15 @@ describe('the placement driver is told at once', () => {
     await cluster.clock.advance(electionMs)
     const all = reports.filter(({ report }) => report.leader.storeId === to)
     expect(all[0]!.at).toBe(ledAt)
-    // The leader does not know yet what the others have. Nothing would be planned for the region until it says that they have everything.
+    // The leader does not know its peers' progress yet. PD would schedule nothing for the region until none is
+    // reported as pending.
     expect(all[0]!.report.pendingPeers).toHaveLength(2)
     expect(all.at(-1)!.report.pendingPeers).toEqual([])
     expect(all.at(-1)!.at - ledAt).toBeLessThanOrEqual(roundMs)
     expect(all.length).toBeLessThanOrEqual(3)
   })
 
-  it('of a change of members', async () => {
+  it('after a conf change', async () => {
     const { store, replica } = leader()
     const gone = replica.region.peers.find(({ storeId }) => storeId === other())!
     let changedAt = 0
@@ -90,12 +91,12 @@ describe('the placement driver is told at once', () => {
     expect(reports[0]!.at).toBe(changedAt)
   })
 
-  it('of a member that answers again after a long silence', async () => {
+  it('when a down peer responds again', async () => {
     const silent = other()
     const rest = cluster.stores.map(({ id }) => id).filter((id) => id !== silent)
     cluster.network.cut([silent], rest)
     cluster.network.cut(rest, [silent])
-    // A write keeps the region awake: the members of a sleeping region are silent on purpose.
+    // A write keeps the region awake: peers of a hibernating region are never reported as down.
     const write = leader().store.kv.write({ regionId: 1 }, [
       { type: 'put', cf: 'default', key: Uint8Array.of(1), value: Uint8Array.of(1) },
     ])

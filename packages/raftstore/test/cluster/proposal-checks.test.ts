@@ -129,7 +129,7 @@ describe('a conf change', () => {
     await s.end()
   })
 
-  it('that demotes the leader all the same makes it step down', async () => {
+  it('that demotes the leader anyway makes it step down', async () => {
     const s = await Scenario.start({ voterCount: 2 })
     await s.add(learner(101, 1))
     await s.run(2 * electionMs)

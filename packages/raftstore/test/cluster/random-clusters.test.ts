@@ -5,17 +5,17 @@ import { ClusterChaos } from './cluster-chaos.ts'
 import { RegisterClient } from './register-client.ts'
 import { baseTickMs, electionTicks, SimulatedCluster } from './simulated-cluster.ts'
 
-/** More by hand: STRATA_SEED=1..2000. */
+/** To run more seeds, set STRATA_SEED=1..2000. */
 const seedCount = 2
 const roundCount = 25
 const electionMs = 2 * electionTicks * baseTickMs
 const keys = ['a', 'c', 'e', 'g', 'i'].map((key) => new TextEncoder().encode(key))
 
-describe('clusters in which everything goes wrong', () => {
-  it('lose no write, read nothing old, and agree in the end', { tags: 'long' }, async () => {
+describe('clusters under random faults', () => {
+  it('lose no writes, serve no stale reads, and converge', { tags: 'long' }, async () => {
     await forSeeds(seedCount, async (_seed, random) => {
       const dice = random.fork('options')
-      // On three stores all regions have the same ones, and merge often; on four their peers move.
+      // With three stores all regions share the same stores and merge often. With four, their peers move.
       const storeIds = [1, 2, 3, 4].slice(0, 3 + below(dice, 2))
       const cluster = await SimulatedCluster.start(random.fork('cluster'), {
         storeCount: storeIds.length,
@@ -23,13 +23,13 @@ describe('clusters in which everything goes wrong', () => {
         diskLatencyMs: 1 + below(dice, 10),
         options: {
           storeIoPoolSize: below(dice, 3),
-          // Replicas that lag far behind are what merges have to mind.
+          // Merges must cope with replicas that lag far behind.
           merge: { checkMs: 100, maxLogGap: 500, maxEntryBytes: 1024 * 1024 },
           hibernation: { isOn: below(dice, 2) === 0, staleCheckTicks: 2 * electionTicks },
           logGc: {
             intervalMs: 200,
             threshold: 10,
-            // Who was away gets a snapshot, or the log.
+            // A peer that was down catches up from a snapshot or from the log.
             maxCount: below(dice, 2) === 0 ? 60 : 5_000,
             maxBytes: 1024 * 1024,
             maxReserveRounds: 3,

@@ -36,7 +36,7 @@ const statsOf = (storeId: StoreId) => ({
   intervalEnd: 10,
 })
 
-/** Three stores and a placement driver, which finds all data on the first. */
+/** Three stores and PD. All data starts on the first store. */
 async function startCluster(placement: Partial<PlacementConfig> = {}, { heartbeatMs = 1_000 } = {}) {
   const cluster = await SimulatedCluster.start(seededRandom(1), { storeCount: 3, voterCount: 1 })
   const { clock } = cluster
@@ -83,8 +83,8 @@ async function startCluster(placement: Partial<PlacementConfig> = {}, { heartbea
   }
 }
 
-describe('a placement driver and stores on Raft', () => {
-  it('gives a region its replicas when stores join', async () => {
+describe('PD with Raft stores', () => {
+  it('adds replicas to a region when stores join', async () => {
     const { cluster, errors, run, close } = await startCluster()
     await run(120_000)
     const { region } = cluster.leaderOf(1)!.replica
@@ -98,14 +98,14 @@ describe('a placement driver and stores on Raft', () => {
     await close()
   })
 
-  it('has them within seconds, however far apart regular heartbeats are', async () => {
+  it('adds them within seconds, however long the heartbeat interval is', async () => {
     const { cluster, run, close } = await startCluster({}, { heartbeatMs: 3_600_000 })
     await run(30_000)
     expect(cluster.leaderOf(1)!.replica.region.peers.map(({ role }) => role)).toEqual(['voter', 'voter', 'voter'])
     await close()
   })
 
-  it('cuts a region that has grown too large, and tells of both', async () => {
+  it('splits an oversized region, and learns of both halves', async () => {
     const { cluster, pd, errors, run, close } = await startCluster()
     await run(2 * electionMs)
     const { store, replica } = cluster.leaderOf(1)!
@@ -124,7 +124,7 @@ describe('a placement driver and stores on Raft', () => {
     expect(errors).toEqual([])
     await close()
   })
-  it('makes one of small neighbours, wherever their peers are, and tells of it', async () => {
+  it('merges small adjacent regions wherever their peers are, and learns of the result', async () => {
     const { cluster, pd, errors, run, close } = await startCluster({ splitMergeIntervalMs: 30_000 })
     await run(120_000)
     const cut = async (regionId: number, key: string) => {
@@ -140,7 +140,7 @@ describe('a placement driver and stores on Raft', () => {
       await cluster.clock.settle(store.kv.write({ regionId, epoch: replica.region.epoch }, [put]), 5_000)
     }
     await cut(1, 'm')
-    // Not a multiple of 500 ms: then the placement driver begins to move leaders, and a region has none for a moment.
+    // Not a multiple of 500 ms, which is when PD starts to transfer leaders and a region briefly has none.
     await cluster.clock.advance(750)
     const [first] = await pd.regionsInRange(new Uint8Array(0), text('m'), 1)
     const { id } = first!.region
@@ -161,13 +161,13 @@ describe('a placement driver and stores on Raft', () => {
     expect(errors).toEqual([])
     await close()
   })
-  it('takes a peer from its store that was removed while it could hear of nothing', async () => {
+  it('destroys a peer that was removed while it was partitioned', async () => {
     const { cluster, errors, run, close } = await startCluster()
     await run(120_000)
     const { replica } = cluster.leaderOf(1)!
     const away = replica.region.peers.find(({ id }) => id !== replica.meta.id)!
     const others = [1, 2, 3].filter((id) => id !== away.storeId)
-    // The placement driver is reached, and no other store.
+    // The store can reach PD, but no other store.
     cluster.network.cut([away.storeId], others)
     cluster.network.cut(others, [away.storeId])
     const remove = { type: 'change-peers', changes: [{ type: 'remove-node', peer: away }] } as const

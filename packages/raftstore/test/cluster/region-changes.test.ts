@@ -33,7 +33,7 @@ async function startAlone(): Promise<SimulatedCluster> {
 }
 
 describe('a region whose peers change', () => {
-  it('gives a new peer all its data by a snapshot', async () => {
+  it('initializes a new peer with a snapshot', async () => {
     const cluster = await startAlone()
     await change(cluster, 1, { type: 'change-peers', changes: [{ type: 'add-learner-node', peer: learner }] })
     await cluster.clock.advance(electionMs)
@@ -51,7 +51,7 @@ describe('a region whose peers change', () => {
     await cluster.close()
   })
 
-  it('takes no snapshot that was damaged on its way, and the next one', async () => {
+  it('rejects a snapshot that was corrupted in transit, and accepts the next one', async () => {
     const cluster = await startAlone()
     cluster.network.damagedSnapshotCount = 2
     await change(cluster, 1, { type: 'change-peers', changes: [{ type: 'add-learner-node', peer: learner }] })
@@ -64,7 +64,7 @@ describe('a region whose peers change', () => {
     await cluster.close()
   })
 
-  it('moves to another store by a joint configuration', async () => {
+  it('moves to another store through a joint configuration', async () => {
     const cluster = await startAlone()
     await change(cluster, 1, { type: 'change-peers', changes: [{ type: 'add-learner-node', peer: learner }] })
     await cluster.clock.advance(electionMs)
@@ -95,7 +95,7 @@ describe('a region whose peers change', () => {
     await cluster.close()
   })
 
-  it('tells a peer that missed its removal to go', async () => {
+  it('destroys a peer that missed its removal', async () => {
     const cluster = await startAlone()
     for (const storeId of [2, 3]) {
       const peer: Peer = { id: 200 + storeId, storeId, role: 'voter' }
@@ -113,7 +113,7 @@ describe('a region whose peers change', () => {
     cluster.network.heal()
     await cluster.clock.advance(3 * electionMs)
     expect(cluster.store(3)!.store.replicas.get(1)).toBeUndefined()
-    // It stays away, also behind a restart; a new peer with a greater id may come.
+    // It stays destroyed after a restart, but a new peer with a greater id can be added.
     await cluster.crashStore(3)
     await cluster.startStore(3)
     const again: Peer = { id: 303, storeId: 3, role: 'voter' }
@@ -125,7 +125,7 @@ describe('a region whose peers change', () => {
 })
 
 describe('a region that is split', () => {
-  it('is two regions on every replica, of which the leader of the first leads both', async () => {
+  it("becomes two regions on every replica, both led by the original leader's store", async () => {
     const cluster = await SimulatedCluster.start(seededRandom(1), { storeCount: 3 })
     await cluster.clock.advance(2 * electionMs)
     await write(cluster, 1, 'a', '1')
@@ -148,11 +148,11 @@ describe('a region that is split', () => {
     await cluster.close()
   })
 
-  it('has its leaders soon, though the others come to the split later', async () => {
+  it('elects its leaders quickly, although the other stores apply the split later', async () => {
     const cluster = await SimulatedCluster.start(seededRandom(1), { storeCount: 3, options: { heartbeatTicks: 9 } })
     await cluster.clock.advance(2 * electionMs)
     const leader = cluster.leaderOf(1)!.store
-    // A split is synced before it is there.
+    // A split is synced before it takes effect.
     for (const { id, engines } of cluster.stores) if (id !== leader.id) engines.kvDisk.latencyMs = 100
     const parts = Array.from({ length: 300 }, (_, at) => {
       return {
@@ -173,8 +173,8 @@ describe('a region that is split', () => {
   })
 })
 
-describe('a follower that was away for longer than the log reaches back', () => {
-  it('is brought up by a snapshot, whatever of it is cut off', async () => {
+describe('a follower that needs compacted entries', () => {
+  it('catches up from a snapshot, wherever the transfer is interrupted', async () => {
     const cluster = await SimulatedCluster.start(seededRandom(1), {
       storeCount: 3,
       options: { logGc: { intervalMs: 100, threshold: 5, maxCount: 20, maxBytes: 1024 * 1024, maxReserveRounds: 2 } },

@@ -11,7 +11,7 @@ const text = (word: string) => new TextEncoder().encode(word)
 const source = 1
 const target = 2
 
-/** Region 1 has what is before `m`, and region 2 the rest, on the first three stores. */
+/** Region 1 has the keys before `m` and region 2 the rest, on the first three stores. */
 async function startSplit(options: Partial<ClusterOptions> = {}): Promise<SimulatedCluster> {
   const cluster = await SimulatedCluster.start(seededRandom(1), { storeCount: 3, voterCount: 3, ...options })
   await cluster.clock.advance(electionMs)
@@ -91,8 +91,8 @@ async function startMergedWithout4(role: 'voter' | 'learner' = 'voter'): Promise
   return cluster
 }
 
-describe('two neighbouring regions', () => {
-  it('become one, with the data of both', async () => {
+describe('two adjacent regions', () => {
+  it('merge, keeping the data of both', async () => {
     const cluster = await startSplit()
     const before = [cluster.leaderOf(source)!.replica.region.epoch, cluster.leaderOf(target)!.replica.region.epoch]
     await merge(cluster)
@@ -110,7 +110,7 @@ describe('two neighbouring regions', () => {
     await cluster.close()
   })
 
-  it('become one where their leaders are on different stores', async () => {
+  it('merge when their leaders are on different stores', async () => {
     const cluster = await startSplit()
     await lead(cluster, target, 2)
     await merge(cluster)
@@ -119,9 +119,9 @@ describe('two neighbouring regions', () => {
     await cluster.close()
   })
 
-  it('become one after all stores have stopped in the middle', async () => {
+  it('finish merging after all stores have crashed midway', async () => {
     const cluster = await startSplit()
-    // The target has no majority: it can take nothing over.
+    // The target has no quorum, so it cannot commit the merge.
     await lead(cluster, target, 3)
     cluster.network.cut([3], [1, 2])
     cluster.network.cut([1, 2], [3])
@@ -135,7 +135,7 @@ describe('two neighbouring regions', () => {
     await cluster.close()
   })
 
-  it('give a replica of the source that lags what it lacks', async () => {
+  it('catch up a lagging source replica during the merge', async () => {
     const cluster = await startSplit()
     cluster.network.cut([1, 2], [3])
     cluster.network.cut([3], [1, 2])
@@ -152,7 +152,7 @@ describe('two neighbouring regions', () => {
     await cluster.close()
   })
 
-  it('let a snapshot of the target take the place of a source that lags', async () => {
+  it('let a snapshot of the target replace a lagging source', async () => {
     const cluster = await startSplit()
     cluster.network.cut([1, 2], [3])
     cluster.network.cut([3], [1, 2])
@@ -173,7 +173,7 @@ describe('two neighbouring regions', () => {
     await cluster.close()
   })
 
-  it('leave no source behind that the target has skipped, by a snapshot without its keys', async () => {
+  it('leave no source behind when the target skips the merge through a snapshot without its keys', async () => {
     const cluster = await startSplit()
     cluster.network.cut([1, 2], [3])
     cluster.network.cut([3], [1, 2])
@@ -185,7 +185,7 @@ describe('two neighbouring regions', () => {
     await cluster.clock.advance(electionMs)
     const { index, term } = cluster.leaderOf(target)!.replica.progress.applied
     await change(cluster, target, { type: 'compact-log', index: index - 1, term })
-    // Store 3 hears of the merge only after the snapshot.
+    // Store 3 learns of the merge only after the snapshot.
     cluster.network.isLost = ({ regionId }) => regionId === source
     cluster.network.heal()
     await cluster.clock.advance(8 * electionMs)
@@ -199,7 +199,7 @@ describe('two neighbouring regions', () => {
     await cluster.close()
   })
 
-  it('stay two where the target has changed before it could take the other over', async () => {
+  it('roll back the merge if the target changes before committing it', async () => {
     const cluster = await startSplit()
     const { store, replica } = cluster.leaderOf(source)!
     const parts = [{ splitKey: text('p'), regionId: 3, peerIds: [301, 302, 303] }]
@@ -219,7 +219,7 @@ describe('two neighbouring regions', () => {
     await cluster.close()
   })
 
-  it('refuse reads and writes of the source meanwhile', async () => {
+  it('reject reads and writes on the source during the merge', async () => {
     const cluster = await startSplit()
     await lead(cluster, target, 3)
     cluster.network.cut([3], [1, 2])
@@ -236,12 +236,12 @@ describe('two neighbouring regions', () => {
     await cluster.close()
   })
 
-  it('let no lease of the source outlive what others have committed, though its own disk is behind', async () => {
+  it('serve no lease read on the source once others have committed the merge, even if the local disk lags', async () => {
     const cluster = await startSplit()
     await lead(cluster, target, 3)
     await write(cluster, source, 'a', '1')
     const slow = cluster.store(1)!
-    // The merge is committed by the two others; here its entry does not come out of Raft before it is on the disk.
+    // The other two peers commit the merge. The local Raft node returns the entry only once it is persisted.
     slow.engines.logDisk.latencyMs = 400
     slow.store.mergeInto(source, cluster.leaderOf(target)!.replica.region).catch(() => {})
     while (regionOn(cluster, 3, source) !== undefined) await cluster.clock.advance(1)
@@ -253,7 +253,7 @@ describe('two neighbouring regions', () => {
     await cluster.close()
   })
 
-  it('leave nothing where a replica of the source was removed before, and missed both', async () => {
+  it('leave no stale source replica that missed both its removal and the merge', async () => {
     const cluster = await startMergedWithout4()
     await cluster.clock.advance(4 * electionMs)
     expect(regionOn(cluster, 4, source)).toBeUndefined()
@@ -261,13 +261,13 @@ describe('two neighbouring regions', () => {
     await cluster.close()
   })
 
-  it('leave no learner of the source either, which asks nobody for a vote', async () => {
+  it('leave no stale source learner either, although it never requests votes', async () => {
     const cluster = await startMergedWithout4('learner')
     await cluster.clock.advance(4 * electionMs)
     expect(regionOn(cluster, 4, source)).toBeDefined()
     const errors: Error[] = []
     const { store } = cluster.store(4)!
-    // What one says of a region that was merged.
+    // The tombstone message for a merged region.
     const placementDriver = { regionById: async () => undefined }
     const { clock } = cluster
     const stalePeers = new StalePeers(
@@ -282,10 +282,10 @@ describe('two neighbouring regions', () => {
     await cluster.close()
   })
 
-  it('come as one to where such a replica still is', async () => {
+  it('can be added, once merged, to a store that still has such a replica', async () => {
     const cluster = await startMergedWithout4()
     await cluster.crashStore(4)
-    // It hears that its region was merged, and does not come to ending it.
+    // The replica learns that its region was merged, but is not destroyed yet.
     await cluster.startStore(4, { merge: { checkMs: 1e9, maxLogGap: 10, maxEntryBytes: 64 * 1024 } })
     const { store } = cluster.leaderOf(target)!
     await cluster.clock.advance(4 * electionMs)

@@ -73,7 +73,7 @@ async function create(): Promise<RegionObserverFixture> {
       const { store } = leaderElsewhere(regionId)
       await elsewhere.write({ regionId }, changes)
       await store.awaitApplied()
-      // From now on the log does not reach back to what the observed store lacks.
+      // From now on the entries that the observed store lacks are compacted.
       const { region, progress, term } = store.replicas.get(regionId)!
       const body = { type: 'compact-log', index: progress.applied.index, term } as const
       await store.replicas.get(regionId)!.propose({ epoch: region.epoch, body })

@@ -19,7 +19,7 @@ async function change(cluster: SimulatedCluster, regionId: RegionId, body: Comma
 }
 
 describe('an observer of a store', () => {
-  it('hears that a region is not led any more when the leader removes itself', async () => {
+  it('is notified that leadership ended when the leader removes itself', async () => {
     const { cluster, store, replica } = await startLed()
     const heard: string[] = []
     store.store.observe({
@@ -33,7 +33,7 @@ describe('an observer of a store', () => {
     await cluster.close()
   })
 
-  it('that is still busy when its store is deposed holds nobody up, and its store offers nothing', async () => {
+  it('that is still busy when the leader is deposed blocks nothing, and no transfer starts', async () => {
     const { cluster, store, replica } = await startLed()
     let ready = () => {}
     const busy = new Promise<void>((resolve) => {
@@ -53,7 +53,7 @@ describe('an observer of a store', () => {
     await cluster.close()
   })
 
-  it('is asked once before a store hands over its regions, and the store waits for it', async () => {
+  it('is called once before a store transfers its leaders, and the store waits for it', async () => {
     const { cluster, store } = await startLed()
     let askedCount = 0
     store.store.observe({
@@ -76,7 +76,7 @@ describe('an observer of a store', () => {
     await cluster.close()
   })
 
-  it('hears of the writes that its store lacked until the region was merged', async () => {
+  it('is notified of the writes that its store catches up on during a merge', async () => {
     const { cluster, store, replica } = await startLed()
     const parts = [{ splitKey: text('m'), regionId: 2, peerIds: [201, 202, 203] }]
     await change(cluster, 1, { type: 'split', parts, rightDerive: true })

@@ -6,7 +6,7 @@ import { baseTickMs, electionTicks, SimulatedCluster } from './simulated-cluster
 const checkMs = 1_000
 const electionMs = 2 * electionTicks * baseTickMs
 
-it('reads the data of a region only when much was written to it, however new its leader is', async () => {
+it('scans a region only after enough writes, even under a new leader', async () => {
   const cluster = await SimulatedCluster.start(seededRandom(1), { storeCount: 1 })
   const { clock } = cluster
   await clock.advance(electionMs)

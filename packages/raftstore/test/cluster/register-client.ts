@@ -5,9 +5,9 @@ import type { SimulatedCluster } from './simulated-cluster.ts'
 /** A key that only this client writes. Each write has a larger number. */
 interface Register {
   readonly key: Uint8Array
-  /** The last number whose write was answered: no read that begins later may see less. */
+  /** The last acknowledged number. No later read may see less. */
   acked: number
-  /** The last number that was tried. */
+  /** The last number that was attempted. */
   tried: number
   /** The largest number that a finished read has seen: no read that begins later may see less. */
   seen: number
@@ -18,9 +18,10 @@ interface Register {
 }
 
 /**
- * Writes to keys of its own, one write at a time, and reads them, half of the time from any replica. It throws when a read misses a write that was answered before, sees a
- * number that was never written, or sees less than an earlier read. For a key with one writer at a time, these checks are linearizability.
- * It also throws when a read sees a number whose writer was told that it is not written.
+ * Writes to its own keys, one write at a time, and reads them, half of the time from any replica. It throws if a read
+ * misses an acknowledged write, sees a number that was never written, or sees less than an earlier read. With one
+ * writer per key, these checks amount to linearizability. It also throws if a read sees a number whose write was
+ * rejected.
  */
 export class RegisterClient {
   readonly #cluster: SimulatedCluster
@@ -85,20 +86,23 @@ export class RegisterClient {
       if (isDone) {
         this.readCount++
         if (replicaRead) this.replicaReadCount++
-        if (found < atLeast) throw new Error(`a read saw ${found} where ${atLeast} was written`)
+        if (found < atLeast) throw new Error(`stale read: saw ${found}, expected at least ${atLeast}`)
         if (found > register.tried)
-          throw new Error(`a read saw ${found}, and ${register.tried} was the last to be written`)
+          throw new Error(`read saw ${found}, but the last number written was ${register.tried}`)
         register.seen = Math.max(register.seen, found)
         register.found.add(found)
-        // A writer may be told after a read has seen its value.
+        // A write may be rejected after a read has seen its value.
         const lies = [...register.refused].filter((value) => register.found.has(value))
-        if (lies.length > 0) throw new Error(`reads saw ${lies}, whose writer was told that it is not written`)
+        if (lies.length > 0) throw new Error(`reads saw ${lies}, although the write was rejected`)
       }
       await sleep(this.#clock, 1 + below(this.#random, 20))
     }
   }
 
-  /** Tries the call at the stores that have the key's region. Returns false when all have refused, or when the outcome is unknown. */
+  /**
+   * Tries the call at the stores that have the key's region. Returns false when all have rejected it, or when the
+   * outcome is unknown.
+   */
   async #attempt(
     key: Uint8Array,
     call: (kv: SimulatedCluster['stores'][number]['kv'], context: KvContext) => Promise<void>,

@@ -41,7 +41,7 @@ async function valueAt({ kv }: ClusterStore, what?: ReplicaRead, at = context): 
   return value?.[0]
 }
 
-/** As `valueAt`, and lets the time pass that the read takes. */
+/** Like `valueAt`, but advances the clock until the read finishes. */
 const settled = (store: ClusterStore, what?: ReplicaRead, at = context) =>
   cluster.clock.settle(valueAt(store, what, at), 60_000)
 
@@ -51,8 +51,8 @@ function cutOff({ id }: ClusterStore): void {
   cluster.network.cut(others, [id])
 }
 
-describe('a follower that is asked to read', () => {
-  it('sees every write that was answered, and serves no other reads', async () => {
+describe('a follower read', () => {
+  it('sees every acknowledged write, and requires replicaRead', async () => {
     await start()
     for (let value = 2; value < 20; value++) {
       await write(value)
@@ -64,7 +64,7 @@ describe('a follower that is asked to read', () => {
     }
   })
 
-  it('wakes a region that sleeps', async () => {
+  it('wakes up a hibernating region', async () => {
     await start(true)
     await cluster.clock.advance(2 * electionMs)
     const [follower] = followers()
@@ -74,7 +74,7 @@ describe('a follower that is asked to read', () => {
     expect(cluster.clock.now() - before).toBeLessThan(baseTickMs * electionTicks)
   })
 
-  it('asks again when its question was lost', async () => {
+  it('is retried when its ReadIndex request is lost', async () => {
     await start()
     const [follower] = followers()
     cutOff(follower!)
@@ -84,7 +84,7 @@ describe('a follower that is asked to read', () => {
     expect(await cluster.clock.settle(value, electionMs)).toBe(1)
   })
 
-  it('asks the next leader when the leader changes', async () => {
+  it('is resent to the new leader after a leader change', async () => {
     await start()
     const [reader, next] = followers()
     cluster.network.cut([reader!.id], [leader().id])
@@ -95,7 +95,7 @@ describe('a follower that is asked to read', () => {
     expect(leader().id).toBe(next!.id)
   })
 
-  it('gives up when nobody answers', async () => {
+  it('fails when no leader responds', async () => {
     await start()
     const [follower] = followers()
     cutOff(follower!)
@@ -104,14 +104,14 @@ describe('a follower that is asked to read', () => {
     expect(error instanceof ReadIndexNotReadyError || error instanceof NotLeaderError).toBe(true)
     expect(cluster.clock.now() - before).toBeLessThanOrEqual(baseTickMs * electionTicks)
     await cluster.clock.advance(2 * electionMs)
-    // The follower has lost its leader, and says so at once.
+    // The follower has lost its leader, and reports that immediately.
     await expect(valueAt(follower!)).rejects.toThrow(NotLeaderError)
   })
 
-  it('gives up when the entries do not arrive', async () => {
+  it('times out when the entries do not arrive', async () => {
     await start()
     const [follower] = followers()
-    // Questions and answers pass, and so do heartbeats.
+    // ReadIndex messages and heartbeats are still delivered.
     cluster.network.isLost = ({ message, to }) => message.type === 'append' && to.storeId === follower!.id
     await write(2)
     await expect(settled(follower!)).rejects.toThrow(ReadIndexNotReadyError)
@@ -120,7 +120,7 @@ describe('a follower that is asked to read', () => {
     expect(await settled(follower!)).toBe(2)
   })
 
-  it('refuses the read when the region was split during the wait', async () => {
+  it('is rejected if the region was split during the wait', async () => {
     await start()
     const [follower] = followers()
     const epoch = cluster.firstRegion.epoch
@@ -128,12 +128,12 @@ describe('a follower that is asked to read', () => {
     const parts = [{ splitKey: Uint8Array.of(0x60), regionId: 2, peerIds: [201, 202, 203] }]
     const split = replica.propose({ epoch, body: { type: 'split', parts, rightDerive: true } })
     await cluster.clock.settle(split, 5_000)
-    // The follower has not heard that the split is committed, and so takes the request.
+    // The follower does not know that the split is committed, so it accepts the request.
     expect(follower!.store.replicas.get(1)!.region.epoch).toEqual(epoch)
     await expect(settled(follower!, undefined, { ...context, epoch })).rejects.toThrow(EpochNotMatchError)
   })
 
-  it('refuses the read when the region is being merged', async () => {
+  it('is rejected while the region is being merged', async () => {
     await start()
     const { replica } = cluster.leaderOf(1)!
     const parts = [{ splitKey: Uint8Array.of(0x62), regionId: 2, peerIds: [201, 202, 203] }]
@@ -143,17 +143,17 @@ describe('a follower that is asked to read', () => {
     const { store, replica: source } = cluster.leaderOf(2)!
     await cluster.clock.settle(store.store.mergeInto(2, cluster.leaderOf(1)!.replica.region), 5_000)
     const reader = cluster.stores.find(({ id }) => id !== store.id)!
-    // The reader has not heard that the merge is prepared.
+    // The reader does not know that the merge is prepared.
     expect(reader.store.replicas.get(2)!.merging).toBeUndefined()
     const at = { regionId: source.regionId, replicaRead: true }
     await expect(settled(reader, undefined, at)).rejects.toThrow(MergingModeError)
   })
 })
 
-describe('what a transaction reads at a follower', () => {
+describe('a transactional follower read', () => {
   class Locked extends Error {}
 
-  /** Remembers what it was asked, and refuses reads at `refusedTs`. */
+  /** Records the reads that it checks, and rejects those at `rejectedTs`. */
   function guardAt(asked: ReplicaRead[], refusedTs?: bigint): ReplicaReadGuard {
     return {
       check(what) {
@@ -173,7 +173,7 @@ describe('what a transaction reads at a follower', () => {
     expect([asked.get(leader().id), asked.get(first!.id), asked.get(second!.id)]).toEqual([[read], [], []])
   })
 
-  it('is refused if something is in the way, and the other reads of the same turn are not', async () => {
+  it('is rejected by a conflicting lock, without affecting other reads in the same batch', async () => {
     await start()
     for (const { store } of cluster.stores) store.guardReads(guardAt([], 8n))
     const [follower] = followers()

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { RegisterClient } from './register-client.ts'
 import { baseTickMs, electionTicks, SimulatedCluster } from './simulated-cluster.ts'
 
-/** More by hand: STRATA_SEED=1..2000. */
+/** To run more seeds, set STRATA_SEED=1..2000. */
 const seedCount = 3
 const electionMs = 2 * electionTicks * baseTickMs
 
@@ -18,11 +18,11 @@ async function electedLeader(cluster: SimulatedCluster) {
     const leader = cluster.stores.find(({ store }) => store.replicas.get(1)?.isLeader)
     if (leader !== undefined) return leader
   }
-  throw new Error('nobody was elected')
+  throw new Error('no leader was elected')
 }
 
 describe('a region on three stores', () => {
-  it('takes writes where it is led, and says elsewhere who leads', async () => {
+  it('accepts writes on the leader, and returns a leader hint elsewhere', async () => {
     const cluster = await SimulatedCluster.start(seededRandom(1), { storeCount: 3 })
     const leader = await electedLeader(cluster)
     const context = { regionId: 1, epoch: cluster.firstRegion.epoch }
@@ -46,7 +46,7 @@ describe('a region on three stores', () => {
     await cluster.close()
   })
 
-  it('loses nothing that was acknowledged, and never reads what is old', { timeout: 3_600_000 }, async () => {
+  it('loses no acknowledged write, and serves no stale read', { timeout: 3_600_000 }, async () => {
     await forSeeds(seedCount, async (_seed, random) => {
       const faults = random.fork('faults')
       const cluster = await SimulatedCluster.start(random.fork('cluster'), {

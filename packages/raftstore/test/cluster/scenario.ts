@@ -33,7 +33,7 @@ export class Scenario {
 
   async until(isDone: () => unknown): Promise<void> {
     for (let ms = 0; !(await isDone()); ms++) {
-      if (ms > 5 * electionMs) throw new Error(`never true: ${isDone}`)
+      if (ms > 5 * electionMs) throw new Error(`timed out waiting for ${isDone}`)
       await this.run(1)
     }
   }
@@ -93,7 +93,7 @@ export class Scenario {
     await this.propose({ type: 'compact-log', ...this.leader().progress.applied })
   }
 
-  /** Delays the snapshots of a region on their way to a store until `release` is called. */
+  /** Delays the snapshots of a region sent to a store until `release` is called. */
   holdSnapshots(storeId: StoreId, regionId: RegionId) {
     const { store } = this.on(storeId)
     const receive = store.receiveSnapshot.bind(store)

@@ -118,7 +118,7 @@ export class SimulatedCluster {
     return running
   }
 
-  /** Stops a store as a power cut does. */
+  /** Stops a store as a power failure would. */
   async crashStore(id: StoreId): Promise<void> {
     const running = this.#running.get(id)
     if (running === undefined) return
@@ -126,7 +126,7 @@ export class SimulatedCluster {
     this.network.detach(id)
     this.#stored.set(id, await running.engines.crash())
     this.#disks.set(id, this.#disks.get(id)!.clonePowerCut())
-    // Nobody waits for the old store any more, but its timers have to stop.
+    // The old store is abandoned, but its timers have to stop.
     void running.store.close()
   }
 

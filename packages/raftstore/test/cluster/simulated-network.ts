@@ -2,29 +2,29 @@ import { below, type Clock, fraction, type SeededRandom, type StoreId, sleep } f
 import type { PeerMessage, PeerTransport } from '../../src/peer-message.ts'
 import { decodePeerMessage, encodePeerMessage } from '../../src/wire/peer-message-record.ts'
 
-/** The side of a store that takes messages. */
+/** The receiving side of a store. */
 export interface NetworkReceiver {
   receive(message: PeerMessage): void
   receiveSnapshot(message: PeerMessage, chunks: AsyncIterable<Uint8Array>): Promise<void>
 }
 
-/** Carries messages between stores. It can be told to lose, repeat or damage them. */
+/** Carries messages between stores. It can be configured to drop, duplicate or corrupt them. */
 export class SimulatedNetwork {
   readonly #clock: Clock
   readonly #random: SeededRandom
   readonly #receivers = new Map<StoreId, NetworkReceiver>()
   readonly #cut = new Set<string>()
   latencyMs = 1
-  /** Chances, from 0 to 1, that a message is lost, or comes twice. */
+  /** Probabilities that a message is dropped or duplicated. */
   dropping = 0
   doubling = 0
   /** True for messages that are always lost. */
   isLost: (message: PeerMessage) => boolean = () => false
   sentCount = 0
   snapshotCount = 0
-  /** So many of the next snapshots are damaged: one bit of each chunk is wrong. */
+  /** Number of upcoming snapshots to corrupt, by flipping one bit in each chunk. */
   damagedSnapshotCount = 0
-  /** Why snapshots did not arrive. */
+  /** The errors of failed snapshot transfers. */
   readonly refusals: Error[] = []
 
   constructor(clock: Clock, random: SeededRandom) {
@@ -88,13 +88,13 @@ export class SimulatedNetwork {
     async function* delayed(): AsyncGenerator<Uint8Array> {
       for await (const chunk of chunks) {
         await sleep(clock, latencyMs())
-        if (isCut() || dropping()) throw new Error('the connection is gone')
+        if (isCut() || dropping()) throw new Error('connection lost')
         yield isDamaged ? chunk.map((byte, at) => (at === chunk.length >> 1 ? byte ^ 1 : byte)) : chunk
       }
     }
     await sleep(clock, this.latencyMs)
     const receiver = this.#receivers.get(to)
-    if (receiver === undefined || isCut()) throw new Error('nobody is there')
+    if (receiver === undefined || isCut()) throw new Error('store is unreachable')
     await receiver.receiveSnapshot(decodePeerMessage(encodePeerMessage(message)), delayed())
   }
 }

@@ -5,7 +5,7 @@ interface DiskWork {
   readonly done: (error?: Error) => void
 }
 
-/** A disk that does its work in order, and takes time for each piece. */
+/** A disk that executes operations in order, each with some latency. */
 export class SlowDisk {
   readonly #clock: Clock
   readonly #random: SeededRandom
@@ -21,7 +21,7 @@ export class SlowDisk {
     this.latencyMs = latencyMs
   }
 
-  /** Calls `run` when its turn comes. Resolves when it is done, and never if the power is cut before. */
+  /** Queues `run`. Resolves when it is done, or never if the power is cut first. */
   do(run: () => Promise<unknown>): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#queue.push({ run, done: (error) => (error === undefined ? resolve() : reject(error)) })
@@ -44,7 +44,7 @@ export class SlowDisk {
     this.#isRunning = false
   }
 
-  /** Cuts the power. A random part of the work that waits is still done, in order. */
+  /** Cuts the power. A random part of the queued operations still completes, in order. */
   async cut(): Promise<void> {
     this.#isOff = true
     await this.#current.catch(() => {})

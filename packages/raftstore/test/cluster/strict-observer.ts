@@ -1,28 +1,28 @@
 import { assert, type LogIndex, type RegionId, type RegionObserver, type Term } from '@stratakv/core'
 
-/** Stops its store when that tells something that cannot be: a write twice, or the end of what has not begun. */
+/** Stops its store on an impossible event sequence, such as a duplicate write or an end without a beginning. */
 export function strictObserver(): RegionObserver {
   const led = new Map<RegionId, Term>()
   const leaving = new Set<RegionId>()
   const written = new Map<RegionId, LogIndex>()
   return {
     onBeginLeading({ id }, term) {
-      assert(!led.has(id), 'a region is led that was led already')
+      assert(!led.has(id), 'leadership began for a region that was already led')
       led.set(id, term)
     },
     onEndLeading({ id }) {
-      assert(led.delete(id), 'a region ceases to be led that was not')
+      assert(led.delete(id), 'leadership ended for a region that was not led')
       leaving.delete(id)
     },
     beforeHandOver({ id }) {
-      assert(led.has(id) && !leaving.has(id), 'a region is handed over that is not led, or for the second time')
+      assert(led.has(id) && !leaving.has(id), 'a handover began twice, or for a region that is not led')
       leaving.add(id)
     },
     onHandOverEnd({ id }) {
-      assert(led.has(id) && leaving.delete(id), 'a hand-over ends that has not begun')
+      assert(led.has(id) && leaving.delete(id), 'a handover ended that had not begun')
     },
     onWrite({ id }, { index }) {
-      assert(index > (written.get(id) ?? 0), 'writes are told in another order than that of the log')
+      assert(index > (written.get(id) ?? 0), 'writes were reported out of log order')
       written.set(id, index)
     },
   }

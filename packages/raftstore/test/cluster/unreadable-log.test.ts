@@ -2,7 +2,7 @@ import { FileIoError, seededRandom } from '@stratakv/core'
 import { expect, it } from 'vitest'
 import { SimulatedCluster } from './simulated-cluster.ts'
 
-it('a leader that cannot read its log for a follower stops with the reason, and the others go on', async () => {
+it('a leader that cannot read its log for a follower stops with that error, and the others continue', async () => {
   const cluster = await SimulatedCluster.start(seededRandom(1), { storeCount: 3 })
   const { clock, network } = cluster
   await clock.advance(5_000)
@@ -16,7 +16,7 @@ it('a leader that cannot read its log for a follower stops with the reason, and 
   network.cut([leader.id, other!.id], [away!.id])
   network.cut([away!.id], [leader.id, other!.id])
   await write(leader.kv)
-  // In this time the entry leaves the leader's memory, because nobody who answers needs it.
+  // During this time the leader evicts the entry, because no active peer needs it.
   await clock.advance(5_000)
   expect(leader.store.replicas.get(1)!.log.cachedCount).toBe(0)
   const unreadable = new FileIoError('/raft/1.raftlog', 'read', 'EIO')

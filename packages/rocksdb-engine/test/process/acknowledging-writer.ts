@@ -4,8 +4,9 @@ import { emptyBytes, type KeyChange, KiB, MiB } from '@stratakv/core'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 
 /**
- * Started by durability.test.ts, under strace or to be killed. Makes writes and prints a line after each step, which strace shows among the
- * other system calls. `ACK` means that everything so far must be durable. `WROTE` means that it need not be.
+ * Started by durability.test.ts, under strace or to be killed. Issues writes and prints a line after each step, which
+ * strace shows among the other system calls. `ACK` means that everything so far must be durable. `WROTE` means that it
+ * need not be.
  */
 const [scenario, path] = process.argv.slice(2) as ['engine' | 'rocksdb alone' | 'until killed', string]
 const memtableBytes = MiB(1)

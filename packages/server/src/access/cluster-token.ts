@@ -1,75 +1,83 @@
 import { type Clock, type ClusterRecords, checkArgument, type Instant, is, type Random, sleep } from '@stratakv/core'
 
-/** The token of the cluster. Whoever can read this record can read all data as well: both come from the same port. */
+/**
+ * PD record that holds the cluster token. Any client that can read it can already read all data through the same port.
+ */
 const recordName = 'stratakv/dashboard-token'
 
-/** 128 bits, so that nobody guesses it. */
+/** The token has 128 bits, so it cannot be guessed. */
 const tokenWordCount = 4
 
-/** A token that was replaced by a new one opens a node for this time at most. */
+/** How long the token is cached. A replaced token stays valid for at most this long. */
 const freshMs = 5000
 
-/** While no placement driver answers, requests wait this long at most. Then the last known token counts. */
+/** How long a request waits for PD before falling back to the cached token. */
 const maxAnswerMs = 1000
 
-/** A wrong token is answered after this time, so that a connection can try only one a second. Right ones never wait for it. */
+/**
+ * Delay before a wrong token is rejected, which limits a connection to one guess per second. Valid tokens are not
+ * delayed.
+ */
 const wrongMs = 1000
 
 function drawToken(random: Random): string {
   return Array.from({ length: tokenWordCount }, () => random.uint32().toString(16).padStart(8, '0')).join('')
 }
 
-/** The token of the cluster. The first one who asks makes it. @param random must be the system's: others can be predicted */
+/**
+ * Returns the cluster token, creating it on first use.
+ * @param random must be the system RNG, because seeded ones are predictable
+ */
 export async function readToken(records: ClusterRecords, random: Random): Promise<string> {
   checkArgument('records', records, is.implementing('ClusterRecords', 'read', 'replace'))
   checkArgument('random', random, is.random)
   for (;;) {
     const found = (await records.read(recordName)).find(({ name }) => name === recordName)
     if (found !== undefined) return found.text
-    // If somebody else was faster, take what they have written.
+    // If another node wins the race, the next iteration reads its token.
     await records.replace(recordName, 0, drawToken(random))
   }
 }
 
-/** Makes a new token. The old one opens nothing any more, nor do the cookies that browsers got for it. */
+/** Rotates the cluster token. This invalidates the old token and the session cookies issued for it. */
 export async function replaceToken(records: ClusterRecords, random: Random): Promise<string> {
   checkArgument('records', records, is.implementing('ClusterRecords', 'read', 'replace'))
   checkArgument('random', random, is.random)
   const next = drawToken(random)
   for (;;) {
     const found = (await records.read(recordName)).find(({ name }) => name === recordName)
-    // The answer to an earlier attempt may have been lost.
+    // The response to an earlier attempt may have been lost.
     if (found?.text === next || (await records.replace(recordName, found?.revision ?? 0, next))) return next
   }
 }
 
 export interface ClusterTokenDeps {
-  /** Where the token is kept for all nodes. */
+  /** Stores the token for all nodes. */
   readonly records: ClusterRecords
   readonly clock: Clock
-  /** Must be the system's: others can be predicted. */
+  /** Must be the system RNG, because seeded ones are predictable. */
   readonly random: Random
 }
 
 /**
- * Tells the right token from wrong ones. All nodes of a cluster have the same, which the placement driver keeps. So a browser that has signed
- * in at one node can use the others, and nodes can ask each other.
+ * Verifies tokens. All nodes share one token, stored in PD, so a browser session is valid on every node and nodes can
+ * call each other.
  */
 export class ClusterToken {
   readonly #deps: ClusterTokenDeps
   readonly #ownToken: string
   #known: string | undefined
-  /** When the record was last asked for, whether somebody answered or not. */
+  /** When the last read of the record started, whether or not it succeeded. */
   #askedAt: Instant = 0
   #reading: Promise<string> | undefined
 
-  /** @param ownToken a token from the configuration, which opens this node too. Empty: none */
+  /** @param configuredToken an additional token from the config that this node accepts; empty if there is none */
   constructor(deps: ClusterTokenDeps, ownToken: string) {
     this.#deps = deps
     this.#ownToken = ownToken
   }
 
-  /** The token of the cluster, at most some seconds old. @throws when no placement driver has ever answered */
+  /** Returns the cluster token, cached for a few seconds. @throws if it has never been read and PD is unreachable */
   async current(): Promise<string> {
     if (this.#known === undefined) return this.#read()
     const { clock } = this.#deps
@@ -87,16 +95,16 @@ export class ClusterToken {
   }
 
   /**
-   * The token for which `fits` is true. `undefined`: there is none, which takes a second to say.
+   * Returns the valid token that satisfies `matches`, or `undefined` after a one-second delay.
    *
-   * @throws when no placement driver has ever answered, so that nobody can tell
+   * @throws if the token has never been read and PD is unreachable
    */
   async find(fits: (token: string) => boolean): Promise<string | undefined> {
     if (this.#ownToken !== '' && fits(this.#ownToken)) return this.#ownToken
     const known = await this.current()
     if (fits(known)) return known
     await sleep(this.#deps.clock, wrongMs)
-    // It may be a token that was made a moment ago.
+    // The token may have just been rotated.
     const newest = await this.#read().catch(() => known)
     return fits(newest) ? newest : undefined
   }

@@ -10,11 +10,11 @@ import { hasSessionCookie, isSessionOf } from './session-cookie.ts'
 export interface HttpGateDeps {
   readonly token: ClusterToken
   readonly clock: Clock
-  /** Absent: no TLS. */
+  /** `undefined` without TLS. */
   readonly security: ServerSecurity | undefined
 }
 
-/** Stands in front of a port's HTTP handlers and finds out who is asking. */
+/** Authenticates and authorizes requests before they reach a port's HTTP handlers. */
 export class HttpGate {
   readonly #deps: HttpGateDeps
   readonly #access: PortAccess
@@ -24,19 +24,19 @@ export class HttpGate {
     this.#access = access
   }
 
-  /** The answer to a request that must not be served. `undefined`: serve it. */
+  /** Returns the error response for a rejected request, or `undefined` if the request may be served. */
   async refuse(request: IncomingMessage, path: string): Promise<HttpAnswer | undefined> {
     const { method = 'GET', headers, socket } = request
     const claims = { method, path, headers, proof: this.#certificateOf(socket as TLSSocket) }
     const refusal = httpRefusal(claims, this.#access)
     if (refusal === undefined) return undefined
     try {
-      // Only now, because most requests need no token: those that do wait for the placement driver now and then.
+      // The token is checked last, because most requests need none and the check may have to wait for PD.
       const proven = (await this.#hasToken(headers)) ? this.#withToken(claims) : refusal
       return proven && refusalAnswer(proven)
     } catch (error) {
       if (!(error instanceof StrataError)) throw error
-      return textAnswer(503, `the token cannot be checked now: ${error.message}\n`)
+      return textAnswer(503, `cannot verify the token: ${error.message}\n`)
     }
   }
 

@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import { audienceOf, isChange } from './path-audience.ts'
 
-/** The parts of a request that decide whether it is served. */
+/** The parts of a request that authorization depends on. */
 export interface HttpClaims {
   readonly method: string
   readonly path: string
@@ -10,41 +10,44 @@ export interface HttpClaims {
 }
 
 /**
- * What the caller has shown of itself:
+ * The credential that the caller presented:
  *
- * - `token`: the token of the cluster, or the cookie that a browser got for it.
- * - `certificate`: a client certificate with an allowed name.
- * - `other-certificate`: a client certificate that an authority has signed, with a name that is not among `security.cert-allowed-cn`.
+ * - `token`: the cluster token, or a session cookie issued for it.
+ * - `certificate`: a client certificate with an allowed common name.
+ * - `other-certificate`: a CA-signed client certificate whose common name is not in `security.cert-allowed-cn`.
  */
 export type Proof = 'nothing' | 'token' | 'certificate' | 'other-certificate'
 
 /** How a port is protected. */
 export interface PortAccess {
-  /** True when callers need no proof, mostly because only this machine can reach the port. */
+  /** True if callers need no credential, usually because the port listens on loopback only. */
   readonly isFree: boolean
   /**
-   * Which client certificates the port takes: those that an authority has signed, or only some of these. `none`: TLS without client
-   * certificates. `undefined`: no TLS.
+   * Which client certificates the port accepts: any CA-signed one (`signed`), or only those with an allowed common name
+   * (`selected`). `none` means TLS without client certificates; `undefined` means no TLS.
    */
   readonly certificates: 'none' | 'signed' | 'selected' | undefined
-  /** Host names of this node, without ports. Names that no public DNS server has are always accepted and need not be listed. */
+  /**
+   * Host names of this node, without ports. Names that cannot exist in public DNS are always accepted and need not be
+   * listed.
+   */
   readonly hostNames: ReadonlySet<string>
 }
 
 export interface HttpRefusal {
-  /** 401: the token or a certificate would help. 403: it would not. */
+  /** 401 if a token or certificate would grant access, otherwise 403. */
   readonly status: 401 | 403
-  /** Says what to do about it. */
+  /** Explains the rejection and how to fix it. */
   readonly reason: string
 }
 
 /**
- * Decides whether a request is served. Besides people without a token, it keeps web pages out. A page of any site can send requests to
- * 127.0.0.1 in the browser that shows it, and can give its own host name that address (DNS rebinding), after which it can read the answers
- * too. Browsers say where a request comes from, in headers that a page cannot forge. Programs such as curl and pd-ctl do not send these
- * headers and are served.
+ * Authorizes a request. Besides unauthenticated clients, it rejects cross-site browser requests: any web page can make
+ * the browser send requests to 127.0.0.1, and with DNS rebinding it can read the responses too. Browsers state a
+ * request's origin in headers that a page cannot forge. Tools such as curl and pd-ctl omit these headers and are not
+ * affected.
  *
- * @returns undefined to serve the request
+ * @returns `undefined` if the request may be served
  */
 export function httpRefusal(claims: HttpClaims, port: PortAccess): HttpRefusal | undefined {
   const { method, path, proof } = claims
@@ -64,43 +67,46 @@ export function httpRefusal(claims: HttpClaims, port: PortAccess): HttpRefusal |
   if (isOwnHost(host, port.hostNames)) return undefined
   return {
     status: 403,
-    reason: `${host || 'no host'} is no name of this node: use its address, or add the name to dashboard.host-names`,
+    reason: `${host || 'an empty host'} is not a known host name of this node: use its IP address, or add the name to dashboard.host-names`,
   }
 }
 
 const unknownCaller: HttpRefusal = {
   status: 401,
   reason:
-    'this needs the token of the cluster, or a client certificate that security.ca-path and security.cert-allowed-cn accept. ' +
+    'authentication required: use the cluster token, or a client certificate that security.ca-path and security.cert-allowed-cn accept. ' +
     '`stratakv dashboard token` prints the token: open /dashboard/ in a browser, or send the header "Authorization: Bearer TOKEN". ' +
-    'dashboard.access = "open" lets everybody in who reaches this port',
+    'dashboard.access = "open" disables authentication on this port',
 }
 
 /** Content types that a web page may send to another site without its consent (Fetch standard, CORS-safelisted request headers). */
 const formType = /^(application\/x-www-form-urlencoded|multipart\/form-data|text\/plain)\b/i
 
-/** The reason to refuse a request that a page of another site has sent, or may have sent. */
+/** Returns the rejection reason if the request is, or may be, a cross-site request. */
 function foreignPage({ method, path, headers }: HttpClaims): string | undefined {
   const { host = '', origin } = headers
   const site = headers['sec-fetch-site']
-  // A link of another site may open an answer in a window of its own. That site cannot read what is in it.
+  // A cross-site link may open the response as a top-level document, which the linking site cannot read.
   const isLink = !isChange(method) && headers['sec-fetch-dest'] === 'document'
   if (site !== undefined && site !== 'same-origin' && site !== 'none' && !isLink)
-    return 'a page of another site may not use this node'
-  // Behind a proxy the host can be another one than in the browser. The browser knows best.
+    return 'cross-site requests are not allowed'
+  // Behind a proxy, the Host header can differ from the browser's host, so `sec-fetch-site` takes precedence.
   const isSame = site === 'same-origin'
-  // The origin is the text `null` for pages in a sandbox or from a file. That is no URL, so they are refused.
+  // Sandboxed and file: pages send the origin `null`, which is not a URL, so they are rejected.
   if (origin !== undefined && !isSame && (!URL.canParse(origin) || new URL(origin).host !== host.toLowerCase())) {
-    return `a page of ${origin} may not use this node`
+    return `cross-origin requests from ${origin} are not allowed`
   }
   const isBrowser = origin !== undefined || site !== undefined
   const isSignIn = audienceOf(method, path) === 'anyone'
   if (isChange(method) && isBrowser && !isSignIn && formType.test(headers['content-type'] ?? ''))
-    return 'a form is no JSON: send content-type: application/json'
+    return 'form submissions are not allowed: send content-type: application/json'
   return undefined
 }
 
-/** Ends of names that cannot be registered in public DNS, so no web page can come from there: RFC 6761, RFC 6762, and names in Kubernetes. */
+/**
+ * Host names that cannot be registered in public DNS, so no public web page has them: RFC 6761, RFC 6762 and Kubernetes
+ * names.
+ */
 const privateName = /^[^.]+$|\.(localhost|local|internal|svc)$/
 
 /** Numeric addresses are safe: DNS rebinding needs a host name. */

@@ -1,44 +1,47 @@
 /**
- * Who may use an HTTP path:
+ * Who may access an HTTP path:
  *
- * - `anyone`: files of the pages, and the form that asks for the token. There is no data in them.
- * - `scrapers`: figures without keys. As open as in TiKV 6.1, whose tools and Prometheus come without a token.
- * - `programs`: the API of the placement driver. As open as in PD, whose clients know no token.
- * - `operators`: everything that shows keys or changes something.
+ * - `anyone`: the dashboard's static files and sign-in form, which contain no data.
+ * - `scrapers`: metrics and status without user keys. Unauthenticated as in TiKV 6.1, because Prometheus and TiKV's
+ *   tools send no token.
+ * - `pd-clients`: PD's HTTP API. Unauthenticated as in PD, whose clients send no token.
+ * - `operators`: everything that exposes keys or modifies state.
  */
-export type Audience = 'anyone' | 'scrapers' | 'programs' | 'operators'
+export type Audience = 'anyone' | 'scrapers' | 'pd-clients' | 'operators'
 
 interface AudienceRule {
   readonly path: RegExp
-  /** Absent: the rule is for reading and for changing. */
+  /** If omitted, the rule matches both read-only and mutating requests. */
   readonly isChange?: boolean
   readonly audience: Audience
 }
 
-/** The first rule that matches decides. TiKV's own list of open paths is in src/server/status_server/mod.rs of v6.1.0. */
+/**
+ * The first rule that matches applies. TiKV's own list of open paths is in src/server/status_server/mod.rs of v6.1.0.
+ */
 const rules: readonly AudienceRule[] = [
   { path: /^\/(status|metrics|config)$/, isChange: false, audience: 'scrapers' },
-  // The command line of a process can have secrets in it.
+  // A process's command line can contain secrets.
   { path: /^\/debug\/pprof\/cmdline$/, audience: 'operators' },
   { path: /^\/debug\/pprof(\/|$)/, isChange: false, audience: 'scrapers' },
   { path: /^\/continuous_profiling\//, isChange: false, audience: 'scrapers' },
   { path: /^\/dashboard\/sign-in$/, audience: 'anyone' },
   { path: /^\/dashboard(\/[\w.-]*)?$/, isChange: false, audience: 'anyone' },
   { path: /^\/(status|metrics|config(\/reload)?|log-level|locks|flow-control|slow|history)$/, audience: 'operators' },
-  // The keys at the borders of a region are user data.
+  // Region boundary keys are user data.
   { path: /^\/region\//, audience: 'operators' },
   { path: /^\/(debug\/pprof|continuous_profiling|profiles|faults|dashboard)(\/|$)/, audience: 'operators' },
-  { path: /^\/pd(\/|$)/, audience: 'programs' },
+  { path: /^\/pd(\/|$)/, audience: 'pd-clients' },
 ]
 
 const readingMethods = new Set(['GET', 'HEAD', 'OPTIONS'])
 
-/** True for a request that may change something. */
+/** True for an HTTP method that may modify state. */
 export function isChange(method: string): boolean {
   return !readingMethods.has(method)
 }
 
-/** `undefined`: there is no rule, so nothing may be served at this path. */
+/** Returns `undefined` if no rule matches, in which case the path must not be served. */
 export function audienceOf(method: string, path: string): Audience | undefined {
   return rules.find((rule) => rule.path.test(path) && (rule.isChange ?? isChange(method)) === isChange(method))
     ?.audience

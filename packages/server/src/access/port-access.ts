@@ -7,10 +7,10 @@ import type { ClusterToken } from './cluster-token.ts'
 import { HttpGate } from './http-gate.ts'
 import type { PortAccess } from './http-refusal.ts'
 
-/** A port that serves HTTP: that of the store's status, or that of the placement driver. */
+/** A port that serves HTTP: the store's status port or the PD port. */
 export type HttpPort = 'status' | 'pd'
 
-/** The address at which a port listens and the one that others are told, as far as they are set. */
+/** The port's listen and advertise addresses, omitting unset ones. */
 function addressesOf(config: Config, port: HttpPort): readonly string[] {
   const both =
     port === 'status'
@@ -19,7 +19,7 @@ function addressesOf(config: Config, port: HttpPort): readonly string[] {
   return both.filter((address) => address !== '')
 }
 
-/** How the configuration protects a port. */
+/** Derives a port's access policy from the config. */
 export function portAccess(config: Config, port: HttpPort): PortAccess {
   const addresses = addressesOf(config, port)
   const access = config['dashboard.access']
@@ -51,14 +51,14 @@ export function portGate(deps: PortGateDeps, config: Config, port: HttpPort): Ht
   return new HttpGate(deps, portAccess(config, port))
 }
 
-/** Hosts that mean every address of the machine. Nobody can connect to one of them from elsewhere. */
+/** Wildcard listen addresses, which remote clients cannot connect to. */
 const wildcardHosts: ReadonlySet<string> = new Set(['0.0.0.0', '::'])
 
 /**
- * The address at which others reach a port: the one that is advertised, or else where it listens. A port that listens at all addresses of the
- * machine is reached at the host of the store.
+ * Returns the address that clients use for a port: the advertise address, or else the listen address. A wildcard host
+ * is replaced by the store's host.
  *
- * @param bound `host:port` where the port really listens
+ * @param bound the `host:port` that the listener is bound to
  */
 export function reachableAddress(config: Config, port: HttpPort, bound: string): string {
   const advertised = config[port === 'status' ? 'server.advertise-status-addr' : 'embedded-pd.advertise-addr']
@@ -71,10 +71,10 @@ export function reachableAddress(config: Config, port: HttpPort, bound: string):
 }
 
 /**
- * The address that opens the pages in a browser, with the token if they ask for one.
+ * Returns the dashboard URL, including the token if one is required.
  *
- * @param bound `host:port` where the port really listens
- * @throws when the token is needed and no placement driver answers
+ * @param bound the `host:port` that the listener is bound to
+ * @throws if the token is required and PD is unreachable
  */
 export async function dashboardUrl(
   token: ClusterToken,

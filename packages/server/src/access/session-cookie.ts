@@ -1,30 +1,30 @@
 import { createHmac } from 'node:crypto'
 import { isEqual } from './secret-text.ts'
 
-/** A browser that has signed in must do so again after this time. */
+/** Lifetime of a browser session. */
 const sessionSeconds = 7 * 24 * 60 * 60
 
 const namePrefix = 'stratakv-session-'
 
 /**
- * The cookie that a browser gets for a token, as the value of `set-cookie`. It is not the token itself, because browsers send cookies to all
- * ports of a host. Every node that knows the token can check it, and nobody has to remember it.
+ * Returns the `set-cookie` value for a token. The cookie holds a signature instead of the token, because browsers send
+ * cookies to every port of a host. Any node that knows the token can verify it without session state.
  *
- * @param isEncrypted browsers then keep the cookie from ports without TLS
+ * @param isEncrypted sets the `Secure` attribute
  */
 export function sessionCookie(token: string, unixMs: number, isEncrypted: boolean): string {
   const endsAt = Math.floor(unixMs / 1000) + sessionSeconds
-  // Without a path the cookie is only for /dashboard/, also behind a proxy that adds a directory in front of it.
+  // Without a Path attribute the cookie is scoped to /dashboard/, even behind a proxy that adds a path prefix.
   const limits = `Max-Age=${sessionSeconds}; HttpOnly; SameSite=Strict${isEncrypted ? '; Secure' : ''}`
   return `${nameFor(token)}=${endsAt}.${signature(token, endsAt)}; ${limits}`
 }
 
-/** True when the `cookie` header of a request has a cookie for any token. */
+/** True if the `cookie` header contains a session cookie for any token. */
 export function hasSessionCookie(header: string): boolean {
   return header.includes(namePrefix)
 }
 
-/** True when the `cookie` header of a request has a cookie for this token that has not ended. */
+/** True if the `cookie` header contains an unexpired session cookie for this token. */
 export function isSessionOf(token: string, header: string, unixMs: number): boolean {
   const name = nameFor(token)
   const pair = header.split(';').find((each) => each.trim().startsWith(`${name}=`))
@@ -33,7 +33,7 @@ export function isSessionOf(token: string, header: string, unixMs: number): bool
   return isEqual(signed, signature(token, Number(endsAt)))
 }
 
-/** Clusters on one host have different names, because browsers do not tell its ports apart. */
+/** Each cluster has its own cookie name, because cookies are shared between the ports of a host. */
 function nameFor(token: string): string {
   return `${namePrefix}${createHmac('sha256', token).update('name').digest('hex').slice(0, 8)}`
 }

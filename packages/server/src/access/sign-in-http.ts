@@ -19,12 +19,13 @@ export interface SignInDeps {
 }
 
 /**
- * Gives browsers a cookie for the token:
+ * Exchanges the token for a session cookie:
  *
- * - `GET /dashboard/?token=TOKEN`, the address that a node prints at its start, leads on to the same address without the token.
- * - `GET /dashboard/sign-in` shows a form that asks for the token, and `POST` takes it. Pages lead there when they are refused.
+ * - `GET /dashboard/?token=TOKEN`, the URL that a node prints at startup, redirects to the same URL without the token.
+ * - `GET /dashboard/sign-in` serves the sign-in form, and `POST` submits it. The dashboard redirects there when a
+ *   request is rejected.
  *
- * All other values in the query stay, so that people get to what they wanted to see.
+ * Other query parameters are preserved, so users arrive at the view they requested.
  */
 export function signInHttp({ token, clock, isEncrypted }: SignInDeps): HttpHandler {
   const exchange = async (shown: string, query: URLSearchParams): Promise<HttpAnswer> => {
@@ -49,6 +50,6 @@ export function signInHttp({ token, clock, isEncrypted }: SignInDeps): HttpHandl
     if (path === '/dashboard/' && method === 'GET' && query.has('token')) return exchange(query.get('token')!, query)
     if (path !== '/dashboard/sign-in') return undefined
     if (method === 'POST') return exchange(new URLSearchParams(body).get('token')?.trim() ?? '', query)
-    return method === 'GET' || method === 'HEAD' ? signInPage() : textAnswer(405, 'only GET and POST are served here\n')
+    return method === 'GET' || method === 'HEAD' ? signInPage() : textAnswer(405, 'method not allowed: use GET or POST\n')
   }
 }

@@ -38,26 +38,26 @@ export interface ApiMoveDeps extends CopyFenceDeps {
   readonly clock: Clock
   readonly checksum: Checksum
   readonly placementDriver: PlacementDriver
-  /** The version that the store is set to: V1, or V1 with times to live. */
+  /** The store's configured API version: V1 or V1TTL. */
   readonly v1: ApiVersion
   readonly rawV1: RawRequests
   readonly rawV2: RawRequests
-  /** Raw writes of API V2 get greater timestamps than this from now on. */
+  /** Ensures that subsequent API V2 raw writes get timestamps above this one. */
   readonly startAbove: (timestamp: bigint) => void
   readonly regionById: (id: RegionId) => Region | undefined
   readonly ledRegions: () => readonly Region[]
-  /** Begins to tell the observer about the regions of this store. Returns a function that ends it. */
+  /** Registers an observer of this store's regions. Returns a function that unregisters it. */
   readonly observe: (observer: RegionObserver) => () => void
   readonly split: (region: Region, keys: readonly Uint8Array[]) => Promise<unknown>
-  /** Makes a client whose requests carry this text as `Context.request_source`. */
+  /** Creates a client whose requests carry this string as `Context.request_source`. */
   readonly makeClient: (requestSource: string) => Pick<TikvClient, 'raw' | 'close'>
 }
 
-/** Callers of API V1 that a report names. */
+/** Maximum number of API V1 clients listed in a report. */
 const maxReportedCallerCount = 10
 const maxReportedObstacleCount = 5
 
-/** What exists during one move only. */
+/** State that exists only during one migration. */
 interface Copying {
   readonly move: number
   readonly book: CopyBook
@@ -66,7 +66,10 @@ interface Copying {
   readonly unobserve: () => void
 }
 
-/** One store's part in the move of a cluster from API V1 to API V2: it serves both kinds of clients, and copies the keys of its regions. */
+/**
+ * One store's side of the API V1 to V2 migration: it serves clients of both versions and copies the keys of its
+ * regions.
+ */
 export class ApiMove implements MovingStore {
   /** Serves all raw requests of the store. */
   readonly requests: RawRequests
@@ -75,9 +78,9 @@ export class ApiMove implements MovingStore {
   readonly #gate: RawGate
   readonly #chores: RegionChores
   #copying: Copying | undefined
-  /** Ranges in which the present phase has nothing left to do. */
+  /** Ranges in which the current phase is complete. */
   #finished = new KeyRangeSet()
-  /** Hex of some keys that the phase `preparing` has found to be in the way. */
+  /** Hex-encoded sample of the keys that block the migration, found in the `preparing` phase. */
   #obstacles: readonly string[] = []
   #step = 0
 
@@ -111,12 +114,13 @@ export class ApiMove implements MovingStore {
       this.#copying = this.#beginCopying(move)
       await ended
     }
-    // A write of API V2 must be newer than all copies, which have timestamps of the placement driver, too.
+    // API V2 writes must be newer than all copies, whose timestamps also come from PD.
     if (phase === 'committed' || phase === 'finished') startAbove(await placementDriver.timestamps(1))
-    // A newer state may have been entered during each wait.
+    // A newer state may have been entered during any await.
     if (this.#step !== state.step) return
     await this.#gate.enter(state)
-    // The gate counts neither transactions nor requests from before the migration. The search for obstacles must see their writes.
+    // The gate counts neither transactions nor requests from before the migration. The scan for blockers must see
+    // their writes.
     if (phase === 'preparing') await this.#deps.awaitWritesInFlight()
     if (!hasCopies && this.#step === state.step) await this.#endCopying()
   }
@@ -127,7 +131,8 @@ export class ApiMove implements MovingStore {
       const { copier, book } = this.#copying!
       if (await copier.work()) return 'worked'
       if (phase === 'copying') return 'idle'
-      // A write may be acknowledged before it is applied. A snapshot waits for all of them, and the book knows what is applied.
+      // A write may be acknowledged before it is applied, and the tracker sees only applied writes. Taking a snapshot
+      // waits for them.
       for (const { id } of ledRegions()) (await kv.snapshot({ regionId: id })).release()
       if (book.changedCount > 0) return 'worked'
       for (const range of this.#comparedRanges()) this.#finished.add(range)
@@ -184,16 +189,16 @@ export class ApiMove implements MovingStore {
     return keys.length === 0 ? { start: gap.start, end } : undefined
   }
 
-  /** Ranges whose copies are right, and the place of the copies, which has nothing to be copied. */
+  /** Ranges whose copies are verified, plus the destination range, which has nothing to copy. */
   #comparedRanges(): readonly RequestRange[] {
     const { ledRegions } = this.#deps
     const places = ledRegions().map(({ startKey: start, endKey: end }) => intersection({ start, end }, movedRange))
     return [...(this.#copying?.book.compared ?? []), ...places.filter((place) => !isEmpty(place))]
   }
 
-  /** Passes requests of V2 clients on. @throws ClosedError when the move has ended */
+  /** The client that forwards API V2 requests. @throws ClosedError if the migration has ended */
   #passingClient(): RawClient {
-    if (this.#copying === undefined) throw new ClosedError('the move to API V2')
+    if (this.#copying === undefined) throw new ClosedError('the migration to API V2')
     return this.#copying.clients.pass.raw
   }
 

@@ -12,25 +12,26 @@ import {
 
 const nothing: RequestRange = { start: Uint8Array.of(0), end: Uint8Array.of(0) }
 
-/** Most keys that wait to be copied again. If there are more, their region is compared anew. */
+/** Maximum number of dirty keys. Beyond it, the region is compared again from the start. */
 const maxChangedCount = 200_000
 
 /**
- * Knows which raw keys of API V1 have to be compared with their copies, and which have changed since. It knows this for the regions that this
- * store leads; when it begins to lead one, everything in it has to be compared. All its functions are synchronous.
+ * Tracks, for the regions that this store leads, which API V1 raw keys still have to be compared with their copies and
+ * which were written since (dirty keys). On becoming leader, the store compares the whole region. All methods are
+ * synchronous.
  */
 export class CopyBook implements RegionObserver {
   readonly #led = new Set<RegionId>()
   readonly #compared = new KeyRangeSet()
   readonly #begun = new KeyRangeSet()
-  /** Keys in compared ranges that were written since, as Latin-1 text. */
+  /** Dirty keys, as Latin-1 strings: keys in compared ranges that were written after the comparison. */
   readonly #changed = new Set<string>()
-  /** The range that is being compared. `undefined` also when this store has lost it, or has lost count of its changes. */
+  /** The range being compared. Reset to `undefined` if the store loses leadership of it or has too many dirty keys. */
   #comparing: RequestRange | undefined
 
   onBeginLeading(region: Region, _term: Term, isFirst: boolean): void {
     this.#led.add(region.id)
-    // Others have led the region until now. A region that was just split off was forgotten at the split.
+    // Another store led the region until now. A newly split region was already reset at the split.
     if (!isFirst) this.forget(rangeOf(region))
   }
 
@@ -40,7 +41,7 @@ export class CopyBook implements RegionObserver {
   }
 
   onRegionChange(change: RegionChange): void {
-    // Another store may win the first election of a new region, and no `onEndLeading` would tell this one.
+    // Another store may win a new region's first election, and this store would get no `onEndLeading` event.
     if (change.type === 'split') for (const created of change.created) this.forget(rangeOf(created))
     if (change.type === 'merge') this.forget(rangeOf(change.source))
   }
@@ -55,17 +56,17 @@ export class CopyBook implements RegionObserver {
     if (this.#changed.size > maxChangedCount) this.forget(rangeOf(region))
   }
 
-  /** Number of keys that have changed and wait to be copied. */
+  /** Number of dirty keys waiting to be copied. */
   get changedCount(): number {
     return this.#changed.size
   }
 
-  /** Ranges whose keys were compared with their copies. The copies differ only where keys wait to be copied. */
+  /** Ranges whose keys were compared with their copies. Only the copies of dirty keys can differ. */
   get compared(): readonly RequestRange[] {
     return this.#compared.ranges
   }
 
-  /** Takes up to `maxCount` changed keys. They must be copied, or put back. */
+  /** Removes and returns up to `maxCount` dirty keys. The caller must copy or requeue them. */
   takeChanged(maxCount: number): readonly Uint8Array[] {
     const taken: Uint8Array[] = []
     for (const text of this.#changed) {
@@ -76,19 +77,19 @@ export class CopyBook implements RegionObserver {
     return taken
   }
 
-  /** The keys could not be copied. */
+  /** Marks keys that could not be copied as dirty again. */
   putBack(keys: readonly Uint8Array[]): void {
     for (const key of keys) if (this.#isCompared(key)) this.#changed.add(Buffer.from(key).toString('latin1'))
   }
 
-  /** The first keys of a region that were not compared yet, without the place of the copies. */
+  /** The region's first range that has not been compared yet, excluding the destination range. */
   nextToCompare(region: Region): RequestRange | undefined {
     return new KeyRangeSet([...this.#compared.ranges, movedRange]).gaps(rangeOf(region))[0]
   }
 
   /**
-   * From now on, keys in this range that are written are remembered as changed. One range at a time can be compared. `first`: this store has
-   * not begun with the range since it leads the region.
+   * Starts tracking writes in this range. Only one range can be compared at a time. Returns `first` if this is the
+   * first attempt on the range since the store became leader.
    */
   beginComparing(range: RequestRange): 'first' | 'again' {
     this.#comparing = range
@@ -97,7 +98,9 @@ export class CopyBook implements RegionObserver {
     return 'first'
   }
 
-  /** The copies of `range`, a part of the range that was begun, are as the keys were. False: this has to be done again. */
+  /**
+   * Marks `range`, a part of the range being compared, as verified. Returns false if the comparison must be repeated.
+   */
   endComparing(range: RequestRange): boolean {
     const isKnown = this.#comparing !== undefined
     this.#comparing = undefined
@@ -110,7 +113,7 @@ export class CopyBook implements RegionObserver {
     return this.#compared.has(key) || keyInRange(key, start, end)
   }
 
-  /** The range has to be compared from the start. */
+  /** Resets the range, so that it is compared again from the start. */
   forget(range: RequestRange): void {
     this.#compared.remove(range)
     this.#begun.remove(range)

@@ -6,13 +6,15 @@ import { StaleCopyError } from './errors.ts'
 export interface CopyFenceDeps {
   readonly kv: Kv
   readonly placementDriver: Pick<PlacementDriver, 'timestamps'>
-  /** Stores keys and values as they come. */
+  /** Stores keys and values without encoding them. */
   readonly rawStored: RawRequests
-  /** Resolves when the writes that are in flight on this store now have ended. */
+  /** Resolves when the writes currently in flight on this store have finished. */
   readonly awaitWritesInFlight: () => Promise<void>
 }
 
-/** A fence is valid for one term and one extent of its region: under any other, a different store may have raised it. */
+/**
+ * A fence is valid for one term and epoch version of its region: under any other, a different store may have raised it.
+ */
 interface Leadership {
   readonly term: Term
   readonly version: number
@@ -21,8 +23,9 @@ interface Leadership {
 const versions = v2().rawVersions!
 
 /**
- * The commands with which stores write copies. A former leader's copy may still be on the network when the new leader compares the key, and
- * would then revive an old value. So the new leader first sends a `batchDelete`, which raises the fence: older copies are rejected from then on.
+ * The commands with which stores write copies. A former leader's copy may still be on the network when the new leader
+ * compares the key, and would then restore an old value. So the new leader first sends a `batchDelete`, which raises
+ * the fence: older copies are rejected from then on.
  */
 export function fencedCopies({ kv, placementDriver, rawStored, awaitWritesInFlight }: CopyFenceDeps): RawRequests {
   const fences = new Map<RegionId, Leadership & { readonly timestamp: Timestamp }>()

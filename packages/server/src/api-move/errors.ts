@@ -1,43 +1,43 @@
 import { StrataError, toHex } from '@stratakv/core'
 
-/** A request of API V1 names a key at which API V2 keeps its own. */
+/** An API V1 request writes a key in a range that API V2 reserves. */
 export class ReservedKeyError extends StrataError {
   readonly code = 'API_MOVE_RESERVED_KEY'
   readonly key: Uint8Array
   constructor(key: Uint8Array) {
     super(
-      `the cluster moves to API V2, which keeps its own keys or TiDB's at ${toHex(key)}: this key cannot be written`,
+      `cannot write key ${toHex(key)} during the migration to API V2: its prefix is reserved for API V2 or TiDB`,
     )
     this.key = key
   }
 }
 
-/** A raw request of API V1 names another column family than `default`. API V2 has no place for such data. */
+/** An API V1 raw request writes a column family other than `default`, which API V2 does not support. */
 export class OtherColumnFamilyError extends StrataError {
   readonly code = 'API_MOVE_COLUMN_FAMILY'
   readonly columnFamily: string
   constructor(columnFamily: string) {
-    super(`the cluster moves to API V2, which has no column families for raw keys: ${columnFamily} cannot be written`)
+    super(`cannot write column family ${columnFamily} during the migration to API V2, which keeps raw keys in default only`)
     this.columnFamily = columnFamily
   }
 }
 
-/** A raw request of API V2 names another keyspace than `DEFAULT`, before the move is committed. */
+/** An API V2 raw request uses a keyspace other than `DEFAULT` before the migration is committed. */
 export class OtherKeyspaceError extends StrataError {
   readonly code = 'API_MOVE_KEYSPACE'
   readonly key: Uint8Array
   constructor(key: Uint8Array) {
-    super(`until the move to API V2 is committed, raw keys are in keyspace DEFAULT only, unlike ${toHex(key)}`)
+    super(`raw key ${toHex(key)} is not in keyspace DEFAULT, the only one available until the migration to API V2 is committed`)
     this.key = key
   }
 }
 
-/** Another store has sent this request for a move that is over. */
+/** Another store sent this request for a migration that is no longer copying. */
 export class MoveOverError extends StrataError {
   readonly code = 'API_MOVE_OVER'
   readonly move: number
   constructor(move: number) {
-    super(`move ${move} to API V2 is over, or has gone on`)
+    super(`migration ${move} to API V2 has ended or is past the copy phase`)
     this.move = move
   }
 }
@@ -58,6 +58,6 @@ export class TxnDuringMigrationError extends StrataError {
 export class StaleCopyError extends StrataError {
   readonly code = 'API_MOVE_STALE_COPY'
   constructor(regionId: number) {
-    super(`a copy for region ${regionId} predates a leader change, split or merge, and will be made again`)
+    super(`a copy for region ${regionId} predates a leader change, split or merge, and will be retried`)
   }
 }

@@ -19,32 +19,35 @@ import { readPage, type StoredPair } from './region-scan.ts'
 
 export interface KeyCopierDeps {
   readonly kv: Kv
-  /** The version whose raw keys are copied: V1, or V1 with times to live. */
+  /** The source API version: V1 or V1TTL. */
   readonly v1: ApiVersion
   readonly book: CopyBook
   readonly clock: Clock
   readonly checksum: Checksum
   readonly placementDriver: Pick<PlacementDriver, 'timestamps' | 'regionsInRange'>
-  /** Reads and writes copies, wherever they are. */
+  /** Reads and writes copies on any store. */
   readonly client: RawClient
   /** The regions that this store leads. */
   readonly ledRegions: () => readonly Region[]
 }
 
-/** Changed keys that are copied at once. */
+/** Maximum number of dirty keys copied in one batch. */
 const maxChangedCount = 1000
-/** Copies that a scan fetches at once. More than keys in a page, because keys that were written lately have several. */
+/**
+ * Page size for scanning copies. Larger than a page of source keys, because recently written keys have several copies.
+ */
 const copiesPageCount = 2048
 
 const target = v2()
 const versions = target.rawVersions!
 
 /**
- * Copies the raw keys of this store's regions to their places in API V2, and keeps the copies up to date.
+ * Copies the raw keys of this store's regions to their API V2 keys, and keeps the copies up to date.
  *
- * **A late copy does no harm.** A copy is a version of its key. Its timestamp is taken after this store began to lead the region, and before
- * the value is read. So of two copies, the one with the newer value has the greater timestamp, whoever made them, and whichever arrives
- * last: timestamps only grow, and two stores do not lead a region at once.
+ * **Delayed copies are harmless.** A copy is a version of its key. Its timestamp is allocated after this store became
+ * the region's leader and before the value is read. Timestamps are monotonic and a region has one leader at a time, so
+ * the copy with the newer value always has the greater timestamp, regardless of which store wrote it or which arrives
+ * last.
  */
 export class KeyCopier {
   readonly #deps: KeyCopierDeps
@@ -92,7 +95,7 @@ export class KeyCopier {
         }
       }
       await this.#write(copies)
-      // These keys are in regions that have moved during the call. If they are still led here, they wait for the next call.
+      // The regions of these keys changed during the call. If this store still leads them, the next call copies them.
       book.putBack(rest)
       return true
     } catch (error) {
@@ -114,7 +117,7 @@ export class KeyCopier {
     const snapshot = await kv.snapshot({ regionId: region.id })
     const { startKey: start, endKey: end } = snapshot.region
     const inside = intersection(range, { start, end })
-    // An empty range has no page. The region has become smaller, and the next call sees that.
+    // The range is empty if the region has shrunk. The next call uses the new range.
     const reading = isEmpty(inside) ? undefined : readPage(snapshot, inside)
     const page = await (reading ?? Promise.resolve(undefined)).finally(() => snapshot.release())
     if (page === undefined) return
@@ -135,7 +138,7 @@ export class KeyCopier {
       count++
       const { key: copied } = versions.splitVersionKey(key)
       const text = keyText(copied)
-      // The first version is the newest. Older ones do not matter.
+      // Only the first version, which is the newest, matters.
       if (seen.has(text)) continue
       seen.add(text)
       const copy = wanted.get(text)
@@ -150,15 +153,15 @@ export class KeyCopier {
       await this.#write(changes)
       for (const change of changes) sum ^= this.#crcOf(change)
       const stored = await client.checksum(place)
-      // Compared again with the next call.
+      // On a mismatch, the next call compares the range again.
       if (stored.crc64Xor !== sum || stored.pairCount !== count + changes.length) return
     }
     if (book.endComparing(part)) this.comparedCount += wanted.size
   }
 
   /**
-   * The store that led the region before may have died while its last copies were under way. If one of them appeared after the comparison, it
-   * could hide a copy that was found to be right. So this raises the fence of each region with copies: see `fencedCopies`.
+   * The previous leader may have crashed with copies in flight. One that arrived after the comparison could shadow a
+   * verified copy, so this raises the fence of every destination region: see `fencedCopies`.
    */
   async #passLateCopies(range: RequestRange): Promise<void> {
     const { placementDriver, client } = this.#deps
@@ -167,7 +170,7 @@ export class KeyCopier {
     const starts = regions.map(({ region }) =>
       compareBytes(region.startKey, place.start) > 0 ? region.startKey : place.start,
     )
-    // No copy has such a key, because it is a byte too long.
+    // These keys are one byte too long to match any copy.
     await client.batchDelete(starts.map((start) => concatBytes(start, Uint8Array.of(0))))
   }
 

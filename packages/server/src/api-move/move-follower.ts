@@ -27,16 +27,16 @@ import {
   toHex,
 } from '@stratakv/core'
 
-/** The part of a store that takes part in a move. */
+/** The store-side operations of a migration. */
 export interface MovingStore {
   /**
-   * Obeys a new state from now on. Resolves when all requests that began under earlier states have ended. After a rejection it is called
-   * again.
+   * Applies a new state. Resolves when all requests that started under earlier states have finished. Called again if it
+   * rejects.
    */
   enter(state: MoveState): Promise<void>
   /**
-   * Does a small part of the work of a phase, in the regions that the store leads. Resolves to `idle` if there was nothing to do. Calls do not
-   * overlap, and all stores obey the state when the first one is made.
+   * Does one batch of the phase's work in the regions that the store leads. Resolves to `idle` if there was nothing to
+   * do. Calls do not overlap, and start only after all stores have applied the state.
    */
   work(phase: MovePhase): Promise<'worked' | 'idle'>
   /** The ranges in which the work is done. */
@@ -50,22 +50,22 @@ export interface MoveFollowerDeps {
   readonly placementDriver: Pick<PlacementDriver, 'stores'>
   readonly storeId: StoreId
   readonly store: MovingStore
-  /** The state has changed. */
+  /** Called when the state changes. */
   readonly onState: (state: MoveState) => void
-  /** Something has failed, and is tried again. */
+  /** Called when an operation fails. The operation is retried. */
   readonly onError: (error: unknown) => void
 }
 
 export interface MoveFollowerOptions {
-  /** How often the state is read while no move is under way. */
+  /** Poll interval while no migration is in progress. */
   readonly idleMs: number
-  /** How often it is read during a move. */
+  /** Poll interval during a migration. */
   readonly activeMs: number
-  /** How often it is read while raw requests wait. */
+  /** Poll interval while raw requests are blocked for the commit. */
   readonly hurriedMs: number
-  /** A commit that takes longer is given up. Must be less than the time for which requests wait. */
+  /** A commit that takes longer is aborted. Must be less than the time for which raw requests can be blocked. */
   readonly maxCommitMs: number
-  /** Pause after a failure. */
+  /** Delay before retrying after a failure. */
   readonly retryMs: number
 }
 
@@ -77,26 +77,26 @@ export const defaultMoveFollowerOptions: MoveFollowerOptions = {
   retryMs: 200,
 }
 
-/** Rest after work, as a multiple of the time that the work has taken. Two thirds of the time are left to clients. */
+/** Pause after each batch, as a multiple of the batch's duration. This leaves two thirds of the time to clients. */
 const restShare = 2
 
 const maxCloseWaitMs = 500
 
-/** A report is written at most this often, unless the step has changed or requests are waiting. */
+/** A report is written at most this often, unless the step has changed or requests are blocked. */
 const reportMs = 1000
 
 /**
- * Follows the state of the move at the placement driver, and makes the store obey it. Each store also looks whether the present step is over,
- * and if so writes the next state; the placement driver takes the first one. So there is no coordinator that could be lost.
+ * Polls the migration state in PD and applies it to the store. Every store also checks whether the current step is
+ * complete and, if so, writes the next state with a compare-and-swap. There is therefore no coordinator to fail.
  */
 export class MoveFollower {
   readonly #deps: MoveFollowerDeps
   readonly #options: MoveFollowerOptions
   #state: MoveState = noMove
   #enteredAt: Instant = 0
-  /** The last step that the store obeys entirely. */
+  /** The last step that the store has fully applied. */
   #obeyed = noMove.step
-  /** True once all stores were seen to obey the present step. */
+  /** True once all stores have reported applying the current step. */
   #isAgreed = false
   #done = new KeyRangeSet()
   #reportedAt: Instant | undefined
@@ -116,8 +116,8 @@ export class MoveFollower {
   }
 
   /**
-   * Reads the state, obeys it, and follows it from now on. The store must not serve raw requests before this has resolved.
-   * @throws what the placement driver's client throws, MoveRecordError
+   * Reads and applies the state, then starts polling. The store must not serve raw requests before this resolves.
+   * @throws MoveRecordError, or an error of the PD client
    */
   async start(): Promise<void> {
     const { state } = await this.#read()
@@ -159,7 +159,7 @@ export class MoveFollower {
       this.#reportedStep = state.step
       return
     }
-    // Everything that was done at this phase stays done, because no raw request changes it.
+    // Completed ranges stay complete in this phase, because no raw request can change them.
     if (this.#isAgreed && state.phase !== 'copying') for (const range of store.done(state.phase)) this.#done.add(range)
     const isDue = this.#reportedAt === undefined || clock.now() - this.#reportedAt >= reportMs
     if (isDue || this.#reportedStep !== this.#obeyed || state.phase === 'stopping') {
@@ -172,7 +172,7 @@ export class MoveFollower {
       this.#reportedStep = report.step
     }
     if (state.phase === 'finished') return
-    // Read after the state: a store that joins later finds this state, or a later one.
+    // Read after the state, so a store that joins later sees this state or a newer one.
     const storeIds = (await placementDriver.stores({ includeTombstones: false })).map(({ id }) => id)
     const view: MoveView = { state, storeIds, reports }
     if (lateStores(view).length === 0 && state.step === this.#state.step) this.#agreed()
@@ -197,7 +197,10 @@ export class MoveFollower {
     return { state: text === undefined ? noMove : readMoveState(text), reports, recordOf: (name) => found.get(name) }
   }
 
-  /** Obeys a new state. The work under the old one ends first, because a report says that nothing of it goes on. */
+  /**
+   * Applies a new state. Work under the old state finishes first, because reporting the new step asserts that none is
+   * running.
+   */
   async #enter(state: MoveState): Promise<void> {
     const { clock, store, onState } = this.#deps
     this.#state = state
@@ -209,7 +212,7 @@ export class MoveFollower {
     await this.#working
     for (;;) {
       try {
-        // A newer state has come meanwhile.
+        // A newer state may have arrived in the meantime.
         if (this.#state !== state || this.#isClosed) return
         await store.enter(state)
         break
@@ -236,7 +239,7 @@ export class MoveFollower {
       let restMs: number
       try {
         const outcome = await store.work(state.phase)
-        // A busy store works more slowly, and so it also rests for longer.
+        // Batches take longer on a busy store, so it also pauses longer.
         restMs = outcome === 'idle' ? this.#options.activeMs : (clock.now() - startedAt) * restShare
       } catch (error) {
         if (!isPresent()) return
@@ -267,13 +270,16 @@ export class MoveFollower {
     return { step: this.#obeyed, done: done.map(({ start, end }) => [toHex(start), toHex(end)]), ...store.report() }
   }
 
-  /** Raw requests wait only for so long. Then the cluster goes back to copying, and the commit can be tried again. */
+  /**
+   * Raw requests can be blocked only briefly. After the timeout the cluster returns to `copying`, and the commit can be
+   * retried.
+   */
   #givenUp(view: MoveView): MoveState | undefined {
     const { state } = view
     if (state.phase !== 'stopping' || state.step !== this.#state.step) return undefined
     if (this.#deps.clock.now() - this.#enteredAt < this.#options.maxCommitMs) return undefined
     const late = lateStores(view)
-    const reason = late.length > 0 ? `no answer from store ${late.join(', ')}` : 'the last changes could not be copied'
-    return enter(state, 'copying', `the last commit was given up: ${reason}`)
+    const reason = late.length > 0 ? `no response from store ${late.join(', ')}` : 'the last changes could not be copied'
+    return enter(state, 'copying', `the last commit was aborted: ${reason}`)
   }
 }

@@ -10,20 +10,20 @@ const validPair = is.having<StoredPair>({ key: is.bytes, value: is.bytes })
  * What a stored pair of column family `lock` or `write` means for the migration to API V2:
  * - `tidb`: a record of TiDB, which stays readable;
  * - `empty`: a record without data, such as the rollback of a transaction that the migration has rejected;
- * - `obstacle`: data of another transaction or of a raw client, which no client of API V2 could read.
+ * - `blocker`: data of another transaction or of a raw client, which no client of API V2 could read.
  */
-export function txnRecordKindOf(cf: 'lock' | 'write', pair: StoredPair): 'tidb' | 'empty' | 'obstacle' {
+export function txnRecordKindOf(cf: 'lock' | 'write', pair: StoredPair): 'tidb' | 'empty' | 'blocker' {
   checkArgument('cf', cf, validColumnFamily)
   checkArgument('pair', pair, validPair)
   const { key, value } = pair
   const version = cf === 'lock' ? appendTs(key, 1n) : key
-  if (!isVersionKey(version)) return 'obstacle'
+  if (!isVersionKey(version)) return 'blocker'
   try {
     const { kind } = cf === 'lock' ? decodeLock(value) : decodeWrite(value)
     if (v1KeyKindOf(version) === 'tidb') return 'tidb'
-    return kind === 'put' || kind === 'delete' ? 'obstacle' : 'empty'
+    return kind === 'put' || kind === 'delete' ? 'blocker' : 'empty'
   } catch (error) {
-    if (error instanceof MvccCorruptionError) return 'obstacle'
+    if (error instanceof MvccCorruptionError) return 'blocker'
     throw error
   }
 }
@@ -40,8 +40,8 @@ export async function isTxnValue(snapshot: EngineReader, key: Uint8Array): Promi
 }
 
 /**
- * Finds the stored keys that a migration would strand in the first part of `range`, which ends at `end`. All column families are read from one
- * snapshot, because a commit turns a lock into a write record at any time.
+ * Finds the keys that the migration would make unreadable, in the first part of `range`, up to the returned `end`. All
+ * column families are read from one snapshot, because a commit can turn a lock into a write record at any time.
  */
 export async function findObstacles(
   snapshot: EngineReader,
@@ -52,7 +52,7 @@ export async function findObstacles(
   const keys: Uint8Array[] = []
   for (const cf of ['write', 'lock'] as const) {
     const page = await readPage(snapshot, { start, end }, false, cf)
-    for (const pair of page.pairs) if (txnRecordKindOf(cf, pair) === 'obstacle') keys.push(pair.key)
+    for (const pair of page.pairs) if (txnRecordKindOf(cf, pair) === 'blocker') keys.push(pair.key)
     end = page.end
   }
   if (keys.length > 0) return { keys, end }

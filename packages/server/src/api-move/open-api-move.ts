@@ -16,38 +16,38 @@ export interface OpenApiMoveDeps extends Pick<ApiMoveDeps, 'kv' | 'clock' | 'che
   readonly storeId: StoreId
   readonly records: ClusterRecords
   readonly logger: Logger
-  /** Makes a client that reaches this store without a socket, and the others by their addresses. */
+  /** Creates a client that calls this store in-process and other stores over the network. */
   readonly makeClient: (options: ClientOptions) => { get(): Pick<TikvClient, 'raw'>; close(): Promise<void> }
 }
 
 /** A copy batch of this size is one write to the Raft log. */
 const maxCopyBatchBytes = KiB(256)
 
-/** A store's part in the move from API V1 to API V2, as the rest of the node sees it. */
+/** The interface through which the rest of the node uses the API V1 to V2 migration. */
 export interface OpenApiMove extends RawAccess {
-  /** True when the cluster has API V2, whatever the configuration says. */
+  /** True once the cluster uses API V2, regardless of the config. */
   readonly isCommitted: boolean
-  /** True when the cluster has API V2, and nothing of its former data is left. */
+  /** True once the cluster uses API V2 and all API V1 data is deleted. */
   readonly isFinished: boolean
-  /** True while copies in the form of API V2 lie among the data of API V1. Nobody may take them for such data. */
+  /** True while API V2 copies may be stored among the API V1 data. They must not be interpreted as API V1 data. */
   readonly hasCopies: boolean
   /** True from the start of a migration until its commit or rollback. */
   readonly isMigrating: boolean
-  /** The API version that clients in this process should use now. They change over by themselves, as soon as API V2 is served. */
+  /** The API version that in-process clients should use. They switch automatically as soon as API V2 is served. */
   readonly clientVersion: ApiVersionName
-  /** Asks the placement driver how far the move is. Raw requests must not be served before this has resolved. */
+  /** Loads the migration state from PD. Raw requests must not be served before this resolves. */
   start(): Promise<void>
   close(): Promise<void>
 }
 
 const logLines: Readonly<Record<MoveState['phase'], string>> = {
-  none: 'the cluster has API V1',
-  preparing: 'the cluster prepares its move to API V2',
-  copying: 'the cluster serves clients of API V1 and V2, and copies its raw keys',
-  stopping: 'raw requests wait until the move to API V2 is committed',
-  committed: 'the cluster has API V2: set storage.api-version to 2 in the configuration file of this store',
-  finished: 'the cluster has moved to API V2: storage.api-version must be 2 in the configuration file of this store',
-  returning: 'the move to API V2 is taken back',
+  none: 'the cluster uses API V1',
+  preparing: 'preparing the migration to API V2',
+  copying: 'migration to API V2: copying raw keys, serving both API V1 and V2 clients',
+  stopping: 'migration to API V2: blocking raw requests until the commit',
+  committed: 'migration to API V2 committed: set storage.api-version = 2 in the config file of this store',
+  finished: 'migration to API V2 finished: storage.api-version must be 2 in the config file of this store',
+  returning: 'rolling back the migration to API V2',
 }
 
 export function openApiMove(deps: OpenApiMoveDeps): OpenApiMove {
@@ -58,7 +58,7 @@ export function openApiMove(deps: OpenApiMoveDeps): OpenApiMove {
     ...deps,
     v1,
     rawV1: isMoved ? storage.rawIn(v1) : storage.raw,
-    // The place of a copy is longer than the key, so the usual limit would refuse the longest keys.
+    // A copy's key is longer than the original, so the usual limit would reject the longest keys.
     rawStored: storage.rawIn(plainV1(), Number.POSITIVE_INFINITY),
     rawV2: isMoved ? storage.raw : storage.rawIn(v2()),
     startAbove: (timestamp) => storage.rawWritesInFlight.startAbove(timestamp),
@@ -86,9 +86,9 @@ export function openApiMove(deps: OpenApiMoveDeps): OpenApiMove {
       logger.info(logLines[phase], { step, ...(note && { note }) })
     },
     onError(error) {
-      // The same failure comes again with each try.
+      // Retries repeat the same error, so it is logged once.
       const text = String(error)
-      if (text !== failed) logger.warn('the move to API V2 is held up', { error: text })
+      if (text !== failed) logger.warn('migration to API V2 failed to make progress; retrying', { error: text })
       failed = text
     },
   })
@@ -117,7 +117,7 @@ export function openApiMove(deps: OpenApiMoveDeps): OpenApiMove {
     },
     start: () => follower.start(),
     async close() {
-      // The end of the clients ends the work that the follower waits for.
+      // Closing the clients aborts the work that the runner is waiting for.
       await Promise.all([follower.close(), move.close()])
     },
   }

@@ -1,22 +1,24 @@
 /**
- * A raw request that a store sends because of the move:
- * - `copy`: it reads or writes copies, in the form of API V2;
- * - `pass`: it passes a request of a V2 client on, as one of API V1.
+ * A raw request that a store sends as part of the migration:
+ * - `copy`: reads or writes copies in the API V2 encoding;
+ * - `pass`: forwards an API V2 client's request as an API V1 request.
  */
 export interface OwnRequest {
   readonly kind: 'copy' | 'pass'
-  /** Number of the move. A store refuses requests of another move, which were made by a store that has not heard of its end. */
+  /**
+   * Sequence number of the migration. Requests with another number come from a store with stale state and are rejected.
+   */
   readonly move: number
 }
 
 const mark = /^api-move-(copy|pass)-(\d+)$/
 
-/** The text for `Context.request_source`. */
+/** Formats the `Context.request_source` value. It is sent between stores, so its format must not change. */
 export function ownRequestSource({ kind, move }: OwnRequest): string {
   return `api-move-${kind}-${move}`
 }
 
-/** `undefined`: the request is a client's. */
+/** Returns `undefined` for a client request. */
 export function ownRequestOf(requestSource: string | undefined): OwnRequest | undefined {
   if (requestSource === undefined || requestSource === '') return undefined
   const found = mark.exec(requestSource)

@@ -6,22 +6,22 @@ import { TxnDuringMigrationError } from './errors.ts'
 
 export interface PresentVersionDeps {
   readonly engine: KvEngine
-  /** Absent: the cluster cannot have moved. */
+  /** If `undefined`, the cluster cannot have migrated. */
   readonly records: ClusterRecords | undefined
   readonly logger: Logger
 }
 
 export interface PresentVersion {
   readonly apiVersion: ApiVersion
-  /** True when the store can take part in a move, or has to end one. */
+  /** True if the store can take part in a migration, or has to finish one. */
   readonly canMove: boolean
-  /** True when the cluster has moved to API V2. */
+  /** True if the cluster has migrated to API V2. */
   readonly hasMoved: boolean
 }
 
 /**
- * The version in which this store has its data. That is the configured one, unless the cluster has moved to API V2 since the configuration
- * was written: a store that came back with the old file would otherwise misread its data.
+ * Returns the API version of this store's data. This is the configured version unless the cluster has since migrated to
+ * API V2, in which case a store restarted with its old config would otherwise misread its data.
  */
 export async function presentVersion(
   { engine, records, logger }: PresentVersionDeps,
@@ -34,7 +34,7 @@ export async function presentVersion(
   }
   await adoptApiVersion(engine, 'V2')
   if (configured.name !== 'V2') {
-    logger.warn('the cluster has moved to API V2, so this store serves it: set storage.api-version = 2', {
+    logger.warn('the cluster has migrated to API V2, overriding the configured version: set storage.api-version = 2', {
       configured: configured.name,
     })
   }
@@ -42,8 +42,9 @@ export async function presentVersion(
 }
 
 /**
- * Judges requests by the version that the cluster has now. Only raw commands have their own way, because they also need the data: see
- * `RawGate`. During the migration, transactional writes that API V2 has no place for are rejected.
+ * Validates requests against the cluster's current API version. Raw commands are routed separately, because their data
+ * encoding changes too: see `RawGate`. During the migration, transactional writes that API V2 could not read are
+ * rejected.
  */
 export function switchedVersion(
   configured: ApiVersion,
@@ -72,14 +73,14 @@ export function checkRangeDeletion(range: RequestRange): void {
   if (rangeModeOf(range) !== 'tidb') throw new TxnDuringMigrationError('a range deletion', range.start)
 }
 
-/** The version from which a store moves. One that has API V2 already only removes the old data. */
+/** The source version of the migration. A store that is already on API V2 only deletes the old data. */
 export function formerVersion(configured: ApiVersion): ApiVersion {
   return configured.name === 'V2' ? v1() : configured
 }
 
 /**
- * The version whose garbage a store collects. As long as a move goes on, old raw keys lie among the versions of API V2 and could be taken for
- * some. So until its end, only the garbage of transactions is collected, which both versions keep in the same form.
+ * The API version that GC uses. During a migration, old raw keys are stored among API V2 versions and could be mistaken
+ * for them. Until it finishes, GC therefore handles only transactional data, which both versions encode identically.
  */
 export function collectedVersion(
   configured: ApiVersion,

@@ -1,11 +1,11 @@
 import type { RawRequests, RequestContext } from '@stratakv/storage'
 
-/** Stands between the clients of a store and its raw commands. */
+/** Intercepts the raw requests of a store. */
 export interface RawAccess {
   /** Serves all raw requests of clients and other stores. */
   readonly requests: RawRequests
   /**
-   * Remembers who sends raw requests of API V1.
+   * Records the sender of an API V1 raw request.
    * @param peer `host:port`, or `in-process`
    */
   called(context: Pick<RequestContext, 'apiVersion' | 'requestSource'> | undefined, peer: string): void

@@ -4,15 +4,15 @@ import type { RawRequests, RequestContext } from '@stratakv/storage'
 import { MoveOverError } from './errors.ts'
 import { ownRequestOf } from './own-request.ts'
 
-/** Who serves raw requests while a cluster moves from API V1 to API V2. */
+/** The raw request handlers used during the migration from API V1 to API V2. */
 export interface RawServers {
-  /** The commands of the version that the cluster moves from. */
+  /** The commands of the source version. */
   readonly v1: RawRequests
-  /** Reads and writes stored bytes as they are, for the stores that copy. */
+  /** Reads and writes stored bytes without encoding, for stores that copy keys. */
   readonly stored: RawRequests
-  /** The same without the copies, for clients. */
+  /** The API V1 commands with the copies hidden, for clients. */
   readonly v1WithoutCopies: RawRequests
-  /** Requests of API V2, on the data of API V1. */
+  /** Serves API V2 requests from API V1 data. */
   readonly v2OnV1: RawRequests
   /** The commands of API V2. */
   readonly v2: RawRequests
@@ -23,24 +23,24 @@ export interface RawGateDeps {
   readonly servers: RawServers
 }
 
-/** Requests that began at one phase. */
+/** The in-flight requests that started in one phase. */
 interface Running {
   count: number
   onEnd: (() => void) | undefined
 }
 
-/** Most requests that wait for the next phase. Further ones are refused as busy. */
+/** Maximum number of requests waiting for the next phase. Further ones fail with ServerIsBusy. */
 const maxWaitingCount = 20_000
-/** Longest time for which a request waits. */
+/** Maximum time that a request waits for the next phase. */
 const maxWaitMs = 15_000
 
-/** Sends each raw request to the data that is the truth at the present phase. */
+/** Routes each raw request to the data that is authoritative in the current phase. */
 export class RawGate implements RawRequests {
   readonly #deps: RawGateDeps
   #phase: MovePhase = 'none'
   #move = 0
   #running: Running = { count: 0, onEnd: undefined }
-  /** Resolves when the requests of all earlier states have ended. States can follow each other faster than that. */
+  /** Resolves when the requests of all earlier states have finished. The state can change again before then. */
   #drained: Promise<void> = Promise.resolve()
   readonly #waiting = new Set<() => void>()
 
@@ -49,8 +49,8 @@ export class RawGate implements RawRequests {
   }
 
   /**
-   * Obeys a new state from now on. Resolves when all requests that began before have ended. A request whose outcome nobody knows has ended,
-   * too: its write may still be under way.
+   * Applies a new state. Resolves when all earlier requests have finished. A request with an undetermined outcome
+   * counts as finished, although its write may still be in flight.
    */
   enter({ phase, move }: MoveState): Promise<void> {
     this.#phase = phase
@@ -110,15 +110,17 @@ export class RawGate implements RawRequests {
     const hasCopies = this.#phase === 'preparing' || this.#phase === 'copying' || this.#phase === 'stopping'
     if (own !== undefined) {
       if (own.move !== this.#move || !hasCopies) throw new MoveOverError(own.move)
-      // Requests that are passed on are served at the phase `stopping`, too: the store that sends them waits for their end.
+      // Forwarded requests are served in the `stopping` phase too, because the forwarding store waits for them to
+      // finish.
       return own.kind === 'copy' ? stored : v1WithoutCopies
     }
     if (this.#phase === 'stopping') return 'wait'
     if (this.#phase === 'committed') return v2
     if (apiVersion !== 2) return v1WithoutCopies
-    // The commands of API V1 refuse the request because of its version. That is what its client has to know, whatever is wrong with the key.
+    // The API V1 handler rejects the request with a version mismatch, which takes precedence over any error about the
+    // key.
     if (!hasCopies) return v1
-    // Until all stores obey the phase `preparing`, some of them would refuse what this store passes on.
+    // Until all stores have entered `preparing`, some of them would reject forwarded requests.
     return this.#phase === 'preparing' ? 'wait' : v2OnV1
   }
 
@@ -138,4 +140,4 @@ export class RawGate implements RawRequests {
   }
 }
 
-const refusal = 'the cluster is moving to API V2'
+const refusal = 'the cluster is migrating to API V2'

@@ -9,7 +9,7 @@ export interface RegionChoresDeps {
   readonly split: (region: Region, keys: readonly Uint8Array[]) => Promise<unknown>
 }
 
-/** What a move has to do to a region once. All can be repeated. */
+/** The one-time, per-region steps of a migration. All are idempotent. */
 export class RegionChores {
   readonly #deps: RegionChoresDeps
 
@@ -17,19 +17,22 @@ export class RegionChores {
     this.#deps = deps
   }
 
-  /** Splits the region where the place of the copies begins and ends: V2 clients do not understand other borders there. False: nothing was to be split. */
+  /**
+   * Splits the region at the boundaries of the destination range, because API V2 clients cannot decode other boundaries
+   * there. Returns false if no split was needed.
+   */
   async splitAroundCopies(region: Region): Promise<boolean> {
     const { startKey, endKey } = region
     const borders = [movedRange.start, movedRange.end].filter(
       (key) => compareBytes(startKey, key) < 0 && (endKey.length === 0 || compareBytes(key, endKey) < 0),
     )
     if (borders.length === 0) return false
-    // The parts come again as regions of their own.
+    // The resulting regions are processed separately later.
     await this.#deps.split(region, borders)
     return true
   }
 
-  /** See {@link findObstacles}. `range` lies in the region. */
+  /** See {@link findObstacles}. `range` must be within the region. */
   async findObstacles({ id, epoch }: Region, range: RequestRange): ReturnType<typeof findObstacles> {
     const snapshot = await this.#deps.kv.snapshot({ regionId: id, epoch })
     return findObstacles(snapshot, range).finally(() => snapshot.release())
@@ -44,7 +47,9 @@ export class RegionChores {
     return region
   }
 
-  /** Removes the raw keys of API V1 from the first part of `range`, which lies in the region. Resolves to this part. */
+  /**
+   * Deletes the API V1 raw keys in the first part of `range`, which must be within the region. Resolves to that part.
+   */
   async removeOldKeys({ id, epoch }: Region, range: RequestRange): Promise<RequestRange> {
     const { kv } = this.#deps
     const [first] = subtract(range, movedRange)
@@ -54,7 +59,7 @@ export class RegionChores {
     try {
       const page = await readPage(snapshot, first, true)
       const changes: KeyChange[] = []
-      // Key by key, because values of transactions may lie between the raw keys.
+      // Keys are deleted individually, because transactional values may be interleaved with them.
       for (const { key } of page.pairs) {
         if (v1KeyKindOf(key) !== 'raw' || (await isTxnValue(snapshot, key))) continue
         changes.push({ type: 'delete', cf: 'default', key })

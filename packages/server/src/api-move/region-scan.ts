@@ -8,11 +8,11 @@ export interface StoredPair {
 
 export interface StoredPage {
   readonly pairs: readonly StoredPair[]
-  /** Where the page ends. The next one begins there. */
+  /** The exclusive end of the page, where the next one starts. */
   readonly end: Uint8Array
 }
 
-/** A page costs five requests, so small pages are slow. Clients wait while the event loop works on one, so large pages are no better. */
+/** Each page costs five requests, so small pages are slow, while large pages block the event loop for too long. */
 const maxPageSize = 1000
 const maxPageBytes = KiB(256)
 

@@ -1,15 +1,15 @@
 import type { V1Caller } from '@stratakv/api-v2'
 import type { Clock, Instant } from '@stratakv/core'
 
-/** Addresses that are remembered. When there are more, the one that has been silent for longest is forgotten. */
+/** Maximum number of addresses tracked. The least recently seen one is evicted first. */
 const maxCallerCount = 100
-/** The time of a caller's last request is exact to this. Every raw request of API V1 passes here, so most of them should cost nothing. */
+/** Resolution of a caller's last-seen time. Every API V1 raw request is recorded, so the common case must be cheap. */
 const precisionMs = 100
 
-/** Remembers who has sent raw requests of API V1. */
+/** Tracks the clients that send API V1 raw requests. */
 export class V1Callers {
   readonly #clock: Clock
-  /** The latest come last. */
+  /** Ordered from least to most recently seen. */
   readonly #lastCalls = new Map<string, Instant>()
   readonly #since: Instant
 
@@ -35,7 +35,7 @@ export class V1Callers {
     return this.#secondsSince(this.#since)
   }
 
-  /** Those who called last come first. */
+  /** Returns the most recently seen callers first. */
   latest(maxCount: number): readonly V1Caller[] {
     const latest = [...this.#lastCalls].reverse().slice(0, maxCount)
     return latest.map(([address, at]) => ({ address, silentSeconds: this.#secondsSince(at) }))

@@ -6,18 +6,19 @@ import { OtherColumnFamilyError, ReservedKeyError } from './errors.ts'
 export interface V1WithoutCopiesDeps {
   readonly v1: RawRequests
   readonly kv: Kv
-  /** A region as this store knows it. */
+  /** Returns this store's view of a region. */
   readonly regionById: (id: RegionId) => Region | undefined
 }
 
 /**
- * The raw commands of API V1 while copies of the keys lie among them, in the form of API V2. Clients neither see the copies nor change them.
- * They also cannot write what could not be moved: keys where API V2 has its own or TiDB's, and other column families than `default`.
+ * The API V1 raw commands while API V2 copies are stored among the keys. Clients can neither see nor modify the copies.
+ * They also cannot write data that could not be migrated: keys with a prefix reserved for API V2 or TiDB, and column
+ * families other than `default`.
  */
 export function v1WithoutCopies({ v1, kv, regionById }: V1WithoutCopiesDeps): RawRequests {
   /**
-   * Runs `serve` with the parts of a range that are in the region and free of copies. Regions without copies, which are nearly all, are
-   * served as ever.
+   * Runs `serve` on the parts of a range that are within the region and contain no copies. Regions without copies,
+   * which are nearly all, are served normally.
    */
   const inParts = <T>(
     { kv: context }: RequestContext,
@@ -26,7 +27,7 @@ export function v1WithoutCopies({ v1, kv, regionById }: V1WithoutCopiesDeps): Ra
     serve: (parts: readonly RequestRange[]) => MaybePromise<T>,
   ): MaybePromise<T> => {
     const known = regionById(context.regionId)
-    // If this store's view of the region is old, `asEver` answers with a region error.
+    // If this store's view of the region is stale, `serveNormally` fails with a region error.
     if (known === undefined || !hasCopies(known)) return asEver()
     return chain(kv.snapshot(context), (snapshot) => {
       const { startKey: start, endKey: end } = snapshot.region
@@ -91,7 +92,7 @@ export function v1WithoutCopies({ v1, kv, regionById }: V1WithoutCopiesDeps): Ra
       if (known === undefined || !hasCopies(known)) return v1.batchScan(request)
       const found: RawPair[] = []
       for (const [index, { start, end }] of ranges.entries()) {
-        // A range without an end reaches to the start of the next one.
+        // A range without an end key extends to the start of the next range.
         const last = end.length === 0 ? (ranges[index + 1]?.start ?? end) : end
         found.push(...(await scan({ ...rest, reverse, limit, startKey: start, endKey: last })))
       }

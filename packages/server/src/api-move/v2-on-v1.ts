@@ -23,7 +23,7 @@ import { OtherKeyspaceError } from './errors.ts'
 export interface V2OnV1Deps {
   readonly kv: Kv
   readonly checksum: Checksum
-  /** Sends requests of API V1 to the stores that have the keys. */
+  /** Sends API V1 requests to the stores that hold the keys. */
   readonly client: () => RawClient
 }
 
@@ -31,11 +31,12 @@ const version = v2()
 const kind: CommandKind = 'raw'
 
 /**
- * The raw commands of API V2 on the data of API V1. The key of a request has its place in one region and its data in another, so each request
- * is passed on. Only keys of keyspace `DEFAULT` exist. A value with a time to live is refused where API V1 cannot hold it.
+ * Serves the API V2 raw commands from API V1 data. A key's API V2 encoding and its API V1 data are in different
+ * regions, so every request is forwarded. Only keyspace `DEFAULT` exists. A TTL is rejected unless the source version
+ * supports it.
  */
 export function v2OnV1({ kv, checksum, client }: V2OnV1Deps): RawRequests {
-  /** Checks the request as API V2 does, and returns its keys as API V1 has them. */
+  /** Validates the request as API V2 does, and returns its keys in API V1 form. */
   const keysOf = (
     command: string,
     { context, cf = '' }: { readonly context: RequestContext; readonly cf?: string },
@@ -46,7 +47,7 @@ export function v2OnV1({ kv, checksum, client }: V2OnV1Deps): RawRequests {
     return keys.map(v1Key)
   }
 
-  /** The part of a range of API V2 that lies in the request's region, as keys of API V1. `undefined`: nothing lies there. */
+  /** The part of an API V2 range within the request's region, as API V1 keys; `undefined` if it is empty. */
   const inRegion = async (
     command: string,
     { kv: context, apiVersion = 0 }: RequestContext,
@@ -150,7 +151,7 @@ export function v2OnV1({ kv, checksum, client }: V2OnV1Deps): RawRequests {
       await asStorage(context, async () => {
         const part = await inRegion('raw_delete_range', context, { start, end })
         if (part === undefined) return
-        // Key by key, because data of TiDB may lie between the raw keys.
+        // Keys are deleted individually, because TiDB data may be interleaved with them.
         let keys: Uint8Array[] = []
         for await (const { key } of moving(client().scan(part, { keyOnly: true }))) {
           keys.push(key)
@@ -199,9 +200,9 @@ export function v2OnV1({ kv, checksum, client }: V2OnV1Deps): RawRequests {
   }
 }
 
-/** Pairs that a scan fetches at once. */
+/** Maximum number of pairs that a scan fetches per request. */
 const maxPageSize = 1024
-/** Keys that are deleted at once by a request for a range. */
+/** Number of keys per batch of a range deletion. */
 const maxDeletedCount = 512
 
 /** @throws OtherKeyspaceError */
@@ -211,12 +212,12 @@ function v1Key(key: Uint8Array): Uint8Array {
   return found
 }
 
-/** Leaves out what lies among the raw keys of API V1 and is none: data of TiDB. */
+/** Filters out TiDB data that is interleaved with the API V1 raw keys. */
 async function* moving(pairs: AsyncIterable<KeyValue>): AsyncGenerator<KeyValue> {
   for await (const pair of pairs) if (v1KeyKindOf(pair.key) === 'raw') yield pair
 }
 
-/** Turns errors of the client into those of storage, so that the caller's client does the right thing. */
+/** Converts client errors into storage errors, so that the original client handles them correctly. */
 async function asStorage<T>({ kv }: RequestContext, call: () => Promise<T>): Promise<T> {
   try {
     return await call()
@@ -230,7 +231,10 @@ async function asStorage<T>({ kv }: RequestContext, call: () => Promise<T>): Pro
   }
 }
 
-/** The store that has the key has refused the request. The message is its answer, unchanged, because clients know some texts. */
+/**
+ * The store that holds the key rejected the forwarded request. Its message is kept verbatim, because clients match on
+ * some messages.
+ */
 class PassedOnError extends StrataError {
   readonly code = 'API_MOVE_PASSED_ON'
   constructor(cause: ServerError) {

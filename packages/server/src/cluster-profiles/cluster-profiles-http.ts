@@ -12,7 +12,7 @@ import {
 } from './profile-groups.ts'
 import { changeProfiling, profilingReport } from './profiling-settings.ts'
 
-/** NgMonitoring takes no longer time either. */
+/** Maximum time range of a query, as in NgMonitoring. */
 const maxSeconds = 2 * 3600
 const daySeconds = 24 * 3600
 
@@ -29,8 +29,8 @@ const answers: Readonly<Record<string, Answer>> = {
 }
 
 /**
- * Serves the profiles of all stores below `/continuous_profiling/`, in the form of NgMonitoring's API. So scripts and tools for TiDB clusters
- * find them, without another process. Each store keeps its own profiles, and is asked for them.
+ * Serves the profiles of all stores under `/continuous_profiling/` with NgMonitoring's API, so that TiDB tools work
+ * without a separate process. Each store keeps its own profiles, which are fetched on demand.
  */
 export function clusterProfilesHttp(cluster: NodeClusterAccess, clock: Clock): HttpHandler {
   return (request) => {
@@ -39,7 +39,7 @@ export function clusterProfilesHttp(cluster: NodeClusterAccess, clock: Clock): H
     if (answer === undefined) return undefined
     const isChange = request.method === 'POST' && name === '/config'
     if (request.method !== 'GET' && request.method !== 'HEAD' && !isChange)
-      return textAnswer(405, 'only GET is served here\n')
+      return textAnswer(405, 'method not allowed: use GET\n')
     return answer(cluster, request, clock).catch((error) => {
       const message = error instanceof Error ? error.message : String(error)
       return jsonAnswer(503, { status: 'error', message })
@@ -66,7 +66,7 @@ async function answerView(cluster: NodeClusterAccess, { query, signal }: HttpReq
   const ts = wholeIn(query, 'ts')
   const { kind, address } = targetIn(query)
   const format = dataFormats.find((known) => known === (query.get('data_format') ?? 'svg'))
-  if (format === undefined) throw new Error(`data_format takes ${dataFormats.join(', ')}`)
+  if (format === undefined) throw new Error(`data_format must be one of ${dataFormats.join(', ')}`)
   const store = (await clusterStores(cluster, signal)).find((known) => known.address === address)
   if (store === undefined) throw new Error(`there is no store at ${address}`)
   const answer = await targetData(cluster, { kind, ts, store }, signal)
@@ -87,14 +87,14 @@ async function answerDownload(cluster: NodeClusterAccess, { query, signal }: Htt
     ({ kind, store, error }) =>
       error === '' && (wanted === undefined || (kind === wanted.kind && store.address === wanted.address)),
   )
-  if (targets.length === 0) throw new Error('nothing is stored of this time: group_profiles lists the times')
+  if (targets.length === 0) throw new Error('no profiles are stored for this time: group_profiles lists the available times')
   const { profileArchive } = await import('./profile-archive.ts')
   const body = await profileArchive(dataOf(cluster, targets, signal))
   const headers = { 'content-disposition': `attachment; filename="profiles-${range.begin}.zip"` }
   return { status: 200, contentType: 'application/zip', body, headers }
 }
 
-/** Profiles can be deleted at any time. Those are left out. */
+/** Skips profiles that were deleted in the meantime. */
 async function* dataOf(cluster: NodeClusterAccess, targets: readonly TargetProfile[], signal?: AbortSignal) {
   for (const target of targets) {
     const { status, body } = await targetData(cluster, target, signal)
@@ -110,7 +110,7 @@ async function answerComponents(cluster: NodeClusterAccess, { signal }: HttpRequ
   return jsonAnswer(200, components)
 }
 
-/** Says how many bytes the profiles of a day take, judged by those of the last hour. */
+/** Estimates the size of one day of profiles from those of the last hour. */
 async function answerSize(cluster: NodeClusterAccess, { signal }: HttpRequest, clock: Clock): Promise<HttpAnswer> {
   const now = Math.floor(clock.unixMs() / 1000)
   const stores = await listedStores(cluster, { begin: now - 3600, end: now }, signal)
@@ -134,14 +134,14 @@ async function answerConfig(cluster: NodeClusterAccess, { method, body, signal }
 
 function rangeIn(query: URLSearchParams): SecondsRange {
   const range = { begin: wholeIn(query, 'begin_time'), end: wholeIn(query, 'end_time') }
-  if (range.end - range.begin > maxSeconds) throw new Error('the time is too large: at most 2 hours can be asked for')
+  if (range.end - range.begin > maxSeconds) throw new Error('the time range is too large: the maximum is 2 hours')
   return range
 }
 
 function wholeIn(query: URLSearchParams, name: string): number {
   const text = query.get(name)
   if (text === null) throw new Error(`need param ${name}`)
-  if (!/^\d{1,11}$/.test(text)) throw new Error(`${name} takes a whole number, but is ${text}`)
+  if (!/^\d{1,11}$/.test(text)) throw new Error(`${name} must be an integer, got ${text}`)
   return Number(text)
 }
 
@@ -151,7 +151,7 @@ function targetIn(query: URLSearchParams): { readonly kind: TargetKind; readonly
     if (text === null) throw new Error(`need param ${name}`)
     return text
   }) as [string, string, string]
-  if (!Object.hasOwn(targetKinds, kind)) throw new Error(`profile_type takes ${Object.keys(targetKinds).join(', ')}`)
-  if (component !== 'tikv') throw new Error(`only tikv has profiles here, and not ${component}`)
+  if (!Object.hasOwn(targetKinds, kind)) throw new Error(`profile_type must be one of ${Object.keys(targetKinds).join(', ')}`)
+  if (component !== 'tikv') throw new Error(`component must be tikv, got ${component}`)
   return { kind: kind as TargetKind, address }
 }

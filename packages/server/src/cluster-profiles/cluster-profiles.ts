@@ -5,21 +5,21 @@ import type { PdStore, PdStores } from '../pd-http/pd-answers.ts'
 import type { ProfilesReport } from '../profiles-http.ts'
 import { type ListedStore, type TargetProfile, targetKinds } from './profile-groups.ts'
 
-/** A stretch of time in Unix seconds, with its end. */
+/** A time range in Unix seconds, including its end. */
 export interface SecondsRange {
   readonly begin: number
   readonly end: number
 }
 
-/** All stores of the cluster that have not been removed. @throws when no placement driver answers */
+/** Returns all stores that are not tombstones. @throws if PD is unreachable */
 export async function clusterStores(cluster: ClusterAccess, signal?: AbortSignal): Promise<PdStore['store'][]> {
   const answer = await cluster.askPlacementDriver('/pd/api/v1/stores', signal)
-  if (answer.status !== 200) throw new Error(`the placement driver does not name the stores: ${textOf(answer).trim()}`)
+  if (answer.status !== 200) throw new Error(`failed to list stores from PD: ${textOf(answer).trim()}`)
   const { stores } = JSON.parse(textOf(answer)) as PdStores
   return (stores ?? []).map(({ store }) => store).filter((store) => store.state_name !== 'Tombstone')
 }
 
-/** Asks every store for the list of its profiles. A store without profiles of its own is left out. */
+/** Fetches the profile list of every store, omitting stores that keep no profiles of their own. */
 export async function listedStores(
   cluster: ClusterAccess,
   { begin, end }: SecondsRange,

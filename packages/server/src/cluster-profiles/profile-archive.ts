@@ -2,7 +2,7 @@ import { concatBytes } from '@stratakv/core'
 import { strToU8, Zip, ZipPassThrough } from 'fflate'
 import type { TargetProfile } from './profile-groups.ts'
 
-const readme = `Files that end with .proto are for pprof:
+const readme = `The .proto files are pprof profiles:
 
   go tool pprof -http=127.0.0.1:6060 FILE
 
@@ -10,8 +10,8 @@ speedscope and Pyroscope read them, too. Files that end with .txt are text.
 `
 
 /**
- * Puts profiles into a zip file, under the names that NgMonitoring gives them. Each one is copied in a step of its own, so that other work goes
- * on between them.
+ * Writes profiles to a zip archive with NgMonitoring's file names. Profiles are added one at a time, so the event loop
+ * is not blocked.
  */
 export async function profileArchive(
   profiles: AsyncIterable<{ readonly target: TargetProfile; readonly data: Uint8Array }>,

@@ -1,6 +1,6 @@
 import type { ProfileEntry, ProfileKind } from '@stratakv/profiler'
 
-/** NgMonitoring's names of kinds. Each is one of ours. */
+/** Maps NgMonitoring's profile types to our profile kinds. */
 export const targetKinds = { profile: 'cpu', heap: 'heap', goroutine: 'activity' } as const satisfies Record<
   string,
   ProfileKind
@@ -8,33 +8,34 @@ export const targetKinds = { profile: 'cpu', heap: 'heap', goroutine: 'activity'
 
 export type TargetKind = keyof typeof targetKinds
 
-/** The profiles of one store in some time. */
+/** The profiles of one store in a time range. */
 export interface ListedStore {
   readonly id: number
-  /** Where clients reach the store. */
+  /** The store's client address. */
   readonly address: string
   readonly profiles: readonly ProfileEntry[]
-  /** Why the store did not answer. Absent: it did. */
+  /** The error, if the request to the store failed. */
   readonly failure?: string
 }
 
-/** What is known of one kind of profile of one store and one interval. Its threads count as one. */
+/** The profile of one kind, store and interval, with all threads combined. */
 export interface TargetProfile {
   /** When the interval began, Unix seconds. */
   readonly ts: number
   readonly seconds: number
   readonly kind: TargetKind
   readonly store: Pick<ListedStore, 'id' | 'address'>
-  /** Why there are no data. Empty when there are. */
+  /** Why there is no data; empty if there is. */
   readonly error: string
 }
 
 const hourMs = 3_600_000
 
 /**
- * Lists the profiles of all stores by interval. A store that did not answer has failed in each interval that the others know.
+ * Lists the profiles of all stores by interval. An unreachable store is reported as failed in every interval that other
+ * stores have.
  *
- * @returns the newest first, and within an interval by the address of the store
+ * @returns profiles sorted newest first, then by store address
  */
 export function targetProfiles(stores: readonly ListedStore[]): TargetProfile[] {
   const found = stores.flatMap((store) =>
@@ -63,14 +64,14 @@ export function targetProfiles(stores: readonly ListedStore[]): TargetProfile[] 
   return [...found, ...missing].sort(byPlace)
 }
 
-/** Leaves out the sum of an hour while the profiles that it was made from are there, too. */
+/** Omits an hourly rollup while the profiles that it was merged from still exist. */
 function withoutRepeatedHours(entries: readonly ProfileEntry[]): readonly ProfileEntry[] {
   const hourOf = ({ unixMs }: ProfileEntry) => Math.floor(unixMs / hourMs)
   const hours = new Set(entries.filter(({ durationMs }) => durationMs !== hourMs).map(hourOf))
   return entries.filter((entry) => entry.durationMs !== hourMs || !hours.has(hourOf(entry)))
 }
 
-/** NgMonitoring's words for how the profiles of an interval went. */
+/** NgMonitoring's states for the profiles of an interval. */
 export type GroupState = 'finished' | 'finished_with_error' | 'failed'
 
 export function groupState(targets: readonly Pick<TargetProfile, 'error'>[]): GroupState {

@@ -2,14 +2,14 @@ import { type NodeClusterAccess, textOf } from '../cluster-access.ts'
 import { formatDuration, parseDuration } from '../config/quantities.ts'
 import { clusterStores } from './cluster-profiles.ts'
 
-/** NgMonitoring's settings, as far as they mean something here. */
+/** The subset of NgMonitoring's settings that applies here. */
 export interface ProfilingReport {
   readonly continuous_profiling: {
     readonly enable: boolean
-    /** The same as `interval_seconds`, because the processor is recorded without gaps. */
+    /** Equal to `interval_seconds`, because CPU profiling runs continuously. */
     readonly profile_seconds: number
     readonly interval_seconds: number
-    /** Has no effect: nothing is waited for. */
+    /** Has no effect. */
     readonly timeout_seconds: number
     readonly data_retention_seconds: number
   }
@@ -22,7 +22,10 @@ interface StoreConfig {
   readonly 'continuous-profiling': { readonly enable: boolean; readonly interval: string; readonly retention: string }
 }
 
-/** The settings of the first store that answers. All have the same, if they were made with {@link changeProfiling}. */
+/**
+ * Returns the settings of the first store that responds. They are the same on all stores if set with
+ * {@link changeProfiling}.
+ */
 export async function profilingReport(cluster: NodeClusterAccess, signal?: AbortSignal): Promise<ProfilingReport> {
   let failure = new Error('the cluster has no store')
   for (const { id } of await clusterStores(cluster, signal)) {
@@ -50,8 +53,8 @@ export async function profilingReport(cluster: NodeClusterAccess, signal?: Abort
 /**
  * Changes the settings of all stores.
  *
- * @param body JSON such as `{"continuous_profiling": {"enable": false}}`. Settings without a meaning here are ignored
- * @throws when the body is wrong, or when stores did not take the change. Others may have taken it
+ * @param body JSON such as `{"continuous_profiling": {"enable": false}}`; settings that do not apply here are ignored
+ * @throws if the body is invalid or a store rejects the change; other stores may have applied it
  */
 export async function changeProfiling(cluster: NodeClusterAccess, body: string, signal?: AbortSignal): Promise<void> {
   const changes = changesIn(body)
@@ -69,13 +72,13 @@ export async function changeProfiling(cluster: NodeClusterAccess, body: string, 
   if (failures.flat().length > 0) throw new Error(failures.flat().join('; '))
 }
 
-/** The keys of our configuration that a request changes. */
+/** Translates a request body into config changes. */
 function changesIn(body: string): Record<string, unknown> {
   const asked: unknown = JSON.parse(body)
   const { continuous_profiling: settings, ...others } = (asked ?? {}) as Record<string, unknown>
   const [unknown] = Object.keys(others)
   if (unknown !== undefined) throw new Error(`config ${unknown} cannot be changed here`)
-  if (typeof settings !== 'object' || settings === null) throw new Error('continuous_profiling takes an object')
+  if (typeof settings !== 'object' || settings === null) throw new Error('continuous_profiling must be an object')
   const changes: Record<string, unknown> = {}
   for (const [name, value] of Object.entries(settings)) {
     if (name === 'profile_seconds' || name === 'timeout_seconds') continue
@@ -88,6 +91,6 @@ function changesIn(body: string): Record<string, unknown> {
 }
 
 function durationOf(name: string, value: unknown): string {
-  if (!Number.isSafeInteger(value)) throw new Error(`${name} takes a whole number, but is ${JSON.stringify(value)}`)
+  if (!Number.isSafeInteger(value)) throw new Error(`${name} must be an integer, got ${JSON.stringify(value)}`)
   return formatDuration((value as number) * 1000)
 }

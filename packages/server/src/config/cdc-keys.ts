@@ -1,30 +1,30 @@
 import { duration, size, whole } from './key-kinds.ts'
 
-/** Keys of change data capture. */
+/** Config keys for change data capture (CDC). */
 export const cdcKeys = {
   'cdc.min-ts-interval': duration(
     '1s',
     '1ms',
-    'Time between two resolved timestamps for subscribers while nothing changes. After a change they come within milliseconds, so that ordered streams need not wait. TiKV always waits this long.',
+    'Interval between resolved timestamps sent to CDC subscribers while there are no writes. After a write, one is sent within milliseconds, so ordered streams are not delayed. TiKV always waits for the full interval.',
   ),
   'cdc.incremental-scan-concurrency': whole(
     6,
     { min: 1, max: 1024 },
-    'Regions that are scanned at the same time for new subscribers.',
+    'Maximum number of concurrent incremental scans for new subscriptions.',
   ),
   'cdc.incremental-scan-concurrency-limit': whole(
     10_000,
     { min: 1, max: 1_000_000 },
-    'Regions that are scanned for new subscribers or wait for it. Further subscriptions are refused for the moment. Newer versions of TiKV have this key too.',
+    'Maximum number of running and queued incremental scans. Further subscriptions are rejected until there is capacity. Newer TiKV versions also have this key.',
   ),
   'cdc.incremental-scan-speed-limit': size(
     '128MiB',
     { min: '1KiB' },
-    'Bytes a second that scans for new subscribers may find, all together.',
+    'Combined rate limit of all incremental scans, in bytes per second.',
   ),
   'cdc.sink-memory-quota': size(
     '64MiB',
     { min: '1MiB' },
-    'Memory for changes that subscribers have not taken yet. A single subscriber may use half of it. A region without room ends its subscription, and the subscriber begins again where it was. TiKV takes 512MiB; the default here fits a small machine.',
+    'Memory quota for unsent CDC events. A single subscriber may use half of it. When it is exceeded, the subscription to the region ends and the subscriber resumes from its checkpoint. TiKV defaults to 512MiB; this default suits a small machine.',
   ),
 } as const

@@ -5,10 +5,7 @@ import { checkConfig, readToml } from './config.ts'
 import { ConfigFileError } from './errors.ts'
 import type { ConfigChanges, LoadConfig, SaveConfig } from './live-config.ts'
 
-/**
- * Returns a function that writes changes into a TOML file. Comments, order and all other keys stay as they are. After a crash the file has
- * all of a change or nothing of it.
- */
+/** Returns a function that atomically writes changes to a TOML file, preserving comments, order and all other keys. */
 export function savingTo(path: string): SaveConfig {
   return async (changes) => {
     try {
@@ -30,7 +27,7 @@ export function loadingFrom(path: string): LoadConfig {
   }
 }
 
-/** The text of a TOML file with changed values. @throws ConfigFileError when `source` is not valid TOML */
+/** Returns the TOML source with the changes applied. @throws ConfigFileError if `source` is not valid TOML */
 export function changedToml(path: string, source: string, changes: ConfigChanges): string {
   const values = new Map([...readToml(path, source), ...changes])
   const root: Record<string, unknown> = {}

@@ -6,7 +6,7 @@ import type { ConfigKey } from './key-kinds.ts'
 import { type Config, type ConfigKeyName, configKeys } from './keys.ts'
 import { checkRelatedKeys, relatedDefaults } from './related-keys.ts'
 
-/** A key in the configuration file that does not exist. */
+/** An unrecognized key in the config file. */
 export interface UnknownKey {
   readonly key: string
   /** The existing key with the most similar spelling, if there is one. */
@@ -21,7 +21,7 @@ export interface CheckedConfig {
 const names = Object.keys(configKeys) as ConfigKeyName[]
 /** Keys that only older versions of TiKV had. They have no effect, and cause no warning. */
 const legacyKeys: ReadonlySet<string> = new Set(['pessimistic-txn.enabled'])
-/** Largest number of edits between an unknown key and the existing key that is suggested for it. */
+/** Maximum edit distance between an unknown key and the suggested one. */
 const maxNearestDistance = 6
 
 function keyOf(name: ConfigKeyName): ConfigKey<unknown> {
@@ -38,9 +38,9 @@ export function defaultConfig(): Config {
 }
 
 /**
- * Checks the values of a file, by dotted key as in `storage.data-dir`, and fills in the defaults.
+ * Validates the values of a config file, keyed by dotted name such as `storage.data-dir`, and fills in the defaults.
  *
- * @throws ConfigValueError for one value that its key does not allow or a `security.*` key that is not implemented, ConfigValuesError for several
+ * @throws ConfigValueError for one invalid value or unimplemented `security.*` key, ConfigValuesError for several
  */
 export function checkConfig(values: ReadonlyMap<string, unknown>): CheckedConfig {
   checkArgument('values', values, is.implementing('Map', 'has', 'get'))
@@ -66,9 +66,10 @@ export function checkConfig(values: ReadonlyMap<string, unknown>): CheckedConfig
 }
 
 /**
- * Checks values that a program gives, in the form of {@link Config} (bytes, milliseconds), and fills in the defaults.
+ * Validates values set programmatically, in the units of {@link Config} (bytes, milliseconds), and fills in the
+ * defaults.
  *
- * @throws ConfigValueError for the first value that its key does not allow, and for a key that does not exist
+ * @throws ConfigValueError for the first invalid value or unknown key
  */
 export function completeConfig(given: Partial<Config>): Config {
   checkArgument('config', given, is.record)
@@ -123,12 +124,12 @@ export function checkConfigArgument(config: Config): void {
 
 function checkValue(name: string, value: unknown): void {
   if (!isKnown(name) && name.startsWith('security')) throw unsupportedSecurity(name)
-  if (!isKnown(name)) throw new ConfigValueError(name, value, `nothing: it is no key${suggestion(nearestKey(name))}`)
+  if (!isKnown(name)) throw new ConfigValueError(name, value, `no value (unknown key${suggestion(nearestKey(name))})`)
   if (value === undefined) return
   const key = keyOf(name)
-  // A duration is a number in `Config` and a text in the file. `parse` checks the text.
+  // A duration is a number in `Config` and a string in the file. `parse` validates the string form.
   const parsed = key.parse(name, typeof value === typeof key.default ? key.show(value) : value)
-  if (parsed !== value) throw new ConfigValueError(name, value, `whole bytes or milliseconds, such as ${parsed}`)
+  if (parsed !== value) throw new ConfigValueError(name, value, `an integer number of bytes or milliseconds, such as ${parsed}`)
 }
 
 /** Sets and checks the keys that depend on others. @throws ConfigValueError */
@@ -139,13 +140,13 @@ function related(config: Config, isGiven: (key: ConfigKeyName) => boolean): Conf
 }
 
 function suggestion(nearest: ConfigKeyName | undefined): string {
-  return nearest === undefined ? '' : ` (${nearest} is)`
+  return nearest === undefined ? '' : `: did you mean ${nearest}?`
 }
 
 /**
- * Reads a TOML text into values by dotted key. `path` is for the error.
+ * Parses TOML into values keyed by dotted name. `path` is used only in errors.
  *
- * @throws ConfigFileError with the line that is not valid
+ * @throws ConfigFileError with the position of the syntax error
  */
 export function readToml(path: string, source: string): Map<string, unknown> {
   checkArgument('path', path, is.string)
@@ -182,7 +183,10 @@ function nearestKey(key: string): ConfigKeyName | undefined {
   return best
 }
 
-/** The configuration as nested tables, with every value written as in the file, secrets too. TiKV's `/config` has the same form. */
+/**
+ * Returns the config as nested tables with values formatted as in the file, including secrets. TiKV's `/config` has the
+ * same shape.
+ */
 export function showConfig(config: Config): Record<string, unknown> {
   checkConfigArgument(config)
   return nested(config)
@@ -203,7 +207,7 @@ function nested(config: Config): Record<string, unknown> {
   return root
 }
 
-/** The same for people who may not know secrets: each is replaced by asterisks. */
+/** Like {@link showConfig}, but with secrets redacted. */
 export function publicConfig(config: Config): Record<string, unknown> {
   const secrets = names.filter((name) => keyOf(name).isSecret && config[name] !== keyOf(name).default)
   return nested({ ...config, ...Object.fromEntries(secrets.map((name) => [name, '******'])) })

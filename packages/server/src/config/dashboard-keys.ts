@@ -6,11 +6,11 @@ const minTokenLength = 16
 
 const token: ConfigKey<string> = {
   default: '',
-  doc: 'A token of your own that opens the pages of this node, in addition to the token that the cluster makes for itself. At least 16 letters, digits and the characters - and _. "" = none. It is not shown by /config.',
+  doc: 'An additional dashboard token that this node accepts, besides the generated cluster token. At least 16 characters: letters, digits, - and _. "" = none. It is redacted in /config.',
   isSecret: true,
   parse(key, value) {
     if (value === '') return value
-    // The error must not repeat a secret.
+    // The error must not reveal the secret.
     if (typeof value !== 'string' || !/^[\w-]+$/.test(value) || value.length < minTokenLength) {
       throw new ConfigValueError(key, '...', `at least ${minTokenLength} letters, digits and the characters - and _`)
     }
@@ -19,29 +19,29 @@ const token: ConfigKey<string> = {
   show: (value) => value,
 }
 
-/** Keys of the pages, and of the HTTP paths that show keys or change something. TiKV has none of them. */
+/** Config keys for the dashboard and the privileged HTTP endpoints. TiKV has none of them. */
 export const dashboardKeys = {
   'dashboard.access': oneOf(
     'auto',
     ['auto', 'token', 'open'],
-    'Who may see the pages at /dashboard/ and use the HTTP paths that show keys or change something. "auto": everybody if only this machine can reach the port, otherwise those who have the token or a client certificate. "token": the same on this machine, for example behind a proxy. "open": everybody who reaches the port, as in TiKV.',
+    'Who may access /dashboard/ and the HTTP endpoints that expose keys or modify state. "auto": anyone if the port is reachable only from this machine; otherwise a token or client certificate is required. "token": required even on this machine, for example behind a proxy. "open": no authentication, as in TiKV.',
   ),
   'dashboard.token': token,
   'dashboard.data-changes': flag(
     false,
-    'Lets operators put and delete keys on the page Data. Otherwise the page only shows them.',
+    'Allows operators to put and delete keys on the Data page of the dashboard. Otherwise the page is read-only.',
   ),
   'dashboard.slow-command-threshold': duration(
     '200ms',
     '0s',
-    'Commands that take at least this long are listed as slow, with the place where a write has waited. The last 500 are kept.',
+    'Commands that take at least this long are recorded in the slow log, with the stage in which a write waited. The last 500 are kept.',
   ),
   'dashboard.loop-stall-threshold': duration(
     '100ms',
     '10ms',
-    'Times in which the node did one thing only, and answered nobody, are listed when they are at least this long. The last 500 are kept.',
+    'Event loop stalls of at least this duration are recorded in the slow log. The last 500 are kept.',
   ),
   'dashboard.host-names': hostNames(
-    'Further names under which this node is called over HTTP, such as ["tikv.example.com"]. Requests without a token or certificate are refused under other names, because a web page can bind its own name to the address of a node.',
+    'Additional host names of this node for HTTP requests, such as ["tikv.example.com"]. Requests without a token or certificate are rejected for other names, to prevent DNS rebinding attacks.',
   ),
 } as const

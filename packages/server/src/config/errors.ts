@@ -1,25 +1,25 @@
 import { StrataError } from '@stratakv/core'
 import { showValue } from '../show-value.ts'
 
-/** A configuration value is not allowed. The node does not start. */
+/** A config value is invalid. The node does not start. */
 export class ConfigValueError extends StrataError {
   readonly code = 'SERVER_CONFIG_VALUE'
   /** The dotted key, such as `storage.api-version`. */
   readonly key: string
-  /** The wrong value, as JSON. */
+  /** The invalid value, as JSON. */
   readonly got: string
   /** Description of the values that the key allows. */
   readonly takes: string
   constructor(key: string, got: unknown, takes: string) {
     const shown = showValue(got)
-    super(`configuration key ${key} takes ${takes}, but is ${shown}`)
+    super(`invalid value ${shown} for configuration key ${key}: expected ${takes}`)
     this.key = key
     this.got = shown
     this.takes = takes
   }
 }
 
-/** Several configuration values are not allowed. The message has all of them, so that the file can be corrected in one go. */
+/** Several config values are invalid. The message lists all of them, so they can be fixed together. */
 export class ConfigValuesError extends StrataError {
   readonly code = 'SERVER_CONFIG_VALUES'
   readonly errors: readonly ConfigValueError[]

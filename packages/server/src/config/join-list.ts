@@ -7,39 +7,39 @@ import { completeConfig } from './config.ts'
 import { ConfigValueError } from './errors.ts'
 import type { Config } from './keys.ts'
 
-/** What has to be known about this machine to find it in a list of addresses. */
+/** The network information needed to find this machine in a list of addresses. */
 export interface MachineAddresses {
   /** IP addresses of the network interfaces. */
   readonly own: ReadonlySet<string>
-  /** IP addresses of a host name; none when it is unknown. */
+  /** Resolves a host name to IP addresses; empty if it is unknown. */
   resolve(host: string): Promise<readonly string[]>
 }
 
-/** This node cannot tell which address of `embedded-pd.join` is its own. */
+/** This node cannot determine which address in `embedded-pd.join` is its own. */
 export class JoinPlaceError extends StrataError {
   readonly code = 'SERVER_JOIN_PLACE'
   readonly join: readonly string[]
   constructor(join: readonly string[], reason: string) {
     super(
-      `which of ${join.join(', ')} is this node? ${reason}: set embedded-pd.advertise-addr to its address in the list`,
+      `cannot determine which of ${join.join(', ')} is this node (${reason}): set embedded-pd.advertise-addr to its address in the list`,
     )
     this.join = join
   }
 }
 
-/** The configuration of a node: `completeConfig`, and for a node with `embedded-pd.join` also {@link joinedConfig}. */
+/** Builds a node's config with `completeConfig` and, if `embedded-pd.join` is set, {@link joinedConfig}. */
 export async function nodeConfig(given: Partial<Config>): Promise<Config> {
   const config = completeConfig(given)
   return config['embedded-pd.join'].length === 0 ? config : joinedConfig(config, thisMachine())
 }
 
 /**
- * Completes the configuration of a node that is one of several with the same list `embedded-pd.join`: finds the node's own address there, and
- * has it listen where the others can reach it. So one command is enough, the same on each machine. Addresses that are configured stay, unless
- * only this machine could reach them.
+ * Completes the config of a node from the shared `embedded-pd.join` list, so that the same command works on every
+ * machine. It finds the node's own address in the list and makes the node listen where the others can reach it.
+ * Configured addresses are kept unless they are loopback addresses.
  *
- * A host name can stand for several interfaces, and in the hosts file of its own machine for a loopback address. A node that is listed by
- * name therefore listens at all interfaces.
+ * A node listed by host name listens on all interfaces, because a name can resolve to several of them, or locally to a
+ * loopback address.
  *
  * @throws JoinPlaceError, ConfigValueError
  */
@@ -71,12 +71,15 @@ export async function joinedConfig(config: Config, machine: MachineAddresses): P
   }
 }
 
-/** Lets the other nodes reach the status port, because their pages show this node too. Keys and changes need a token there. */
+/**
+ * Makes the status port reachable for the other nodes, whose dashboards show this node too. Privileged endpoints then
+ * require the token.
+ */
 function reachedStatus(config: Config, host: string, listensAt: string): Partial<Config> {
   const status = config['server.status-addr']
   if (status === '' || !isLoopback(status)) return {}
   const { port } = parseAddress(status)!
-  // With port 0 nobody knows yet which one to tell the others.
+  // With port 0, the port to advertise is not known yet.
   const told = port === 0 ? '' : withHost(host, port)
   return {
     'server.status-addr': withHost(listensAt, port),
@@ -84,13 +87,13 @@ function reachedStatus(config: Config, host: string, listensAt: string): Partial
   }
 }
 
-/** The address in the list that is this node's. */
+/** Finds this node's address in the join list. */
 async function ownPlace(config: Config, machine: MachineAddresses): Promise<string> {
   const join = config['embedded-pd.join']
   const advertised = config['embedded-pd.advertise-addr']
   if (advertised !== '') {
     if (join.includes(advertised)) return advertised
-    throw new JoinPlaceError(join, `embedded-pd.advertise-addr is ${advertised}, which is not among them`)
+    throw new JoinPlaceError(join, `embedded-pd.advertise-addr is ${advertised}, which is not in the list`)
   }
   if (join.includes(config['embedded-pd.addr'])) return config['embedded-pd.addr']
   const own: string[] = []
@@ -112,7 +115,7 @@ function withHost(host: string, port: number): string {
   return isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`
 }
 
-/** The addresses of this machine, as the system tells them. */
+/** Reads this machine's addresses from the operating system. */
 function thisMachine(): MachineAddresses {
   const interfaces = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? [])
   return {

@@ -3,16 +3,16 @@ import { parseAddress } from './addresses.ts'
 import { ConfigValueError } from './errors.ts'
 import { formatDuration, formatSize, parseDuration, parseSize } from './quantities.ts'
 
-/** One configuration key: its default, its description, and how its values are checked and shown. */
+/** A config key: its default, its description, and how its values are parsed and formatted. */
 export interface ConfigKey<T> {
   readonly default: T
-  /** Describes the key to the operator, mostly in one sentence. If the default differs from TiKV's, it says why. */
+  /** Description for operators. If the default differs from TiKV's, it explains why. */
   readonly doc: string
-  /** True when the value must not be shown to others. */
+  /** True if the value must be redacted. */
   readonly isSecret?: boolean
-  /** Checks a value of the file. @throws ConfigValueError naming `key` */
+  /** Parses and validates a value from the config file. @throws ConfigValueError naming `key` */
   parse(key: string, value: unknown): T
-  /** Turns a value into the form in which the file and `/config` have it. */
+  /** Formats a value as it appears in the config file and in `/config`. */
   show(value: T): unknown
 }
 
@@ -21,14 +21,14 @@ export function path(defaultValue: string, doc: string): ConfigKey<string> {
     default: defaultValue,
     doc,
     parse(key, value) {
-      if (typeof value !== 'string' || value === '') throw new ConfigValueError(key, value, 'the path of a folder')
+      if (typeof value !== 'string' || value === '') throw new ConfigValueError(key, value, 'a directory path')
       return value
     },
     show: (value) => value,
   }
 }
 
-/** The path of a file, or `""`. `whenEmpty` says what the empty text means. */
+/** A file path, or `""`. `whenEmpty` describes what the empty string means. */
 export function optionalPath(
   defaultValue: string,
   doc: string,
@@ -39,7 +39,7 @@ export function optionalPath(
     doc: `${doc} "" = ${whenEmpty}.`,
     parse(key, value) {
       if (typeof value !== 'string')
-        throw new ConfigValueError(key, value, `the path of a file, or "" for ${whenEmpty}`)
+        throw new ConfigValueError(key, value, `a file path, or "" for ${whenEmpty}`)
       return value
     },
     show: (value) => value,
@@ -51,7 +51,7 @@ function isAddress(value: unknown): value is string {
   return typeof value === 'string' && parseAddress(value) !== undefined && URL.canParse(`http://${value}`)
 }
 
-/** An address, `host:port`. With `optional` it may be `""`, and `whenEmpty` says what that means. */
+/** An address, `host:port`. With `optional` it may be `""`, and `whenEmpty` describes what that means. */
 export function address(
   defaultValue: string,
   doc: string,
@@ -106,7 +106,7 @@ export function whole(
     doc,
     parse(key, value) {
       if (typeof value !== 'number' || !Number.isInteger(value) || value < range.min || value > range.max) {
-        throw new ConfigValueError(key, value, `a whole number from ${range.min} to ${range.max}`)
+        throw new ConfigValueError(key, value, `an integer from ${range.min} to ${range.max}`)
       }
       return value
     },
@@ -157,7 +157,8 @@ export function duration(defaultText: string, min: string, doc: string, max?: st
 }
 
 /**
- * Same as {@link duration}, but the file may also have a whole number of milliseconds. TiKV allows this in a few keys that once were numbers.
+ * Like {@link duration}, but also accepts an integer number of milliseconds, as TiKV does for some keys that used to be
+ * numeric.
  */
 export function durationOrMs(defaultText: string, min: string, doc: string): ConfigKey<number> {
   const inner = duration(defaultText, min, doc)
@@ -225,11 +226,11 @@ export function fraction(defaultValue: number, doc: string): ConfigKey<number> {
   }
 }
 
-// Both as in PD (server/config/util.go). It refuses a store with other labels.
+// Both patterns match PD's (server/config/util.go), which rejects a store with invalid labels.
 const labelName = /^\$?[A-Za-z0-9]([-A-Za-z0-9_./]*[A-Za-z0-9])?$/
 const labelValue = /^[-A-Za-z0-9_./]+$/
 
-/** Labels of a store: a table with a text for each name. */
+/** Store labels: a table of string values. */
 export function labels(doc: string): ConfigKey<Readonly<Record<string, string>>> {
   return {
     default: {},

@@ -4,7 +4,7 @@ import { checkConfigArgument } from './config.ts'
 import { type Config, type ConfigKeyName, configKeys } from './keys.ts'
 import { checkRelatedKeys } from './related-keys.ts'
 
-/** The keys that can change while the node runs. The parts of the node read them each time that they need them. */
+/** The keys that can be changed online. Components read their current values on each use. */
 export const onlineKeys = [
   'continuous-profiling.enable',
   'continuous-profiling.interval',
@@ -32,7 +32,7 @@ export const onlineKeys = [
 
 type OnlineKey = (typeof onlineKeys)[number]
 
-/** A change of the configuration was refused as a whole. Nothing has changed. */
+/** A config change was rejected. None of it was applied. */
 export class ConfigChangeError extends StrataError {
   readonly code = 'SERVER_CONFIG_CHANGE'
 }
@@ -48,20 +48,20 @@ export type ConfigChanges = ReadonlyMap<ConfigKeyName, unknown>
 /** Writes changes into the configuration file. */
 export type SaveConfig = (changes: ConfigChanges) => Promise<void>
 
-/** Reads the configuration file anew, with the defaults of keys that it does not have. @throws ConfigFileError, ConfigValueError */
+/** Reads the config file again, filling in defaults. @throws ConfigFileError, ConfigValueError */
 export type LoadConfig = () => Promise<Config>
 
-/** The configuration of a running node, of which some keys can change. */
+/** The config of a running node, some of whose keys can be changed online. */
 export class LiveConfig {
   #current: Config
   readonly #save: SaveConfig | undefined
   readonly #load: LoadConfig | undefined
-  /** Changes are saved one after another. Otherwise two of them could write the file from the same old contents. */
+  /** Saves are serialized, so that concurrent changes do not overwrite each other in the file. */
   #saving: Promise<void> = Promise.resolve()
 
   readonly #followers: ((config: Config) => void)[] = []
 
-  /** `save` and `load` absent: there is no file, and changes last as long as the node runs. */
+  /** Without `save` and `load` there is no config file, and changes are lost at restart. */
   constructor(config: Config, save?: SaveConfig, load?: LoadConfig) {
     checkConfigArgument(config)
     checkArgument('save', save, is.optional(is.function))
@@ -71,23 +71,22 @@ export class LiveConfig {
     this.#load = load
   }
 
-  /** The present values. Do not keep this object if a key of {@link onlineKeys} matters. */
+  /** The current values. Do not cache this object if you read any of the {@link onlineKeys}. */
   get current(): Config {
     return this.#current
   }
 
-  /** Calls `follower` after each change, for parts that do not read the values each time. */
+  /** Calls `listener` after each change, for components that cache values. */
   follow(follower: (config: Config) => void): void {
-    checkArgument('follower', follower, is.function)
+    checkArgument('listener', follower, is.function)
     this.#followers.push(follower)
   }
 
   /**
-   * Takes the values that somebody has written into the configuration file since the start. Keys that cannot change while the node runs keep
-   * theirs until the restart.
+   * Reloads the config file and applies its online keys. Other keys keep their values until the next restart.
    *
-   * @returns the keys for which the file has another value than the node runs with
-   * @throws ConfigChangeError without a file, and what {@link LoadConfig} throws. Nothing has changed then
+   * @returns the keys whose values in the file still differ from the running config
+   * @throws ConfigChangeError if there is no file, or an error of {@link LoadConfig}; nothing is changed then
    */
   async reload(): Promise<ConfigKeyName[]> {
     if (this.#load === undefined) throw new ConfigChangeError('this node has no configuration file')
@@ -104,7 +103,7 @@ export class LiveConfig {
   }
 
   /**
-   * Checks all values, applies all of them, and saves them. A text may stand for a number or a boolean, as TiKV's tools send it.
+   * Validates, applies and saves all values. Numbers and booleans may be given as strings, as TiKV's tools send them.
    *
    * @throws ConfigChangeError, ConfigNotSavedError
    */
@@ -115,7 +114,7 @@ export class LiveConfig {
     const refusals: string[] = []
     for (const [key, value] of Object.entries(values)) {
       try {
-        if (!isOnline(key)) throw new ConfigChangeError(`configuration key ${key} cannot change while the node runs`)
+        if (!isOnline(key)) throw new ConfigChangeError(`configuration key ${key} cannot be changed online`)
         next[key] = parseOnline(key, value)
         changes.set(key, configKeys[key].show(next[key] as never))
       } catch (error) {
@@ -137,7 +136,7 @@ export class LiveConfig {
       await saved
     } catch (cause) {
       const reason = cause instanceof Error ? cause.message : String(cause)
-      throw new ConfigNotSavedError(`the change has taken effect, but is lost at a restart: ${reason}`, { cause })
+      throw new ConfigNotSavedError(`the change was applied but not saved, and will be lost at restart: ${reason}`, { cause })
     }
   }
 }

@@ -7,15 +7,18 @@ type Options = typeof placementOptions
 
 const limit = placementOptions.leaderScheduleLimit
 
-/** PD's default of 4 limits nothing while `leader-balance` is `adaptive`. A 4 that an operator has written does. So the default is no number. */
+/**
+ * The default is `auto` instead of PD's 4: with `leader-balance = "adaptive"`, only an explicitly configured limit
+ * applies.
+ */
 const leaderScheduleLimit: ConfigKey<number | 'auto'> = {
   default: 'auto',
-  doc: `${limit.doc} "auto" = as many as the stores can take, or ${limit.default} with leader-balance = "tikv-6.1".`,
+  doc: `${limit.doc} "auto" = as many as the stores can handle, or ${limit.default} with leader-balance = "tikv-6.1".`,
   parse: (key, value) => (value === 'auto' ? value : keyOf(limit).parse(key, value)),
   show: (value) => value,
 }
 
-/** Keys of the embedded placement driver. Names, sections and defaults are those of PD's own configuration file. */
+/** Config keys of the embedded PD. Names, sections and defaults match PD's config file. */
 export const placementKeys = {
   ...(Object.fromEntries(
     Object.values(placementOptions).map((option) => [option.key, keyOf(option as PlacementOption<unknown>)]),
@@ -26,7 +29,7 @@ export const placementKeys = {
 function keyOf<T>(option: PlacementOption<T>): ConfigKey<T> {
   return {
     default: option.default,
-    doc: option.isIdle ? `Accepted because PD has it, without effect. ${option.doc}` : option.doc,
+    doc: option.isIdle ? `Accepted for compatibility with PD; has no effect. ${option.doc}` : option.doc,
     parse(key, value) {
       const read = option.read(value)
       if (read === undefined) throw new ConfigValueError(key, value, option.takes)

@@ -1,6 +1,6 @@
 import { checkArgument, is } from '@stratakv/core'
 
-// Any number passes, so that the configuration reports a value out of range with its key.
+// Any number is accepted here, so that config validation can report an out-of-range value with its key.
 const quantity = is.satisfying('a number', (value) => typeof value === 'number')
 
 /** TiKV's size units, all powers of 1024, with or without the `i`. `B` is last, because every other name ends in it too. */
@@ -18,7 +18,9 @@ const sizeUnits: readonly (readonly [string, number])[] = [
   ['B', 1],
 ]
 
-/** Parses a size such as `8MiB` into bytes. A number without a unit is bytes. `undefined` when `text` is no size. */
+/**
+ * Parses a size such as `8MiB` into bytes. A number without a unit is bytes. Returns `undefined` if `text` is invalid.
+ */
 export function parseSize(text: string): number | undefined {
   checkArgument('text', text, is.string)
   const trimmed = text.trim()
@@ -29,7 +31,7 @@ export function parseSize(text: string): number | undefined {
   return Number.isSafeInteger(bytes) ? bytes : undefined
 }
 
-/** Writes a size with the largest unit that is exact, as TiKV's `/config` does. */
+/** Formats a size with the largest unit that is exact, as TiKV's `/config` does. */
 export function formatSize(bytes: number): string {
   checkArgument('bytes', bytes, quantity)
   for (const [name, factor] of sizeUnits) {
@@ -47,8 +49,8 @@ const durationUnits: readonly (readonly [string, number])[] = [
 ]
 
 /**
- * Parses a duration such as `1h30m` or `100ms` into milliseconds. Larger units come first, and each occurs at most once. `undefined` when
- * `text` is no duration.
+ * Parses a duration such as `1h30m` or `100ms` into milliseconds. Larger units come first, and each occurs at most
+ * once. Returns `undefined` if `text` is invalid.
  */
 export function parseDuration(text: string): number | undefined {
   checkArgument('text', text, is.string)

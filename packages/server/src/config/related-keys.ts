@@ -10,7 +10,7 @@ const ttl = 'storage.enable-ttl'
 const fewest = 'causal-ts.renew-batch-min-size'
 const most = 'causal-ts.renew-batch-max-size'
 
-/** Keys that were not given, and whose values follow from those that were. `isGiven` tells them apart. */
+/** Returns the defaults that depend on other keys, for keys that were not set explicitly. */
 export function relatedDefaults(config: Config, isGiven: (key: ConfigKeyName) => boolean): Partial<Config> {
   return config[apiVersion] === 2 && !isGiven(ttl) ? { [ttl]: true } : {}
 }
@@ -28,7 +28,7 @@ export function checkRelatedKeys(config: Config): void {
     throw new ConfigValueError(
       ttl,
       false,
-      `true or nothing together with ${apiVersion} = 2, because API V2 forces to enable TTL`,
+      `true or no value when ${apiVersion} = 2, because API V2 forces to enable TTL`,
     )
   }
   if (config[fewest] > config[most]) {
@@ -38,7 +38,7 @@ export function checkRelatedKeys(config: Config): void {
     throw new ConfigValueError(
       'embedded-pd.join',
       config['embedded-pd.join'],
-      'nothing together with pd.endpoints: a node has a placement driver of its own, or uses others',
+      'no value when pd.endpoints is set, because a node uses either an embedded or an external PD',
     )
   }
 }

@@ -1,19 +1,19 @@
 import { duration, flag } from './key-kinds.ts'
 
-/** Keys of `@stratakv/change-feed` about resolved timestamps. */
+/** Config keys for the resolved timestamps of `@stratakv/change-feed`. */
 export const resolvedTsKeys = {
   'resolved-ts.enable': flag(
     true,
-    'Lets replicas serve stale reads. When false, such reads are refused, and the store tracks locks and resolves abandoned ones only after its first CDC subscription.',
+    'Lets replicas serve stale reads. When false, such reads are rejected, and the store tracks locks and resolves abandoned ones only after its first CDC subscription.',
   ),
   'resolved-ts.advance-ts-interval': duration(
     '5s',
     '10ms',
-    'How often leaders tell the other replicas up to which timestamp their data is complete. Stale reads that are younger than about this are refused. TiKV has 20s.',
+    'Interval at which leaders advance the resolved timestamp and send it to their followers. Stale reads that are more recent than about this interval are rejected. TiKV defaults to 20s.',
   ),
   'raftstore.report-min-resolved-ts-interval': duration(
     '0s',
     '0s',
-    'How often the store tells the placement driver up to which timestamp its data is complete, for `/pd/api/v1/min-resolved-ts`. 0s = never.',
+    'Interval at which the store reports its minimum resolved timestamp to PD, for `/pd/api/v1/min-resolved-ts`. 0s = disabled.',
   ),
 } as const

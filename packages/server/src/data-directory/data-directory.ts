@@ -31,15 +31,15 @@ import {
 import { upgradeDirectory } from './upgrade.ts'
 
 /*
- * <data-dir>/STRATAKV     the marker: says what this directory is
+ * <data-dir>/STRATAKV     the marker: identifies the directory and its format
  * <data-dir>/LOCK         locked while a node runs
  * <data-dir>/kv/          the key-value engine
- * <data-dir>/pd/          the embedded placement driver
+ * <data-dir>/pd/          the embedded PD
  * <data-dir>/raft-engine/ the Raft log, or
  * <data-dir>/raft/        the Raft log with raft-engine.enable = false
- * <data-dir>/snap/        Raft snapshots that other stores send
+ * <data-dir>/snap/        Raft snapshots received from other stores
  * <data-dir>/profiles/    profiles of the process
- * <data-dir>/history      key figures of the last 3 days
+ * <data-dir>/history      metric history of the last 3 days
  */
 export const lockName = 'LOCK'
 export const engineDirectory = 'kv'
@@ -59,7 +59,7 @@ export function raftLogDirectory(config: Config): RaftLogDirectory {
 
 export interface DataDirectoryDeps {
   readonly fs: FileSystem
-  /** Receives a line for each upgrade step. */
+  /** Logs each upgrade step. */
   readonly logger: Logger
 }
 
@@ -69,12 +69,13 @@ export interface DataDirectoryOptions {
   readonly engine: string
   /** Version of this software. It is written into the marker. */
   readonly version: string
-  /** `raft-engine.dir`. Absent or empty: the Raft log is in the data directory. */
+  /** `raft-engine.dir`. If omitted or empty, the Raft log is in the data directory. */
   readonly raftEnginePath?: string | undefined
-  /** True when the placement driver runs in another process. A directory `pd/` is then ignored. */
+  /** True if PD runs in another process. Any `pd/` directory is then ignored. */
   readonly isPlacementDriverElsewhere?: boolean
   /**
-   * True when the placement driver is one of several. Its directory may then be gone: it gets a copy of everything from the others. Default false.
+   * True if the embedded PD has several members. Its directory may then be missing, because it is restored from the
+   * other members. Default: false.
    */
   readonly isOneOfSeveral?: boolean
 }
@@ -86,7 +87,7 @@ export interface DataDirectory {
   readonly raftEnginePath: string
   readonly levelLogPath: string
   readonly snapshotPath: string
-  /** May be missing. Nobody needs what is in it. */
+  /** May be missing. Its contents are safe to delete. */
   readonly profilesPath: string
   /** A file that may be missing. */
   readonly historyPath: string
@@ -94,7 +95,7 @@ export interface DataDirectory {
   readonly clusterId: ClusterId | undefined
   /** Directories that must exist, according to the marker. */
   readonly parts: readonly string[]
-  /** Writes the directories that must exist from now on into the marker. They must be durable already. Durable on return. */
+  /** Records the required directories in the marker. They must already be durable. Durable on return. */
   setParts(parts: readonly string[]): Promise<void>
   /** Writes cluster id, directories and this version into the marker. Call it once the whole node is open. Durable on return. */
   claim(clusterId: ClusterId, parts: readonly string[]): Promise<void>
@@ -102,9 +103,9 @@ export interface DataDirectory {
 }
 
 /**
- * Opens or creates a data directory, locks it, and upgrades an older format. The lock is taken before anything is written. The marker is
- * written first, so a directory without a marker is either empty or no data directory. On return marker and directory would survive a power cut.
- * A directory that is refused is not changed.
+ * Opens or creates a data directory, locks it, and upgrades an older format. The lock is acquired before anything is
+ * written. The marker is written first, so a directory without one is either empty or not a data directory. Both are
+ * durable on return. A rejected directory is left unchanged.
  *
  * @throws DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError, DamagedMarkerError,
  * EngineMismatchError, DataDirectoryIncompleteError, DataDirectoryClusterError, MetadataCorruptionError, FileIoError
@@ -148,7 +149,7 @@ export async function openDataDirectory(
     },
     setParts: (parts) => write({ ...marker, parts }),
     claim(clusterId, parts) {
-      assert(marker.clusterId === undefined || marker.clusterId === clusterId, 'the cluster was looked at before')
+      assert(marker.clusterId === undefined || marker.clusterId === clusterId, 'the cluster id was validated earlier')
       return write({ ...marker, clusterId, parts, lastOpenedBy: options.version })
     },
     release: () => lock.release(),
@@ -159,7 +160,7 @@ function raftEnginePath(path: string, options: DataDirectoryOptions): string {
   return options.raftEnginePath || `${path}/${raftEngineDirectory}`
 }
 
-/** Removes slashes at the end of `path`. */
+/** Strips trailing slashes. */
 export function directoryPath(path: string): string {
   return path.replace(/(?<=.)\/+$/, '')
 }
@@ -174,7 +175,10 @@ export async function lockDirectory(fs: FileSystem, path: string): Promise<FileL
   }
 }
 
-/** Reads the marker, after creating or upgrading it if necessary. `made` are the directories that were created for `path`. */
+/**
+ * Reads the marker, creating or upgrading it if necessary. `created` lists the directories that were created for
+ * `path`.
+ */
 async function takeMarker(
   deps: DataDirectoryDeps,
   path: string,
@@ -187,11 +191,11 @@ async function takeMarker(
   if (reading === undefined) {
     const others = (await fs.list(path)).filter((entry) => ![lockName, newMarkerName].includes(entry.name))
     if (others.length > 0)
-      throw new ForeignDataDirectoryError(path, `it holds ${others[0]!.name} and no ${markerName} file`)
+      throw new ForeignDataDirectoryError(path, `it contains ${others[0]!.name} but no ${markerName} file`)
     const marker = freshMarker(engine, version)
     await writeMarker(fs, path, marker)
-    // A new directory survives a power cut only after its parent has been synced. `path` is synced even if it existed before: an earlier start
-    // may have created it and been killed just here.
+    // A new directory is durable only once its parent is synced. This is done even if `path` already existed, because
+    // an earlier start may have created it and crashed before this point.
     for (const directory of new Set([...made, path])) await fs.syncDirectory(parentDirectory(directory))
     return marker
   }
@@ -202,10 +206,10 @@ async function takeMarker(
 }
 
 /**
- * Checks that all directories exist which the marker names, and that `pd/` belongs to the same cluster. This happens before any of them is
- * opened, because opening would create what is missing.
+ * Checks that all directories listed in the marker exist and that `pd/` belongs to the same cluster. This must run
+ * before any of them is opened, because opening would recreate missing ones.
  *
- * @throws DataDirectoryIncompleteError, DataDirectoryClusterError, and what reading the placement driver's file throws
+ * @throws DataDirectoryIncompleteError, DataDirectoryClusterError, or an error from reading PD's metadata file
  */
 async function checkParts(
   fs: FileSystem,
@@ -219,13 +223,13 @@ async function checkParts(
     const directory = part === raftEngineDirectory ? raftEnginePath(path, options) : `${path}/${part}`
     const isEmpty = await isEmptyOrMissing(fs, directory)
     if (isEmpty && part === placementDriverDirectory && options.isOneOfSeveral) continue
-    // An engine takes a missing or empty directory for a new one and would begin without data.
+    // An engine would treat a missing or empty directory as new and start without data.
     if (isEmpty) throw new DataDirectoryIncompleteError(path, directory, clusterId)
   }
   if (!isPdHere || !parts.includes(placementDriverDirectory)) return
   const records = await readPlacementDriverRecords(fs, `${path}/${placementDriverDirectory}`)
   if (records === undefined && options.isOneOfSeveral) return
-  // The directory exists, but the placement driver's file in it is gone.
+  // The directory exists, but PD's metadata file is missing.
   if (records === undefined)
     throw new DataDirectoryIncompleteError(path, `${path}/${placementDriverDirectory}`, clusterId)
   if (records.clusterId !== clusterId) throw new DataDirectoryClusterError(path, clusterId, records.clusterId)
@@ -234,7 +238,7 @@ async function checkParts(
 /**
  * Returns the marker, or throws the error for a marker that cannot be used.
  *
- * @param instead the error for a damaged marker shows this one as a replacement
+ * @param replacement suggested in the error for a corrupted marker
  * @throws DataDirectoryTooNewError, ForeignDataDirectoryError, DamagedMarkerError
  */
 export function acceptMarker(path: string, reading: MarkerReading, instead: Marker): Marker {
@@ -244,8 +248,8 @@ export function acceptMarker(path: string, reading: MarkerReading, instead: Mark
     case 'too-new':
       throw new DataDirectoryTooNewError(path, reading.format, formatVersion, reading.lastOpenedBy)
     case 'foreign':
-      throw new ForeignDataDirectoryError(path, `its ${markerName} file is not of this product`)
-    case 'damaged':
+      throw new ForeignDataDirectoryError(path, `its ${markerName} file was not written by StrataKV`)
+    case 'corrupted':
       throw new DamagedMarkerError(`${path}/${markerName}`, reading.reason, encodeMarker(instead).trimEnd())
   }
 }

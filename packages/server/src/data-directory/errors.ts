@@ -21,7 +21,7 @@ export class DataDirectoryTooNewError extends StrataError {
   readonly directory: string
   readonly found: number
   readonly supported: number
-  /** Version that opened the directory last, if this version can read it from the marker. */
+  /** The version that last opened the directory, if the marker is readable. */
   readonly lastOpenedBy: string | undefined
   constructor(directory: string, found: number, supported: number, lastOpenedBy: string | undefined) {
     const writer = lastOpenedBy === undefined ? 'the version that wrote it' : `version ${lastOpenedBy}, which wrote it,`
@@ -42,7 +42,7 @@ export class ForeignDataDirectoryError extends StrataError {
   readonly directory: string
   constructor(directory: string, detail: string, options?: ErrorOptions) {
     super(
-      `${directory} is not a StrataKV data directory: ${detail}. Give storage.data-dir an empty or new folder`,
+      `${directory} is not a StrataKV data directory: ${detail}. Set storage.data-dir to an empty or new directory`,
       options,
     )
     this.directory = directory
@@ -55,27 +55,27 @@ export class DamagedMarkerError extends StrataError {
   /** Path of the marker file. */
   readonly path: string
   readonly reason: string
-  /** @param line text of a new marker, which the message offers as a replacement */
+  /** @param line a valid marker line, which the message suggests as a replacement */
   constructor(path: string, reason: string, line: string) {
     super(
-      `${path} is corrupted: it is not the one line that says what the folder is (${reason}). Restore the file from a backup, or ` +
-        `let \`stratakv doctor --repair\` make it from what is in the folder; if the folder is known to be a node's of this ` +
-        `version, this line will do too: ${line}`,
+      `the marker file ${path} is corrupted (${reason}). Restore it from a backup, or ` +
+        `run \`stratakv doctor --repair\` to rebuild it from the directory's contents. If the directory was written by this ` +
+        `version, you can also replace the file with this line: ${line}`,
     )
     this.path = path
     this.reason = reason
   }
 }
 
-/** The directory was created with another `storage.engine` than the configured one. */
+/** The directory was created with a different `storage.engine` than the configured one. */
 export class EngineMismatchError extends StrataError {
   readonly code = 'SERVER_ENGINE_MISMATCH'
   constructor(directory: string, found: string, wanted: string) {
-    super(`data directory ${directory} was made with storage.engine = "${found}", the configuration says "${wanted}"`)
+    super(`data directory ${directory} was created with storage.engine = "${found}", but "${wanted}" is configured`)
   }
 }
 
-/** A directory with data is missing. A start would create an empty one in its place, so it is refused. */
+/** A required subdirectory is missing. The node does not start, because it would replace it with an empty one. */
 export class DataDirectoryIncompleteError extends StrataError {
   readonly code = 'SERVER_DATA_DIRECTORY_INCOMPLETE'
   readonly directory: string
@@ -84,8 +84,8 @@ export class DataDirectoryIncompleteError extends StrataError {
   readonly clusterId: ClusterId
   constructor(directory: string, missing: string, clusterId: ClusterId) {
     super(
-      `data directory ${directory} has held cluster ${clusterId}, but ${missing} is gone: put it back, or, if the data may be ` +
-        'given up, begin in an empty directory. Nothing was changed',
+      `data directory ${directory} belongs to cluster ${clusterId}, but ${missing} is missing: restore it or, to discard the data, ` +
+        'start with an empty directory. Nothing was changed',
     )
     this.directory = directory
     this.missing = missing
@@ -93,7 +93,7 @@ export class DataDirectoryIncompleteError extends StrataError {
   }
 }
 
-/** `pd/` belongs to another cluster than the one that the marker names. */
+/** `pd/` belongs to a different cluster than the one in the marker. */
 export class DataDirectoryClusterError extends StrataError {
   readonly code = 'SERVER_DATA_DIRECTORY_CLUSTER'
   readonly directory: string
@@ -103,8 +103,8 @@ export class DataDirectoryClusterError extends StrataError {
   readonly found: ClusterId
   constructor(directory: string, expected: ClusterId, found: ClusterId) {
     super(
-      `data directory ${directory} is that of cluster ${expected}, but its pd/ belongs to cluster ${found}: put back the folders ` +
-        'that belong together; if they were exchanged on purpose, `stratakv doctor --repair` writes it down',
+      `data directory ${directory} belongs to cluster ${expected}, but its pd/ belongs to cluster ${found}: restore the matching ` +
+        'directories or, if they were replaced on purpose, run `stratakv doctor --repair` to update the marker',
     )
     this.directory = directory
     this.expected = expected

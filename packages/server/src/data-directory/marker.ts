@@ -2,18 +2,20 @@ import { crc32 } from 'node:zlib'
 import type { ClusterId, FileSystem } from '@stratakv/core'
 
 /*
- * The marker, <data-dir>/STRATAKV, says what the directory is: one line of JSON, replaced atomically. FORMAT.md has the grammar of all
+ * The marker, <data-dir>/STRATAKV, identifies the directory: one line of JSON, replaced atomically. FORMAT.md has the grammar of all
  * formats. Field names and their meanings never change.
  */
 export const markerName = 'STRATAKV'
 /** A new marker is written to this file, which is then renamed. */
 export const newMarkerName = `${markerName}.new`
 const product = 'stratakv'
-/** Number of the newest format. It grows when older versions could not read, or would damage, what this version writes. */
+/**
+ * The current format version. It is incremented when older versions would misread or corrupt what this version writes.
+ */
 export const formatVersion = 3
 /** From this format on every marker ends in a checksum. Future formats must keep this. */
 const checksummedSince = 2
-/** Longest marker that any version may write. Only this much of the file is read. */
+/** Maximum size of a marker that any version may write. Only this much of the file is read. */
 const maxMarkerBytes = 4096
 
 /** Content of the marker file. */
@@ -33,16 +35,16 @@ export interface Marker {
 
 export type MarkerReading =
   | { readonly kind: 'marker'; readonly marker: Marker }
-  /** An undamaged marker of a newer format. */
+  /** A valid marker of a newer format. */
   | { readonly kind: 'too-new'; readonly format: number; readonly lastOpenedBy: string | undefined }
   /** JSON of another product. */
   | { readonly kind: 'foreign' }
-  | { readonly kind: 'damaged'; readonly reason: string }
+  | { readonly kind: 'corrupted'; readonly reason: string }
 
 /** Directories of a node of format 1 or 2, after its first start. */
 const partsBefore3 = ['kv', 'pd'] as const
 
-/** Writes a marker of format 2 or later as its line, with the newline. */
+/** Encodes a marker of format 2 or later as one line, including the newline. */
 export function encodeMarker(marker: Marker): string {
   const fields = JSON.stringify({
     product,
@@ -59,32 +61,32 @@ export function encodeMarker(marker: Marker): string {
 
 const sealPattern = /,"crc32":"([0-9a-f]{8})"\}\n$/
 
-/** Reads the bytes of a marker. Pure. From format 2 on, every single flipped bit is detected. */
+/** Decodes a marker. Pure. From format 2 on, every single flipped bit is detected. */
 export function decodeMarker(bytes: Uint8Array): MarkerReading {
   const text = new TextDecoder().decode(bytes)
   const seal = sealPattern.exec(text)
-  // The seal is ASCII, so its length in bytes is its length in characters.
+  // The checksum trailer is ASCII, so its length in bytes is its length in characters.
   if (seal !== null && checksumOf(bytes.subarray(0, bytes.length - seal[0].length)) !== seal[1]) {
-    return { kind: 'damaged', reason: 'its checksum does not match' }
+    return { kind: 'corrupted', reason: 'its checksum does not match' }
   }
   let fields: Record<string, unknown> | null
   try {
     fields = JSON.parse(text)
   } catch {
-    return { kind: 'damaged', reason: text === '' ? 'it is empty' : 'it is not JSON' }
+    return { kind: 'corrupted', reason: text === '' ? 'it is empty' : 'it is not JSON' }
   }
   if (fields?.product !== product) return { kind: 'foreign' }
   const { format, engine, clusterId, parts, createdBy, lastOpenedBy } = fields
   if (typeof format !== 'number' || !Number.isSafeInteger(format) || format < 1) {
-    return { kind: 'damaged', reason: 'it names no format' }
+    return { kind: 'corrupted', reason: 'its format version is missing or invalid' }
   }
-  if (format >= checksummedSince && seal === null) return { kind: 'damaged', reason: 'its checksum is missing' }
+  if (format >= checksummedSince && seal === null) return { kind: 'corrupted', reason: 'its checksum is missing' }
   const writer = typeof lastOpenedBy === 'string' ? lastOpenedBy : undefined
   if (format > formatVersion) return { kind: 'too-new', format, lastOpenedBy: writer }
-  if (typeof engine !== 'string') return { kind: 'damaged', reason: 'it names no engine' }
+  if (typeof engine !== 'string') return { kind: 'corrupted', reason: 'its engine is missing' }
   const isId = typeof clusterId === 'string' && /^\d{1,20}$/.test(clusterId)
-  if (format >= 2 && clusterId !== null && !isId) return { kind: 'damaged', reason: 'its cluster id is no number' }
-  if (format >= 3 && !isNames(parts)) return { kind: 'damaged', reason: 'its list of parts is none' }
+  if (format >= 2 && clusterId !== null && !isId) return { kind: 'corrupted', reason: 'its cluster id is not a number' }
+  if (format >= 3 && !isNames(parts)) return { kind: 'corrupted', reason: 'its list of parts is invalid' }
   return {
     kind: 'marker',
     marker: {

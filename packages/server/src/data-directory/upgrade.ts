@@ -13,13 +13,13 @@ export interface UpgradeContext extends UpgradeDeps {
 }
 
 /**
- * Upgrades a directory from one format to the next. After a crash a step runs again from its beginning, so each part of it must also work
- * when that part was already done, or half done. What a step writes must be durable before it returns. The new marker is written after
- * that, by the caller: until then the directory has the old format.
+ * Upgrades a directory from one format to the next. A step must be idempotent, because it is rerun from the start after
+ * a crash, and its writes must be durable before it returns. The caller then writes the new marker; until then the
+ * directory has the old format.
  */
 export interface UpgradeStep {
   readonly from: number
-  /** Describes the step in the log, such as `name the cluster in the marker`. */
+  /** Describes the step in the log, such as `add the cluster id to the marker`. */
   readonly name: string
   /** Resolves to the marker of the next format. */
   run(context: UpgradeContext, marker: Marker): Promise<Marker>
@@ -35,8 +35,9 @@ export const upgradeSteps: readonly UpgradeStep[] = [
   },
   {
     from: 2,
-    name: 'add the list of folders that must exist to the marker',
-    // The Raft log is created when the node opens. It begins after the state that kv/ holds. The marker then names its directory too.
+    name: 'add the list of required directories to the marker',
+    // The Raft log is created when the node opens, starting after the state in kv/. Its directory is then added to the
+    // marker.
     run: async (_context, marker) => ({ ...marker, format: 3 }),
   },
 ]
@@ -55,17 +56,17 @@ export async function upgradeDirectory(
   for (const step of steps) {
     if (step.from < current.format) continue
     assert(step.from === current.format, `no upgrade step begins at format ${current.format}`)
-    deps.logger.info('upgrading the data directory: an older version will refuse it from here on', {
+    deps.logger.info('upgrading the data directory: older versions will no longer open it', {
       directory,
       from: step.from,
       to: step.from + 1,
       step: step.name,
     })
     const next = await step.run({ ...deps, directory }, current)
-    assert(next.format === step.from + 1, 'a step goes one format further')
+    assert(next.format === step.from + 1, 'an upgrade step must advance the format by one')
     await writeMarker(deps.fs, directory, next)
     current = next
   }
-  assert(steps !== upgradeSteps || current.format === formatVersion, 'the steps end at the present format')
+  assert(steps !== upgradeSteps || current.format === formatVersion, 'the upgrade steps must end at the current format')
   return current
 }

@@ -15,7 +15,7 @@ import { type DataRequest, dataRequestOf, keyOf, listRequestOf } from './data-re
 import { DataRequestError } from './errors.ts'
 import { changeKey, describeKey, type KeyList, type KeyReport, listKeys, readValue } from './stored-data.ts'
 
-/** What every answer about data tells of the node. */
+/** Node properties that every data API response includes. */
 interface DataTerms {
   /** Clusters with API V2 have keyspaces. */
   readonly api_version: string
@@ -30,16 +30,18 @@ export type KeyDetailReport = DataTerms & KeyReport
 
 const root = '/dashboard/api/data/'
 
-/** A person does not wait longer, and a region without a leader must not keep requests for ever. */
+/** Keeps requests to a leaderless region from hanging forever. */
 const maxAnswerMs = 10_000
 
 /**
- * Serves keys and values to the page Data, read by the client in this process from all stores. Keys are hexadecimal in requests and answers.
+ * Serves the API of the dashboard's Data page, reading from all stores through the embedded client. Keys are
+ * hex-encoded in requests and responses.
  *
  * - `GET keys?mode=raw&start=&end=&limit=` lists keys.
- * - `GET key?mode=txn&key=` tells everything about a key.
- * - `GET value?mode=raw&key=` is the whole value, as a file.
- * - `PUT key` with the JSON body `{"value": "00ff"}`, and `DELETE key`, change one if `dashboard.data-changes` allows it.
+ * - `GET key?mode=txn&key=` returns a key's details.
+ * - `GET value?mode=raw&key=` downloads the full value.
+ * - `PUT key` with the JSON body `{"value": "00ff"}`, and `DELETE key`, modify a key if `dashboard.data-changes` is
+ *   enabled.
  */
 export function dataHttp(node: ComposedNode): HttpHandler {
   return (request) => (request.path.startsWith(root) ? answerData(node, request) : undefined)
@@ -55,7 +57,7 @@ async function answerData(node: ComposedNode, request: HttpRequest): Promise<Htt
     if (request.method !== 'GET' && request.method !== 'HEAD') {
       return name === 'key'
         ? await change(node, calls, about, request, limit.signal)
-        : textAnswer(405, 'only GET is served here\n')
+        : textAnswer(405, 'method not allowed: use GET\n')
     }
     if (name === 'value') return await download(calls, about, request, limit.signal)
     const found =
@@ -64,9 +66,9 @@ async function answerData(node: ComposedNode, request: HttpRequest): Promise<Htt
         : await describeKey(calls, about, keyOf(request.query), limit.signal)
     return jsonAnswer(200, { ...termsOf(node), ...found })
   } catch (error) {
-    if (limit.signal.aborted) return textAnswer(504, `the stores have not answered within ${maxAnswerMs / 1000} s\n`)
+    if (limit.signal.aborted) return textAnswer(504, `the stores did not respond within ${maxAnswerMs / 1000} s\n`)
     if (error instanceof DataRequestError) return textAnswer(400, `${error.message}\n`)
-    // The stores refuse the request, or cannot be reached. The page shows why.
+    // The stores rejected the request or are unreachable. The page displays the reason.
     if (error instanceof StrataError && !(error instanceof AssertionError)) return textAnswer(502, `${error.message}\n`)
     throw error
   } finally {
@@ -86,7 +88,7 @@ async function download(
 ): Promise<HttpAnswer> {
   const value = await readValue(calls, about, keyOf(query), signal)
   if (value === undefined) return textAnswer(404, 'the key has no value\n')
-  // Never shown in the browser: the value may be a page with scripts.
+  // Always a download, because the value could be HTML with scripts.
   const headers = { 'content-disposition': 'attachment; filename="value.bin"' }
   return { status: 200, contentType: 'application/octet-stream', body: value, headers }
 }
@@ -98,9 +100,9 @@ async function change(
   { method, query, body }: HttpRequest,
   signal: AbortSignal,
 ): Promise<HttpAnswer> {
-  if (method !== 'PUT' && method !== 'DELETE') return textAnswer(405, 'GET, PUT and DELETE are served here\n')
+  if (method !== 'PUT' && method !== 'DELETE') return textAnswer(405, 'method not allowed: use GET, PUT or DELETE\n')
   if (!termsOf(node).can_change) {
-    return textAnswer(403, 'this node only shows data: set dashboard.data-changes = true to change them here\n')
+    return textAnswer(403, 'the dashboard is read-only: set dashboard.data-changes = true to modify data\n')
   }
   await changeKey(calls, about, keyOf(query), method === 'DELETE' ? undefined : newValue(body), signal)
   return jsonAnswer(200, {})
@@ -117,7 +119,7 @@ function newValue(body: string): Uint8Array {
   }
 }
 
-/** Aborts after `maxAnswerMs`, or when the client has gone. */
+/** Aborts after `requestTimeoutMs`, or when the client disconnects. */
 function timeLimit(clock: Clock, gone: AbortSignal | undefined): { readonly signal: AbortSignal; end(): void } {
   const late = new AbortController()
   const timer = clock.after(maxAnswerMs, () => late.abort())

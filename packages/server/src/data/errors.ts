@@ -1,6 +1,6 @@
 import { StrataError } from '@stratakv/core'
 
-/** A request of the page Data asks for something that there is not. */
+/** A Data page request is invalid. */
 export class DataRequestError extends StrataError {
   readonly code = 'SERVER_DATA_REQUEST'
 }

@@ -3,30 +3,30 @@ import { assert, toHex } from '@stratakv/core'
 import type { EmbeddedCalls } from '../composed-node.ts'
 import type { DataRequest, ListRequest } from './data-request.ts'
 
-/** A value, or its beginning. */
+/** A value, possibly truncated. */
 export interface ValueReport {
-  /** Hexadecimal digits. */
+  /** The first bytes, hex-encoded. */
   readonly start: string
   /** Size of the whole value. */
   readonly byte_count: number
 }
 
-/** One line of the list of keys. */
+/** One row of the key list. */
 export interface ListedKey {
-  /** Hexadecimal digits. */
+  /** Hex-encoded. */
   readonly key: string
-  /** `null`: it was not read, because the values before it are too large together. */
+  /** `null` if the value was not read, because the preceding values used up the read budget. */
   readonly value: ValueReport | null
 }
 
-/** What `GET /dashboard/api/data/keys` tells of the keys. */
+/** The keys in the response of `GET /dashboard/api/data/keys`. */
 export interface KeyList {
   readonly keys: readonly ListedKey[]
-  /** The first key that is left out, in hexadecimal digits. `null`: these are all. */
+  /** The hex-encoded start key of the next page; `null` on the last page. */
   readonly next: string | null
 }
 
-/** One version of a transactional key. Timestamps are texts, because JSON's numbers are too small for them. */
+/** One version of a transactional key. Timestamps are strings, because they exceed the precision of JSON numbers. */
 export interface VersionReport {
   readonly kind: KeyVersion['kind']
   readonly start_ts: string
@@ -34,28 +34,28 @@ export interface VersionReport {
   readonly value: ValueReport | null
 }
 
-/** What `GET /dashboard/api/data/key` tells of a key. */
+/** The key details in the response of `GET /dashboard/api/data/key`. */
 export interface KeyReport {
-  /** The present value. `null`: there is none. */
+  /** The current value; `null` if there is none. */
   readonly value: ValueReport | null
   readonly lock: { readonly kind: KeyVersion['kind']; readonly start_ts: string; readonly primary: string } | null
   /** At most 100 versions of a transactional key, the newest first. Empty for a raw key. */
   readonly versions: readonly VersionReport[]
-  /** Number of all versions. */
+  /** Total number of versions. */
   readonly version_count: number
 }
 
-/** Values in a list are for a glance. */
+/** Lists show only a preview of each value. */
 const maxListedBytes = 256
-/** This much of one value can be read by a person. All of it can be downloaded. */
+/** The detail view shows this much of a value. The full value can be downloaded. */
 const maxShownBytes = 64 * 1024
-/** When the values of a list have this size together, the rest is not read. */
+/** Read budget for the values of one list. Further values are skipped. */
 const maxReadBytes = 32 * 1024 * 1024
 const maxVersionCount = 100
 
 /**
- * Lists keys with the beginning of their values. Values are read one at a time, so that the node never holds more than one of them. Locks of
- * running transactions are ignored: a person who looks at data must not wait for them.
+ * Lists keys with value previews. Values are read one at a time to bound memory use. Locks are ignored, so that
+ * browsing never waits for a transaction.
  */
 export async function listKeys(calls: EmbeddedCalls, request: ListRequest, signal: AbortSignal): Promise<KeyList> {
   const { mode, start, end, limit } = request
@@ -80,7 +80,7 @@ export async function listKeys(calls: EmbeddedCalls, request: ListRequest, signa
   return { keys, next: next === undefined ? null : toHex(next) }
 }
 
-/** Everything about one key. */
+/** Returns a key's value, lock and versions. */
 export async function describeKey(
   calls: EmbeddedCalls,
   { mode }: DataRequest,
@@ -105,7 +105,7 @@ export async function describeKey(
   }
 }
 
-/** The whole value of a key. `undefined`: it has none. */
+/** Returns a key's full value, or `undefined` if it has none. */
 export async function readValue(
   calls: EmbeddedCalls,
   { mode }: DataRequest,

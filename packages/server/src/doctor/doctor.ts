@@ -14,7 +14,7 @@ import { repairDirectory } from './repair.ts'
 
 export interface DoctorOptions extends ExaminationOptions {
   readonly directory: string
-  /** Repairs what can be repaired, after a copy of what is changed, and then examines the directory again. */
+  /** Backs up the affected files, applies the available repairs, and then examines the directory again. */
   readonly repair: boolean
 }
 
@@ -32,8 +32,8 @@ const validOptions = is.object<DoctorOptions>({
 })
 
 /**
- * Examines the data directory of a node that is not running, and locks it meanwhile, so that no node can start. Without `repair` this
- * changes nothing but the file `LOCK`, which is created if missing. Damage is reported as findings, not thrown.
+ * Examines the data directory of a stopped node, holding its lock so that no node can start. Without `repair`, it
+ * changes nothing except for creating the `LOCK` file. Corruption is reported as findings, not thrown.
  *
  * @throws DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError, NotThereError, FileIoError
  */
@@ -58,14 +58,14 @@ export class NotThereError extends StrataError {
   readonly code = 'DOCTOR_NOT_THERE'
   readonly directory: string
   constructor(directory: string) {
-    super(`${directory} does not exist: name the data directory with --data-dir`)
+    super(`${directory} does not exist: specify the data directory with --data-dir`)
     this.directory = directory
   }
 }
 
 /**
- * Refuses a directory that is not a data directory. Called before the lock is taken, which would leave a file in a stranger's directory. A directory
- * whose marker is damaged or missing may still be a data directory.
+ * Rejects a path that is not a data directory. It runs before locking, which would leave a file in an unrelated
+ * directory. A directory with a corrupted or missing marker may still be a data directory.
  */
 async function checkOurs(fs: FileSystem, path: string): Promise<void> {
   const status = await fs.stat(path)
@@ -76,5 +76,5 @@ async function checkOurs(fs: FileSystem, path: string): Promise<void> {
   if (reading !== undefined) return
   const names = (await fs.list(path)).map(({ name }) => name)
   if (names.includes(engineDirectory) && names.includes(placementDriverDirectory)) return
-  throw new ForeignDataDirectoryError(path, `it holds neither a ${markerName} file nor kv/ and pd/`)
+  throw new ForeignDataDirectoryError(path, `it contains neither a ${markerName} file nor kv/ and pd/`)
 }

@@ -38,7 +38,7 @@ export interface DoctorDeps {
 export interface DoctorProgress {
   readonly phase: 'files' | 'records'
   readonly done: number
-  /** Bytes of all files. `undefined` for records, whose number is not known before. */
+  /** Total size of all files in bytes. `undefined` for records, whose count is not known in advance. */
   readonly total: number | undefined
 }
 
@@ -52,7 +52,7 @@ export interface ExaminationOptions {
 export interface DoctorReport {
   readonly directory: string
   readonly findings: readonly Finding[]
-  /** One sentence for each repair that was made. */
+  /** One line for each repair that was applied. */
   readonly repairs: readonly string[]
   readonly facts: DirectoryFacts
 }
@@ -84,7 +84,7 @@ export class Examination {
 
   async run(): Promise<DoctorReport> {
     const marker = await this.#checkMarker()
-    // Where the marker names no pd/, the store belongs to a placement driver in another process.
+    // If the marker does not list pd/, the store uses an external PD.
     const isPdExpected = marker?.parts.includes(placementDriverDirectory) ?? true
     const pd = await this.#checkPlacementDriver(isPdExpected)
     const { store, records } = await this.#checkEngine()
@@ -112,9 +112,9 @@ export class Examination {
     const place = `${this.#path}/${markerName}`
     const reading = await readMarker(this.#deps.fs, this.#path)
     const mendable = { severity: 'error', place, repair: 'rewrite-marker' } as const
-    const advice = 'restore the file from a backup, or run this again with --repair, which makes it from kv/ and pd/'
+    const advice = 'restore the file from a backup, or rerun with --repair to rebuild it from kv/ and pd/'
     if (reading === undefined) {
-      this.#findings.add({ ...mendable, code: 'MARKER_MISSING', detail: 'it is gone', advice })
+      this.#findings.add({ ...mendable, code: 'MARKER_MISSING', detail: 'the file is missing', advice })
       return undefined
     }
     let marker: Marker
@@ -132,7 +132,7 @@ export class Examination {
         place,
         detail: `the directory has format ${marker.format}, this version uses format ${formatVersion}`,
         advice:
-          'nothing: the next start upgrades it. Take a backup first if you may want to go back to the older version',
+          'no action needed: the next start upgrades it. Take a backup first if you may need to downgrade',
       })
     }
     return marker
@@ -156,15 +156,15 @@ export class Examination {
     }
     if (records === undefined) {
       if (!isExpected) return undefined
-      const detail = 'the metadata of the placement driver is gone'
+      const detail = 'the PD metadata is missing'
       this.#findings.add({ severity: 'error', code: 'FOLDER_MISSING', place, detail, advice: restorePdAdvice })
     } else if (records.tornBytes > 0) {
       this.#findings.add({
         severity: 'info',
         code: 'PD_TORN_TAIL',
         place,
-        detail: `its last record is cut off (${records.tornBytes} bytes), as a crash leaves it`,
-        advice: 'nothing: it was never acknowledged, and the next start removes it',
+        detail: `the last record is truncated (${records.tornBytes} bytes), which is normal after a crash`,
+        advice: 'no action needed: it was never acknowledged, and the next start removes it',
       })
     }
     return records
@@ -174,7 +174,7 @@ export class Examination {
     const place = `${this.#path}/${engineDirectory}`
     const { fs, checksum, onProgress } = this.#deps
     if ((await fs.stat(place)) === undefined || (await fs.list(place)).length === 0) {
-      const detail = 'the key-value engine is gone'
+      const detail = 'the KV engine files are missing'
       this.#findings.add({ severity: 'error', code: 'FOLDER_MISSING', place, detail, advice: restoreKvAdvice })
       return {}
     }
@@ -185,7 +185,7 @@ export class Examination {
       const at = { place: `${place}/${name}`, detail: `at byte ${offset} ${detail}` }
       if (isTail && name.endsWith('.log')) {
         const advice =
-          'after a crash or a power cut, nothing: the rest was never acknowledged. Otherwise the disk has lost data: restore a backup'
+          'no action needed after a crash or power failure: the truncated part was never acknowledged. Otherwise the disk has lost data: restore a backup'
         this.#findings.add({ severity: 'warning', code: 'ENGINE_LOG_TAIL', ...at, advice })
       } else {
         this.#findings.add({
@@ -206,7 +206,7 @@ export class Examination {
     })
   }
 
-  /** Calls `look` with a copy of the engine. Errors of LevelDB, when it opens or reads the copy, become findings. */
+  /** Calls `inspect` with a copy of the engine. LevelDB errors from opening or reading the copy become findings. */
   async #withEngine<T>(
     place: string,
     look: (engine: KvEngine, scratch: string) => Promise<T>,
@@ -217,14 +217,14 @@ export class Examination {
       engine = await openLevelCopy(place, join(scratch, 'kv'))
       return await look(engine, scratch)
     } catch (error) {
-      // The files themselves were readable before, so an error here is about their content. Errors while copying are not.
+      // The files were readable earlier, so any error other than a failed copy is about their contents.
       const isCopying = error instanceof NoSpaceError || (error instanceof FileIoError && error.operation === 'copy')
       if (!(error instanceof StrataError) || isCopying) throw error
       this.#findings.add({
         severity: 'error',
         code: 'ENGINE_CANNOT_OPEN',
         place,
-        // Errors name the temporary copy. The operator needs the name of the original.
+        // Errors mention the temporary copy, but the operator needs the original path.
         detail: error.message.replaceAll(join(scratch, 'kv'), place),
         advice: restoreKvAdvice,
         repair: 'rebuild-engine',
@@ -238,7 +238,7 @@ export class Examination {
 
   #checkClusterIds(ids: DirectoryFacts['clusterIds']): void {
     const { marker, pd, kv } = ids
-    const text = `${markerName} says ${marker ?? 'nothing'}, pd/ ${pd ?? 'nothing'}, kv/ ${kv ?? 'nothing'}`
+    const text = `${markerName} has ${marker ?? 'none'}, pd/ ${pd ?? 'none'}, kv/ ${kv ?? 'none'}`
     const finding = {
       severity: 'error',
       code: 'CLUSTER_MISMATCH',
@@ -247,24 +247,30 @@ export class Examination {
     } as const
     if (pd !== undefined && kv !== undefined && pd !== kv) {
       const odd = marker === pd ? 'kv/' : marker === kv ? 'pd/' : 'one of them'
-      this.#findings.add({ ...finding, advice: `${odd} does not belong here: put back the one that does` })
+      this.#findings.add({ ...finding, advice: `${odd} belongs to a different cluster: restore the correct directory` })
     } else if (marker !== undefined && pd !== undefined && pd === kv && marker !== pd) {
       const advice =
-        'if kv/ and pd/ were exchanged on purpose, run this again with --repair, which writes it down; otherwise put back those that belong here'
+        'if kv/ and pd/ were replaced on purpose, rerun with --repair to update the marker; otherwise restore the original directories'
       this.#findings.add({ ...finding, advice, repair: 'rewrite-marker' })
     }
   }
 }
 
 const restorePdAdvice =
-  'put back pd/ from a copy that was made after the last clean stop. Without one, restore a backup into a new data directory: an empty pd/ would give out timestamps and ids a second time'
-/** After a power cut a log may have a later page and lack an earlier one. LevelDB starts all the same and skips the damaged part. */
+  'restore pd/ from a copy taken after the last clean shutdown. Without one, restore a backup into a new data directory: an empty pd/ would reissue timestamps and ids'
+/**
+ * After a power failure, a log can contain a later page but lack an earlier one. LevelDB still starts, skipping the
+ * corrupted part.
+ */
 const logAdvice =
-  'right after a power cut this can be a write that was never acknowledged, and the next start skips it. Otherwise'
+  'right after a power failure this can be a write that was never acknowledged, and the next start skips it. Otherwise'
 const restoreKvAdvice =
-  'restore a backup into a new data directory. Without one, --repair keeps a copy and lets LevelDB rebuild the data from the readable parts. The rest is lost, so look at the findings afterwards'
+  'restore a backup into a new data directory. Without one, --repair saves a copy and has LevelDB rebuild the database from the readable parts. The rest is lost, so review the findings afterwards'
 
-/** True when the system does not let a file be read. Such an error ends the examination, because it says nothing about the content. */
+/**
+ * True if the operating system failed to read a file. This aborts the examination, because it implies nothing about the
+ * contents.
+ */
 function isUnreadable(error: StrataError): boolean {
   return error.code === 'FS_IO' || error.code === 'FS_NO_SPACE' || error.code === 'FS_LOCKED'
 }

@@ -4,18 +4,18 @@ export type Severity = 'error' | 'warning' | 'info'
 /** One result of an examination. */
 export interface Finding {
   readonly severity: Severity
-  /** Kind of finding, for programs. Codes do not change between versions. */
+  /** Machine-readable kind of finding. Codes are stable across versions. */
   readonly code: FindingCode
   /** The file, directory or record that the finding is about. */
   readonly place: string
   readonly detail: string
-  /** What an operator can do. */
+  /** The recommended action. */
   readonly advice: string
-  /** The repair that `--repair` would make. Absent: there is none. */
+  /** The repair that `--repair` would apply, if any. */
   readonly repair?: RepairKind
 }
 
-export type RepairKind = 'rewrite-marker' | 'rebuild-engine' | 'leave-lost-log'
+export type RepairKind = 'rewrite-marker' | 'rebuild-engine' | 'skip-lost-log'
 
 export type FindingCode =
   | 'MARKER_MISSING'
@@ -55,7 +55,7 @@ export class FindingList {
     if (count <= maxListedPerCode) this.#findings.push(finding)
   }
 
-  /** The findings, the most severe first. One more finding for each code tells how many were left out. */
+  /** The findings, most severe first, plus a summary for each code that has omitted findings. */
   get all(): readonly Finding[] {
     const rest: Finding[] = []
     for (const [code, count] of this.#counts) {

@@ -27,11 +27,12 @@ export interface LostLogDeps {
 }
 
 /**
- * Compares the Raft log with the data, as a node does when it starts. A log can be undamaged and still end too early, for example when its
- * last file was cut off or comes from an older copy.
+ * Compares the Raft log with the applied state, as a node does at startup. An otherwise valid log can end too early,
+ * for example if its last file was truncated or restored from an older copy.
  *
- * @param engine the data, or a copy of it
- * @param scratch path for a temporary copy of the log, because opening a log writes to it. Must not exist yet; the caller removes it.
+ * @param engine the KV engine, or a copy of it
+ * @param scratch path for a temporary copy of the log, because opening a log writes to it; it must not exist yet, and
+ * the caller removes it
  */
 export async function checkLostLogs(
   deps: LostLogDeps,
@@ -52,15 +53,15 @@ export async function checkLostLogs(
         severity: 'error',
         code: 'RAFT_LOG_LOST',
         place,
-        detail: `region ${regionId}: the Raft log ends before entry ${appliedIndex}, which the data already contains: the node does not start`,
+        detail: `region ${regionId}: the Raft log ends before entry ${appliedIndex}, which the data already contains, so the node cannot start`,
         advice: canBeLeft ? leaveAdvice : restoreLogAdvice,
-        ...(canBeLeft ? { repair: 'leave-lost-log' } : {}),
+        ...(canBeLeft ? { repair: 'skip-lost-log' } : {}),
       })
     }
   } catch (error) {
     if (!(error instanceof StrataError)) throw error
-    // Errors name the temporary copy. The operator needs the name of the original.
-    const detail = `the node does not start with it: ${error.message.replaceAll(scratch, place)}`
+    // Errors mention the temporary copy, but the operator needs the original path.
+    const detail = `the node cannot start with this log: ${error.message.replaceAll(scratch, place)}`
     findings.add({ severity: 'error', code: 'RAFT_LOG', place, detail, advice: restoreLogAdvice })
   } finally {
     await logEngine?.close()
@@ -68,18 +69,18 @@ export async function checkLostLogs(
 }
 
 const leaveAdvice =
-  'put back the whole Raft log if there is a copy from after the last clean stop. Otherwise run this again with --repair: the node then goes on with the data that is in kv/. After a clean stop that is all data; after a crash the last writes may be missing'
+  'restore the whole Raft log from a copy taken after the last clean shutdown. Without one, rerun with --repair to continue from the data in kv/. That is all data after a clean shutdown, but the last writes may be missing after a crash'
 
 /**
- * Repairs regions that have lost part of their log, where that is possible: such a region continues after the last entry that its data
- * contains. Copies data and log before, to names that end in `stamp`. Returns one sentence for each thing done.
+ * Repairs regions that lost part of their log, where possible, by resuming them after their applied index. The data and
+ * the log are first copied to names ending in `stamp`. Returns one line for each action.
  */
 export async function leaveLostLogs(deps: LostLogDeps, directory: string, stamp: string): Promise<readonly string[]> {
   const folder = await logDirectoryIn(deps.fs, directory)
   if (folder === undefined) return []
   const [data, log] = [`${directory}/${engineDirectory}`, `${directory}/${folder}`]
   const [keptData, keptLog] = [`${data}.before-${stamp}`, `${log}.before-${stamp}`]
-  // If the engine was rebuilt in the same repair, a copy from before that exists already.
+  // If this repair also rebuilt the engine, a backup copy already exists.
   if ((await deps.fs.stat(keptData)) === undefined) await keepLevelDatabase(data, keptData)
   await copyDirectory(log, keptLog)
   const engine = await openLevelEngine({ path: data })
@@ -91,7 +92,7 @@ export async function leaveLostLogs(deps: LostLogDeps, directory: string, stamp:
         if (!lost.canBeLeft) continue
         await leaveLostLog({ engine, logEngine }, lost)
         done.push(
-          `region ${lost.regionId} goes on after entry ${lost.appliedIndex}, the last one that its data contains`,
+          `region ${lost.regionId} resumes after entry ${lost.appliedIndex}, the last one that its data contains`,
         )
       }
       return [...done, `the old files are in ${keptData} and ${keptLog}`]
@@ -103,7 +104,9 @@ export async function leaveLostLogs(deps: LostLogDeps, directory: string, stamp:
   }
 }
 
-/** The directory of the Raft log. `undefined` when it is not in the data directory: `raft-engine.dir` can name any other place. */
+/**
+ * Finds the Raft log's subdirectory. Returns `undefined` if there is none, as when `raft-engine.dir` points elsewhere.
+ */
 async function logDirectoryIn(fs: FileSystem, directory: string): Promise<RaftLogDirectory | undefined> {
   for (const folder of [raftEngineDirectory, levelLogDirectory] as const) {
     const place = `${directory}/${folder}`
@@ -116,7 +119,7 @@ function openLog({ fs, clock }: LostLogDeps, path: string, directory: RaftLogDir
   return openRaftLogAt({ fs, clock, telemetry: noTelemetry() }, path, defaultConfig(), directory)
 }
 
-/** Copies a directory. Takes no space on file systems that can share blocks between files. */
+/** Copies a directory, using reflinks where the file system supports them. */
 function copyDirectory(from: string, to: string): Promise<void> {
   return cp(from, to, { recursive: true, mode: constants.COPYFILE_FICLONE })
 }

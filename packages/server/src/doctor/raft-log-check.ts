@@ -5,9 +5,9 @@ import { levelLogDirectory, raftEngineDirectory } from '../data-directory/data-d
 import type { FindingList } from './finding.ts'
 
 export const restoreLogAdvice =
-  'put it back from a copy taken after the last clean stop. Without one, restore a backup into a new data directory; with other replicas, let the store start empty and be filled from them'
+  'restore it from a copy taken after the last clean shutdown. Without one, restore a backup into a new data directory or, if there are other replicas, start the store empty and let it replicate from them'
 
-/** Checks the Raft log, if the marker names one, and reports damage as findings. */
+/** Checks the Raft log, if the marker lists one, and reports corruption as findings. */
 export async function checkRaftLog(
   deps: { readonly fs: FileSystem; readonly checksum: Checksum },
   directory: string,
@@ -18,8 +18,8 @@ export async function checkRaftLog(
     if (!parts.includes(folder)) continue
     const place = `${directory}/${folder}`
     if ((await deps.fs.stat(place)) === undefined || (await deps.fs.list(place)).length === 0) {
-      const detail = 'the Raft log is gone, and with it the last acknowledged writes'
-      const advice = `if raft-engine.dir names another folder, nothing. Otherwise ${restoreLogAdvice}`
+      const detail = 'the Raft log is missing, including the last acknowledged writes'
+      const advice = `no action needed if raft-engine.dir points to another directory. Otherwise ${restoreLogAdvice}`
       findings.add({ severity: 'error', code: 'FOLDER_MISSING', place, detail, advice })
     } else if (folder === raftEngineDirectory) await checkRaftEngine(deps.fs, place, findings)
     else await checkLevelLog(deps.checksum, place, findings)
@@ -31,10 +31,10 @@ async function checkRaftEngine(fileSystem: FileSystem, place: string, findings: 
   for (const { severity, path, offset, detail } of report.findings) {
     const advice =
       severity === 'info'
-        ? 'nothing: crashes and recycled files leave this'
+        ? 'no action needed: this is normal after a crash or in a recycled file'
         : severity === 'warning'
-          ? 'after a crash or a power cut, nothing: the rest was never acknowledged. Otherwise the disk has lost data: restore a backup'
-          : `${restoreLogAdvice}; \`stratakv raft-engine repair\` makes the log readable and leaves out the damaged parts`
+          ? 'no action needed after a crash or power failure: the truncated part was never acknowledged. Otherwise the disk has lost data: restore a backup'
+          : `${restoreLogAdvice}; \`stratakv raft-engine repair\` makes the log readable by dropping the corrupted parts`
     findings.add({ severity, code: 'RAFT_LOG', place: path, detail: `at byte ${offset} ${detail}`, advice })
   }
 }

@@ -30,12 +30,12 @@ interface Entry<T> {
   readonly record: T
 }
 
-/** Number of records between two reports of progress. */
+/** Number of records between progress reports. */
 const progressEvery = 10_000
 
 /**
- * Reads the three column families side by side, one user key at a time, and checks that the records of each key fit together. Memory: the
- * versions of one key.
+ * Scans the three column families in step, one user key at a time, and checks that each key's records are consistent.
+ * It holds only one key's versions in memory.
  */
 export class RecordCheck {
   readonly #engine: KvEngine
@@ -63,7 +63,7 @@ export class RecordCheck {
     const locks = this.#walk('lock', (key, value) => ({ key, ts: 0n, record: decodeLock(value) }))
     const writes = this.#walk('write', (key, value) => ({ ...split(key), record: decodeWrite(value) }))
     const hasRawVersions = this.#apiVersion === 'V2'
-    // Versions of raw keys look like values of transactions, but have no other records.
+    // Raw key versions resemble transactional values, but have no lock or write records.
     const values = this.#walk('default', (key) =>
       hasRawVersions && keyModeOf(key) === 'raw' ? undefined : valueEntry(key),
     )
@@ -135,7 +135,7 @@ export class RecordCheck {
       if (held !== undefined && decodeLock(held).startTs === lock.startTs) return
       if (await this.#hasWriteOf(primary, lock.startTs)) return
     } catch (error) {
-      // A record of the primary is damaged. That is reported as a finding of its own.
+      // A corrupted record of the primary key is reported as a separate finding.
       if (error instanceof MvccCorruptionError) return
       throw error
     }
@@ -143,8 +143,8 @@ export class RecordCheck {
       severity: 'info',
       code: 'LOCK_WITHOUT_PRIMARY',
       place: placeOf('lock', key),
-      detail: `its primary ${toHex(lock.primary)} knows nothing of the transaction that started at ${lock.startTs}`,
-      advice: 'nothing: the next reader of the key rolls it back',
+      detail: `its primary ${toHex(lock.primary)} has no record of the transaction that started at ${lock.startTs}`,
+      advice: 'no action needed: the next reader of the key rolls it back',
     })
   }
 
@@ -170,7 +170,8 @@ function split(versionedKey: Uint8Array): { readonly key: Uint8Array; readonly t
 }
 
 /**
- * Splits the key of a transactional value. `undefined` when the key does not have that form: it is a raw key then, and cannot be checked.
+ * Splits the key of a transactional value. Returns `undefined` for a key in any other form, which is a raw key and
+ * cannot be checked.
  */
 function valueEntry(key: Uint8Array): Entry<undefined> | undefined {
   try {
@@ -223,6 +224,6 @@ function orphanedValues(count: number): Finding {
     code: 'VALUE_ORPHANED',
     place: 'default',
     detail: `${count} entries look like values of transactions, but no lock or write record refers to them`,
-    advice: 'nothing: they may be raw keys that look like this. If not, they only take space',
+    advice: 'no action needed: they may be raw keys that happen to have this form. If not, they only waste space',
   }
 }

@@ -10,8 +10,8 @@ import type { DoctorDeps, DoctorReport } from './examination.ts'
 import { leaveLostLogs } from './lost-log-check.ts'
 
 /**
- * Makes the repairs that the findings of `report` propose, and copies what it changes before. The caller holds the directory's lock.
- * Returns one sentence for each thing done.
+ * Applies the repairs proposed in `report`, backing up what it changes first. The caller must hold the directory lock.
+ * Returns one line for each action.
  */
 export async function repairDirectory(
   deps: DoctorDeps,
@@ -25,24 +25,28 @@ export async function repairDirectory(
   if (kinds.has('rebuild-engine')) {
     const [engine, keep] = [`${path}/${engineDirectory}`, `${path}/${engineDirectory}.before-${stamp}`]
     await repairLevelDatabase(deps, engine, keep)
-    done.push(`${engine} was rebuilt from what is readable; the old files are in ${keep}`)
+    done.push(`${engine} was rebuilt from its readable parts; the old files are in ${keep}`)
   }
-  if (kinds.has('leave-lost-log')) done.push(...(await leaveLostLogs(deps, path, stamp)))
+  if (kinds.has('skip-lost-log')) done.push(...(await leaveLostLogs(deps, path, stamp)))
   if (kinds.has('rewrite-marker')) {
     const kept = await keepMarker(deps, path, stamp)
     await writeMarker(deps.fs, path, await markerFor(deps, path, report, version))
-    done.push(`${path}/${markerName} was written anew${kept === undefined ? '' : `; the old file is ${kept}`}`)
+    done.push(`${path}/${markerName} was rewritten${kept === undefined ? '' : `; the old file is ${kept}`}`)
   }
   return done
 }
 
-/** Makes a marker from the content of the directory. The engine is LevelDB, and the cluster id is the one on which `kv/` and `pd/` agree. */
+/**
+ * Builds a marker from the contents of the directory. The engine is LevelDB, and the cluster id is the one on which
+ * `kv/` and `pd/` agree.
+ */
 async function markerFor(deps: DoctorDeps, path: string, report: DoctorReport, version: string): Promise<Marker> {
   const { pd, kv } = report.facts.clusterIds
   const clusterId = pd === kv ? pd : undefined
   const reading = await readMarker(deps.fs, path)
-  // A directory whose marker is lost gets the newest format. That is right as long as upgrades change only the marker, and the Raft log is
-  // recognised by its directory. An upgrade that changes more must also give this function a way to recognise an older directory.
+  // A lost marker is recreated with the newest format. This is correct as long as upgrades change only the marker and
+  // the Raft log is detected by its directory. An upgrade that changes more must let this function detect older
+  // directories.
   if (reading?.kind === 'marker') return { ...reading.marker, format: formatVersion, clusterId }
   const parts: string[] = []
   for (const directory of [engineDirectory, placementDriverDirectory, raftEngineDirectory, levelLogDirectory]) {

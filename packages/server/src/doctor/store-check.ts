@@ -11,7 +11,7 @@ import type { FindingList } from './finding.ts'
 
 /** The store's identity and its regions, as far as their records can be read. */
 export interface StoreRecords {
-  /** `undefined` when the record is damaged, or when the store never joined a cluster. */
+  /** `undefined` when the record is corrupted, or when the store never joined a cluster. */
   readonly identity: StoreIdentity | undefined
   /** V1 when it cannot be read. */
   readonly apiVersion: ApiVersionName
@@ -19,9 +19,9 @@ export interface StoreRecords {
 }
 
 const restoreAdvice =
-  'restore a backup into a new data directory; with other replicas, let the store start empty and be filled from them'
+  'restore a backup into a new data directory or, if there are other replicas, start the store empty and let it replicate from them'
 
-/** Reads the store's records about itself, and reports damaged ones as findings. */
+/** Reads the store's identity and region states, and reports corrupted records as findings. */
 export async function checkStoreRecords(engine: KvEngine, findings: FindingList): Promise<StoreRecords> {
   const unreadable = (place: string, error: unknown) => {
     if (!(error instanceof StrataError)) throw error
@@ -48,20 +48,20 @@ export async function checkStoreRecords(engine: KvEngine, findings: FindingList)
   return { identity, apiVersion, regions }
 }
 
-/** Compares the store's records with those of the placement driver. Pure. */
+/** Compares the store's records with PD's. Pure. */
 export function compareStoreWithPd(
   { identity, regions }: StoreRecords,
   pd: PlacementDriverRecords,
   findings: FindingList,
 ): void {
   if (identity === undefined) return
-  const advice = 'start the node: it registers itself. If that fails, pd/ is older than kv/: put back the newer pd/'
+  const advice = 'start the node: it registers itself. If that fails, pd/ is older than kv/: restore the newer pd/'
   if (pd.isBootstrapped && !pd.stores.some(({ id }) => id === identity.storeId)) {
     findings.add({
       severity: 'warning',
       code: 'STORE_UNKNOWN_TO_PD',
       place: `store ${identity.storeId}`,
-      detail: 'the placement driver has no record of this store',
+      detail: 'PD has no record of this store',
       advice,
     })
   }
@@ -71,8 +71,8 @@ export function compareStoreWithPd(
       severity: 'info',
       code: 'REGION_UNKNOWN_TO_PD',
       place: `region ${region.id}`,
-      detail: 'the placement driver has no record of this region',
-      advice: 'nothing: the node reports its regions when it runs',
+      detail: 'PD has no record of this region',
+      advice: 'no action needed: the node reports its regions when it starts',
     })
   }
   for (const [left, right] of overlaps(regions)) {
@@ -80,13 +80,13 @@ export function compareStoreWithPd(
       severity: 'error',
       code: 'REGION_OVERLAP',
       place: `regions ${left.id} and ${right.id}`,
-      detail: 'both claim the same keys',
+      detail: 'their key ranges overlap',
       advice: restoreAdvice,
     })
   }
 }
 
-/** Pairs of regions that overlap and are neighbours in the order of their start keys. */
+/** Returns the pairs of overlapping regions that are adjacent in start key order. */
 function overlaps(regions: readonly Region[]): [Region, Region][] {
   const sorted = [...regions].sort((left, right) => compareBytes(left.startKey, right.startKey))
   const found: [Region, Region][] = []

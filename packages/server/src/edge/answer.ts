@@ -17,15 +17,18 @@ import { DefaultNotFoundError, MvccCorruptionError } from '@stratakv/mvcc'
 import * as errorpb from '@stratakv/proto/errorpb'
 import { regionErrorToMessage } from './region-error-message.ts'
 
-/** Makes the responses of one command for errors. */
+/** Builds the error responses of one command. */
 export interface Failures<Res> {
   /** The response for a region error. */
   region(error: errorpb.Error): Res
-  /** The response for any other error of storage. */
+  /** The response for any other storage error. */
   command(error: unknown): Res
 }
 
-/** Failures of a response that has fields for a region error and an error text. `empty` makes a response with neither. */
+/**
+ * Error responses for a message with a region error field and an error string. `empty` creates a message with neither
+ * set.
+ */
 export function textFailures<Res extends { regionError: errorpb.Error | undefined; error: string }>(
   empty: () => Res,
 ): Failures<Res> {
@@ -35,17 +38,20 @@ export function textFailures<Res extends { regionError: errorpb.Error | undefine
   }
 }
 
-/** Runs a command and turns its errors into responses. The gRPC call itself fails only when no response would be true. */
+/**
+ * Runs a command and maps its errors to responses. The gRPC call itself fails only if any response would mislead the
+ * client.
+ */
 export type Answer = <Res>(failures: Failures<Res>, run: () => MaybePromise<Res>) => MaybePromise<Res>
 
-/** Receives errors that the operator must know about, such as damaged data. The client gets its answer all the same. */
+/** Reports an internal error, such as data corruption, to the operator. The client still gets its response. */
 export type ReportIncident = (error: unknown) => void
 
 export function answering(report: ReportIncident): Answer {
   return <Res>(failures: Failures<Res>, run: () => MaybePromise<Res>) => {
     const onError = (error: unknown): Res => {
       if (error instanceof RegionError) return failures.region(regionErrorToMessage(error))
-      // The node is closing. client-go recognises this text and asks another store, or later.
+      // client-go matches this message and retries later or on another store.
       if (error instanceof ClosedError) return failures.region(errorpb.Error.create({ message: 'TiKV is Closing' }))
       if (error instanceof RpcStatusError) throw error
       if (error instanceof WriteOutcomeUnknownError) {
@@ -53,7 +59,7 @@ export function answering(report: ReportIncident): Answer {
         throw withoutAnswer(error)
       }
       if (isIncident(error)) report(error)
-      // A disk error says nothing about the key, so it must not be a key error. The call fails instead.
+      // A disk error is unrelated to the key, so it fails the call instead of becoming a key error.
       if (error instanceof FileIoError) throw new RpcStatusError(rpcStatus.unknown, error.message, { cause: error })
       return failures.command(error)
     }
@@ -67,8 +73,8 @@ export function answering(report: ReportIncident): Answer {
 }
 
 /**
- * The status for a write whose outcome is unknown. The call has to fail, because client-go draws conclusions from any response: after a key
- * error it takes the commit for failed, after a region error for not processed (client-go `txnkv/transaction/commit.go`).
+ * The gRPC status for a write with an undetermined outcome. The call must fail, because client-go treats a key error as
+ * a failed commit and a region error as an unprocessed one (client-go `txnkv/transaction/commit.go`).
  */
 function withoutAnswer(error: WriteOutcomeUnknownError): RpcStatusError {
   const status = error.reason === 'deadline' ? rpcStatus.deadlineExceeded : rpcStatus.unknown
@@ -85,7 +91,7 @@ const incidents = [
   NoSpaceError,
 ] as const
 
-/** True for errors that come from the disk, damaged data or a bug. No request can cause them, however odd. */
+/** True for errors caused by the disk, data corruption or a bug. No request, however malformed, can cause them. */
 function isIncident(error: unknown): boolean {
   return !(error instanceof StrataError) || incidents.some((kind) => error instanceof kind)
 }

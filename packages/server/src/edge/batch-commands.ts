@@ -30,16 +30,16 @@ export interface BatchCommandsDeps {
 }
 
 export interface BatchCommandsOptions {
-  /** Largest number of unanswered commands of one stream. With more, the stream is not read until some are answered. */
+  /** Maximum number of in-flight commands per stream. At the limit, the stream is paused until some complete. */
   readonly maxInFlight: number
 }
 
-/** Largest number of answers in one message, as in TiKV. With more, the first answers would wait for the last. */
+/** Maximum number of responses per message, as in TiKV. Larger batches would delay the first responses. */
 const maxResponsesPerMessage = 128
 
 /**
- * Handles tikvpb.Tikv/BatchCommands, a stream with many commands in each message. Answers come in any order, with the ids that the client
- * chose. Answers that are ready at the same time, such as those of one group commit, share a message.
+ * Handles tikvpb.Tikv/BatchCommands, a stream with many commands per message. Responses are sent in any order, tagged
+ * with the client's request ids. Responses that are ready together, such as those of one group commit, share a message.
  */
 export function batchCommands(
   deps: BatchCommandsDeps,
@@ -53,10 +53,7 @@ export function batchCommands(
   }
 }
 
-/**
- * Answers are sent at once when together they have this many bytes. This shows early that the client is not taking its answers, before more
- * commands run for it.
- */
+/** Responses are flushed immediately at this size, so that backpressure is detected before more commands run. */
 const flushBytes = MiB(1)
 
 /** All commands of a message start together, whatever `maxInFlight` is. Clients send 128 by default. */
@@ -81,7 +78,7 @@ class RetainedMessage {
   }
 }
 
-/** A command that has not begun yet. */
+/** A queued command that has not started yet. */
 interface Waiting {
   readonly request: BatchCommandsRequest_Request
   readonly requestId: number
@@ -98,7 +95,8 @@ class BatchSession {
   /** Approximate size of the keys and values in `#responses`. */
   #heldBytes = 0
   /**
-   * Commands that arrived while the client did not take its answers. The stream is paused then, so only messages on their way add to it.
+   * Commands that arrived under backpressure. The stream is paused then, so only messages already in flight add to this
+   * queue.
    */
   readonly #waiting: Waiting[] = []
   #inFlight = 0
@@ -106,10 +104,10 @@ class BatchSession {
   #isFlushing = false
   /** True while the stream is not read. */
   #isPaused = false
-  /** True while the client does not take its answers. */
+  /** True while the client is not reading its responses. */
   #isBlocked = false
   #isHalfClosed = false
-  /** True after the stream has failed. No command begins then, and no answer is sent. */
+  /** True after the stream has failed. No more commands start and no more responses are sent. */
   #isOver = false
 
   constructor(
@@ -120,17 +118,17 @@ class BatchSession {
     this.#deps = deps
     this.#maxInFlight = options.maxInFlight
     this.#stream = stream
-    // Every command that waits may listen for the end of the stream. Node would warn of more than ten listeners.
+    // Every waiting command may listen for the abort signal, and Node.js warns above ten listeners.
     setMaxListeners(0, stream.signal)
     stream.signal.addEventListener('abort', () => this.#dropWaiting())
   }
 
   receive(message: BatchCommandsRequest): void {
-    // After a failure the transport may still deliver messages that were on their way.
+    // After a failure the transport may still deliver messages that were in flight.
     if (this.#isOver) return
     const { requests, requestIds } = message
     if (requests.length !== requestIds.length) {
-      const detail = `${requests.length} requests came with ${requestIds.length} ids`
+      const detail = `the message has ${requests.length} requests but ${requestIds.length} request ids`
       this.#fail(new RpcStatusError(rpcStatus.invalidArgument, detail))
       return
     }
@@ -146,8 +144,8 @@ class BatchSession {
     for (let index = 0; index < requests.length && !this.#isOver; index++) {
       const [request, requestId] = [requests[index]!, requestIds[index]!]
       if (requestId === Number.MAX_SAFE_INTEGER) {
-        // The decoder reads every larger number as this one, so the client's own id is lost and cannot be answered.
-        this.#fail(new RpcStatusError(rpcStatus.invalidArgument, 'a request id is 2^53 - 1 or more'))
+        // The decoder clamps larger ids to this value, so the original id is lost and no response could be matched.
+        this.#fail(new RpcStatusError(rpcStatus.invalidArgument, 'request ids must be less than 2^53 - 1'))
         break
       }
       if (this.#isBlocked) this.#waiting.push({ request, requestId, since, retained: retained.retain() })
@@ -162,13 +160,13 @@ class BatchSession {
     const name = cmd?.case
     const command = name === undefined ? undefined : this.#deps.commands[name]
     if (cmd === undefined || name === undefined || command === undefined) {
-      // Like TiKV, this answers an unknown command with an empty response.
-      this.#answer(requestId, { cmd: undefined })
+      // Like TiKV, respond to an unknown command with an empty response.
+      this.#respond(requestId, { cmd: undefined })
       return
     }
     const finish = (value: unknown) => {
       this.#deps.meter.observe(name, startedAt, cmd.value)
-      this.#answer(requestId, { cmd: { case: name, value } } as BatchCommandsResponse_Response)
+      this.#respond(requestId, { cmd: { case: name, value } } as BatchCommandsResponse_Response)
     }
     try {
       const answer = command.run(cmd.value as never, this.#stream)
@@ -193,10 +191,12 @@ class BatchSession {
   }
 
   /**
-   * Handles an error that a command throws. Expected failures are answers and never come here. The error ends the stream, so that the
-   * client repeats its commands on a new one. A command that has passed its deadline is different: it gets no answer, and the stream goes
-   * on. Its client gives up soon (client-go waits 10 s longer than the limit that it sends), and the end of the stream would leave the
-   * client in doubt about all its other commands.
+   * Handles an error thrown by a command; expected failures are responses and never get here. The error terminates the
+   * stream, so the client retries its commands on a new one.
+   *
+   * The exception is a command that exceeded its deadline: it gets no response and the stream continues. Its client
+   * times out soon (client-go waits 10 s longer than the deadline it sends), whereas terminating the stream would leave
+   * all its other commands undetermined.
    */
   #unexpected(name: string, error: unknown): void {
     this.#deps.meter.fail(name)
@@ -226,7 +226,7 @@ class BatchSession {
     for (const { retained } of this.#waiting.splice(0)) retained.release()
   }
 
-  #answer(requestId: number, response: BatchCommandsResponse_Response): void {
+  #respond(requestId: number, response: BatchCommandsResponse_Response): void {
     if (this.#isOver) return
     this.#responses.push(response)
     this.#requestIds.push(requestId)
@@ -235,8 +235,8 @@ class BatchSession {
       this.#flush()
     } else if (!this.#isFlushing) {
       this.#isFlushing = true
-      // The microtask runs after the callbacks that are queued now, so the other writes of a group commit are answered in the same message.
-      // Waiting longer (setImmediate) did not gather more answers, and made gets 8% slower.
+      // The microtask runs after the callbacks already queued, so all writes of a group commit share one message.
+      // Waiting longer (setImmediate) did not increase batch sizes and made gets 8% slower.
       queueMicrotask(() => {
         this.#isFlushing = false
         this.#flush()
@@ -260,7 +260,7 @@ class BatchSession {
     this.#settle()
   }
 
-  /** Called after commands have ended: the stream can perhaps be read again, or closed. */
+  /** Resumes or ends the stream, if possible, after commands have finished. */
   #settle(): void {
     if (this.#isOver) return
     this.#regulate()
@@ -268,8 +268,8 @@ class BatchSession {
   }
 
   /**
-   * Reads the stream only while the client takes its answers and few commands are unanswered. Otherwise requests or answers would fill the
-   * memory.
+   * Pauses the stream while the client is not reading responses or too many commands are in flight, to bound memory
+   * use.
    */
   #regulate(): void {
     this.#stream.setBusy?.(this.#inFlight > 0)
@@ -296,7 +296,7 @@ class BatchSession {
   }
 }
 
-/** Approximate size of an answer in bytes: its keys and values. The rest is small. */
+/** Approximates the size of a response by its keys and values. */
 function replyBytes(answer: unknown): number {
   const { value, pairs, kvs } = (answer ?? {}) as {
     readonly value?: unknown

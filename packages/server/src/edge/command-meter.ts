@@ -5,11 +5,11 @@ import type { SlowCommands } from '../slow/slow-commands.ts'
 export interface CommandMeterDeps {
   readonly clock: Clock
   readonly telemetry: Telemetry
-  /** Remembers commands that took long. Absent: nobody does. */
+  /** The slow log. If omitted, slow commands are not recorded. */
   readonly slowCommands?: SlowCommands | undefined
 }
 
-/** Keeps TiKV's two metrics of every command: its duration, and how many calls failed. */
+/** Records TiKV's per-command metrics: duration and failure count. */
 export class CommandMeter {
   readonly #clock: Clock
   readonly #duration: Histogram

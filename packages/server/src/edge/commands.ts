@@ -1,7 +1,10 @@
 import type { MaybePromise, RpcCall } from '@stratakv/core'
 import type { BatchCommandsRequest_Request_Cmd } from '@stratakv/proto/tikvpb'
 
-/** A command, served by a call of its own or in BatchCommands. `call` is the call that carries it, possibly together with others. */
+/**
+ * A command handler, used for unary calls and in BatchCommands. `call` is the RPC that carries the command, possibly
+ * with others.
+ */
 export type Command<Req, Res> = (request: Req, call: RpcCall) => MaybePromise<Res>
 
 /** One command of BatchCommands. `request` has the type that belongs to the command's name in the protobuf oneof. */

@@ -4,13 +4,13 @@ import { deadlockMethods } from '@stratakv/proto'
 import { deadlockFromMessage, requestToMessage } from './deadlock-messages.ts'
 
 export interface DeadlockLinkDeps {
-  /** Knows which store leads the first region, and its address. */
+  /** Used to find the store that leads the first region. */
   readonly placementDriver: PlacementDriver
-  /** Absent: no other store can be reached. */
+  /** If `undefined`, other stores are unreachable. */
   readonly rpc: Rpc | undefined
 }
 
-/** Reaches the store that searches for deadlocks over `deadlock.Deadlock/Detect`, as TiKV's stores do. */
+/** Connects to the deadlock detector leader over `deadlock.Deadlock/Detect`, as TiKV does. */
 export function deadlockLink({ placementDriver, rpc }: DeadlockLinkDeps): DeadlockLink {
   return {
     async connect(listener) {
@@ -19,7 +19,7 @@ export function deadlockLink({ placementDriver, rpc }: DeadlockLinkDeps): Deadlo
         const store = storeId === undefined ? undefined : await placementDriver.store(storeId)
         return store === undefined || rpc === undefined ? undefined : openStream(rpc, store.address, listener)
       } catch {
-        // The placement driver is away. The transactions wait until their time is up, and their clients ask again.
+        // PD is unreachable. Waiting transactions time out, and their clients retry.
         return undefined
       }
     },

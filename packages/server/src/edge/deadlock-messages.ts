@@ -36,7 +36,7 @@ export function requestFromMessage({
   return tp === deadlock.DeadlockRequestType.CleanUpWaitFor ? { type: 'clean-up-wait-for', edge } : undefined
 }
 
-/** As in TiKV, the wait that has closed the circle is apart from the others. */
+/** As in TiKV, the edge that closes the cycle is sent separately from the wait chain. */
 export function deadlockToMessage({ heldKeyHash, chain }: Deadlock): deadlock.DeadlockResponse {
   return deadlock.DeadlockResponse.create({
     entry: edgeToMessage(chain.at(-1)!),
@@ -45,7 +45,7 @@ export function deadlockToMessage({ heldKeyHash, chain }: Deadlock): deadlock.De
   })
 }
 
-/** `undefined` for a message without the wait that has closed the circle. */
+/** Returns `undefined` if the message lacks the edge that closes the cycle. */
 export function deadlockFromMessage(message: deadlock.DeadlockResponse): Deadlock | undefined {
   const { entry, deadlockKeyHash, waitChain } = message
   if (entry === undefined) return undefined

@@ -5,7 +5,10 @@ import * as deadlock from '@stratakv/proto/deadlock'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { deadlockToMessage, edgeToMessage, requestFromMessage } from './deadlock-messages.ts'
 
-/** `deadlock.Deadlock`, over which stores and TiDB ask for deadlocks and waits, and `GetLockWaitInfo`, which has the waits of this store. */
+/**
+ * Serves `deadlock.Deadlock`, which stores and TiDB use for deadlock detection, and `GetLockWaitInfo`, which lists this
+ * store's lock waits.
+ */
 export function deadlockService(
   clock: Clock,
   detector: DeadlockDetector,

@@ -23,7 +23,9 @@ import { FaultyStream } from './faulty-stream.ts'
 import { type InjectingNode, injectedError } from './injected-error.ts'
 import { regionErrorToMessage } from './region-error-message.ts'
 
-/** The methods that fault rules can name. BatchCommands is not among them, because rules apply to each command in it. */
+/**
+ * The methods that fault rules can target. BatchCommands is not among them, because rules apply to each command in it.
+ */
 export function faultableMethods(): readonly FaultableMethod[] {
   const commands = Object.values(tikvMethods).filter(({ kind }) => kind === 'unary')
   return [
@@ -38,12 +40,12 @@ export interface FaultyCallsDeps {
   readonly node: InjectingNode
 }
 
-/** Applies the fault rules of a node to its RPC methods. It does not matter whether calls come over a socket or from this process. */
+/** Applies a node's fault rules to its RPC methods, for both network and in-process calls. */
 export class FaultyCalls {
   readonly #faults: NodeFaults
   readonly #clock: Clock
   readonly #node: InjectingNode
-  /** Running delays. The transport limits the number of calls, and so the size of this map. */
+  /** Pending delays. The transport limits the number of calls, and so the size of this map. */
   readonly #delays = new Map<Timer, () => void>()
 
   constructor(deps: FaultyCallsDeps) {
@@ -52,7 +54,9 @@ export class FaultyCalls {
     this.#node = deps.node
   }
 
-  /** Wraps a command so that the rules for `method` apply to it. The result serves separate calls and BatchCommands alike. */
+  /**
+   * Wraps a command so that the rules for `method` apply to it. The result serves unary calls and BatchCommands alike.
+   */
   command<Req, Res>(method: MethodDefinition<Req, Res>, run: Command<Req, Res>): Command<Req, Res> {
     const path = method.path.slice(1)
     return (request, call) => {
@@ -96,7 +100,7 @@ export class FaultyCalls {
     )
   }
 
-  /** The placement driver's methods, which wait while it is frozen, and to which the rules apply. */
+  /** Wraps PD's methods so that the rules apply to them and they block while PD is frozen. */
   placementDriverMethods(bindings: readonly MethodBinding[]): MethodBinding[] {
     const gate = this.#faults.gates.pd
     return bindings.map((binding) => {
@@ -126,7 +130,7 @@ export class FaultyCalls {
     })
   }
 
-  /** Ends all delays, because a node that closes waits for its running calls. */
+  /** Cancels all delays, because shutdown waits for in-flight calls. */
   close(): void {
     for (const [timer, resolve] of this.#delays) {
       timer.cancel()
@@ -136,7 +140,7 @@ export class FaultyCalls {
   }
 }
 
-/** Wraps a handler so that it waits for the gate twice: before it runs, and before its answer is sent. */
+/** Wraps a handler so that it waits for the gate twice: before it runs, and before its response is sent. */
 export function gated<Parameters extends unknown[], Res>(
   gate: FrozenGate,
   handle: (...parameters: Parameters) => MaybePromise<Res>,
@@ -158,7 +162,7 @@ function statusOf(action: CallAction): RpcStatusError {
     : new RpcStatusError(rpcStatus.unavailable, `fault rule ${action.ruleId}: the store is unavailable`)
 }
 
-/** Never settles. The client waits until its own deadline, as when an answer is lost. */
+/** Never settles. The client waits until its own deadline, as when a response is lost. */
 function unanswered(): Promise<never> {
   return new Promise(() => {})
 }
@@ -169,6 +173,6 @@ async function settled(run: () => MaybePromise<unknown>): Promise<void> {
     const result = run()
     if (isPromise(result)) await result
   } catch {
-    // Its answer would have been this error, and the answer is lost.
+    // The error would have been the response, which is dropped.
   }
 }

@@ -2,30 +2,33 @@ import type { RpcStatusError, RpcStream } from '@stratakv/core'
 import type { CallAction } from '../faults/fault-table.ts'
 import type { FrozenGate } from '../faults/frozen-gate.ts'
 
-/** Decides about each message that the client sends. */
+/** Applies fault rules to each message that the client sends. */
 export interface StreamRules {
   decide(): CallAction | undefined
   delay(delayMs: number): Promise<void>
-  /** Keeps the processor busy. */
+  /** Busy-loops on the CPU. */
   burn(burnMs: number): void
   statusOf(action: CallAction): RpcStatusError
 }
 
 export interface FaultyStreamDeps {
   readonly gate: FrozenGate
-  /** Absent: the stream can only be frozen. */
+  /** If omitted, the stream can only be frozen. */
   readonly rules?: StreamRules
 }
 
 /**
- * A stream that can be frozen, and to whose messages fault rules apply. Messages keep their order: all others wait behind a delayed one. On
- * such streams the client finds the answer to a request by its position, so after one lost message or answer nothing more is answered.
+ * A stream that can be frozen and whose messages are subject to fault rules. Order is preserved, so a delayed message
+ * blocks later ones. Clients match responses to requests by position on these streams, so no more responses are sent
+ * after a dropped request or response.
  */
 export class FaultyStream<Req, Res> implements RpcStream<Req, Res> {
   readonly #stream: RpcStream<Req, Res>
   readonly #gate: FrozenGate
   readonly #rules: StreamRules | undefined
-  /** Messages that arrived while the stream was held up. The transport is paused then, but may still deliver what it has read already. */
+  /**
+   * Messages received while the stream was blocked. The transport is paused then, but may still deliver buffered ones.
+   */
   #inbox: (() => MaybeHeld)[] = []
   /** Messages that the handler wrote while the stream was frozen. `write` returns false then, so that the handler pauses. */
   #outbox: (() => void)[] = []
@@ -127,7 +130,7 @@ export class FaultyStream<Req, Res> implements RpcStream<Req, Res> {
     this.#pump()
   }
 
-  /** Delivers messages until one is held up. Then it pauses the transport and goes on later. */
+  /** Delivers messages until one is blocked, then pauses the transport until it can continue. */
   #pump(): void {
     if (this.#isPumping) return
     this.#isPumping = true
@@ -145,7 +148,7 @@ export class FaultyStream<Req, Res> implements RpcStream<Req, Res> {
     this.#isPumping = false
   }
 
-  /** Lets the transport continue, unless a message is held up or the handler has paused the stream. */
+  /** Resumes the transport, unless a message is blocked or the handler has paused the stream. */
   #readOn(): void {
     if (!this.#isPumping && !this.#isPaused) this.#stream.resume()
   }
@@ -178,5 +181,5 @@ export class FaultyStream<Req, Res> implements RpcStream<Req, Res> {
   }
 }
 
-/** A promise when the message is held up. Later messages wait for the promise. */
+/** A promise when the message is delayed. Later messages wait for the promise. */
 type MaybeHeld = Promise<void> | void

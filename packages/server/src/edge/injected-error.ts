@@ -14,19 +14,19 @@ import {
 import type { Context } from '@stratakv/proto/kvrpcpb'
 import type { RegionFault } from '../faults/fault-rule.ts'
 
-/** Facts about the node that the errors contain. */
+/** The node properties that injected errors contain. */
 export interface InjectingNode {
   readonly storeId: StoreId
   readonly raftEntryMaxBytes: number
   regionById(id: number): Region | undefined
 }
 
-/** The region error that a store would really give for this fault, filled in from the request's context. */
+/** The region error that a store would return for this fault, filled in from the request's context. */
 export function injectedError(fault: RegionFault, context: Context | undefined, node: InjectingNode): RegionError {
   const regionId = context?.regionId ?? 0
   switch (fault) {
     case 'NotLeader':
-      // No leader is named, as during an election. The client asks the placement driver, or tries again.
+      // No leader hint is included, as during an election, so the client queries PD or retries.
       return new NotLeaderError(regionId, undefined)
     case 'EpochNotMatch': {
       const { confVer = 0, version = 0 } = context?.regionEpoch ?? {}

@@ -17,7 +17,7 @@ import {
 import { WaitForEntry } from '@stratakv/proto/deadlock'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 
-/** The operation that a lock of each kind was made for. */
+/** Maps each lock kind to its protobuf operation. */
 export const opOfLock: Record<LockKind, kvrpcpb.Op> = {
   put: kvrpcpb.Op.Put,
   delete: kvrpcpb.Op.Del,
@@ -44,7 +44,7 @@ export function lockInfoToMessage(lock: LockInfo): kvrpcpb.LockInfo {
 export function keyErrorToMessage(error: unknown): kvrpcpb.KeyError {
   if (error instanceof KeyIsLockedError) return kvrpcpb.KeyError.create({ locked: lockInfoToMessage(error.lockInfo) })
   if (error instanceof WriteConflictError) {
-    // Old clients read the text, newer ones the field `conflict`. Like TiKV, this sends both.
+    // Old clients read the message string, newer ones the field `conflict`. Like TiKV, this sends both.
     return kvrpcpb.KeyError.create({
       retryable: debugText(error),
       conflict: kvrpcpb.WriteConflict.create({
@@ -106,8 +106,8 @@ function waitToMessage({ startTs, waitsForTs, key, keyHash, tag }: WaitForEdge):
 }
 
 /**
- * The error in the form in which TiKV prints it, with the names of the errors that it is wrapped in. TiDB's client looks for the inner
- * names, and TiKV's own tests for `Error(` at the front.
+ * Formats an error as TiKV's debug output does, including the wrapping variants. TiDB's client matches the inner names,
+ * and TiKV's own tests match the leading `Error(`.
  */
 function debugText(error: unknown): string {
   if (error instanceof MvccError) return `Error(Txn(Error(Mvcc(Error(${error.message})))))`

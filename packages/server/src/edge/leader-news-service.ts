@@ -9,7 +9,7 @@ export interface LeaderNewsServiceDeps {
   readonly safe: Pick<SafeTimestamps, 'at' | 'heard'>
 }
 
-/** Serves what {@link LeaderNews} of other stores calls, and the lowest safe timestamp of this store for clients. */
+/** Serves `CheckLeader` for other stores (see {@link LeaderNews}) and `GetStoreSafeTS` for clients. */
 export function leaderNewsService({ store, safe }: LeaderNewsServiceDeps): readonly MethodBinding[] {
   const knowsLeader = (info: LeaderInfo): boolean => {
     const view = store.replicaView(info.regionId)
@@ -24,7 +24,8 @@ export function leaderNewsService({ store, safe }: LeaderNewsServiceDeps): reado
       CheckLeaderResponse.create({ regions: regions.filter(knowsLeader).map(({ regionId }) => regionId), ts }),
     ),
     unary(tikvMethods.getStoreSafeTS, ({ keyRange }) => {
-      // A replica that knows nothing yet does not count, as in TiKV. A read there gets an error and goes to the leader.
+      // As in TiKV, replicas without a safe timestamp are skipped. A stale read there fails and is retried on the
+      // leader.
       const known = store
         .views()
         .filter(({ region }) => overlaps(region, keyRange))
@@ -40,7 +41,7 @@ function isSame({ peerId, term, regionEpoch }: LeaderInfo, { region: { epoch }, 
   return hasEpoch && view.term === term && view.leader?.id === peerId
 }
 
-/** The bounds are compared with those of regions, so they are encoded keys. */
+/** The bounds are encoded keys, because they are compared with region boundaries. */
 function overlaps({ startKey, endKey }: Region, range: KeyRange | undefined): boolean {
   if (range === undefined) return true
   const beginsBefore = range.endKey.length === 0 || compareBytes(startKey, range.endKey) < 0

@@ -7,20 +7,20 @@ import { isMajority } from '@stratakv/raftstore'
 export interface LeaderNewsDeps {
   readonly storeId: StoreId
   readonly placementDriver: Pick<PlacementDriver, 'store'>
-  /** Absent: no other store can be reached. */
+  /** If `undefined`, other stores are unreachable. */
   readonly rpc: Rpc | undefined
   /** `resolved-ts.advance-ts-interval`. It caps the timeout, because a region without a quorum delays the next round of all regions. */
   readonly advanceIntervalMs: number
 }
 
-/** How long a store may take to answer, as in TiKV. It hears from the leaders again with their next step. */
+/** RPC timeout, as in TiKV. A store that misses a round is updated in the next one. */
 const maxAnswerMs = 5_000
 /** A very short interval must still leave time for a round trip. */
 const minTimeoutMs = 1_000
 
 /**
- * What the leaders of this store tell the other stores and ask them, with one call of `tikvpb.Tikv/CheckLeader` to each store for all regions.
- * (TiKV components/resolved_ts/src/advance.rs)
+ * Confirms leadership and distributes safe timestamps, with one `tikvpb.Tikv/CheckLeader` call per store for all
+ * regions. (TiKV components/resolved_ts/src/advance.rs)
  */
 export class LeaderNews {
   readonly #deps: LeaderNewsDeps
@@ -30,7 +30,7 @@ export class LeaderNews {
     this.#deps = deps
   }
 
-  /** See `RegionLeaders.confirm`. Does not wait for the slower stores once all regions have a majority. */
+  /** See `RegionLeaders.confirm`. Does not wait for the slower stores once all regions have a quorum. */
   async confirm(views: readonly LeaderView[]): Promise<ReadonlySet<RegionId>> {
     const open = new Map(views.map(({ region }) => [region.id, { region, agreed: new Set([this.#deps.storeId]) }]))
     const confirmed = new Set<RegionId>()
@@ -52,7 +52,7 @@ export class LeaderNews {
     return confirmed
   }
 
-  /** Tells the other replicas up to which timestamp they can be read. Resolves when all stores have answered, or failed to. */
+  /** Sends the safe timestamps to the other replicas. Resolves when all calls have succeeded or failed. */
   async tell(regions: readonly ResolvedRegion[]): Promise<void> {
     const states = regions.map(({ region, term, appliedIndex, resolvedTs }) => {
       return { region, term, readState: { appliedIndex, safeTs: resolvedTs } }
@@ -83,7 +83,7 @@ export class LeaderNews {
     return infos
   }
 
-  /** Returns the regions of which the store knows the same leader. A store that cannot be reached knows none. */
+  /** Returns the regions for which the store agrees on the leader; none if it is unreachable. */
   async #call(storeId: StoreId, regions: LeaderInfo[]): Promise<readonly RegionId[]> {
     const { rpc, advanceIntervalMs } = this.#deps
     const timeoutMs = Math.min(maxAnswerMs, Math.max(minTimeoutMs, advanceIntervalMs))
@@ -93,7 +93,7 @@ export class LeaderNews {
       const request = CheckLeaderRequest.create({ regions })
       return (await rpc.unary(address, tikvMethods.checkLeader, request, { timeoutMs })).regions
     } catch {
-      // Whoever sends Raft messages to that store reports the trouble. The store may have come back under another address.
+      // The Raft transport already logs the failure. The store may have restarted with another address.
       this.#addresses.delete(storeId)
       return []
     }

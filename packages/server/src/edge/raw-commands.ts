@@ -7,7 +7,7 @@ import { answering, type Failures, type ReportIncident, textFailures } from './a
 import { keyErrorToMessage } from './key-error-message.ts'
 import { rawReadContext, requestContext } from './request-context.ts'
 
-/** Failures of a raw response that is a list of pairs. TiKV puts the error into a single pair without a key. */
+/** Error responses for a raw response with a list of pairs. TiKV puts the error in a single pair without a key. */
 function pairFailures<Res extends { regionError: errorpb.Error | undefined }>(
   empty: () => Res,
   list: 'kvs' | 'pairs',

@@ -7,7 +7,7 @@ import { lockInfoToMessage } from './key-error-message.ts'
 import { requestContext } from './request-context.ts'
 
 /**
- * Resolves to the index in the region's log up to which a replica must have applied it before it serves `read`.
+ * Resolves to the log index that a replica must have applied before it serves `read`.
  * @throws RegionError, KeyIsLockedError
  */
 export type ReadIndex = (context: KvContext, read: ReplicaRead) => Promise<LogIndex>
@@ -22,7 +22,7 @@ const failures: Failures<ReadIndexResponse> = {
         }),
 }
 
-/** Handles tikvpb.Tikv/ReadIndex. The request has the client's own keys. */
+/** Handles tikvpb.Tikv/ReadIndex. The request contains unencoded user keys. */
 export function readIndexCommand(readIndex: ReadIndex, report: ReportIncident) {
   const answer = answering(report)
   return (request: ReadIndexRequest): MaybePromise<ReadIndexResponse> =>

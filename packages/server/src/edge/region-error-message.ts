@@ -20,14 +20,14 @@ import { peerToMessage, regionToMessage } from '@stratakv/proto'
 import * as errorpb from '@stratakv/proto/errorpb'
 
 /**
- * The errorpb.Error for a region error. The field that is set tells clients how to retry. Clients look at the text only for errors that
- * have no field of their own (TiKV `components/raftstore/src/errors.rs`).
+ * The errorpb.Error for a region error. The field that is set tells clients how to retry. Clients parse the message
+ * only for errors that have no field of their own (TiKV `components/raftstore/src/errors.rs`).
  */
 export function regionErrorToMessage(error: RegionError): errorpb.Error {
   const message = error.message
   if (error instanceof ServerIsBusyError) {
-    // Like TiKV, this leaves the text empty. Clients look at the reason.
-    // The message has whole milliseconds only. Rounded up, so that the client does not come back too early.
+    // As in TiKV, the message is empty and clients read the reason. The backoff is rounded up to whole milliseconds,
+    // so that the client does not retry too early.
     const backoffMs = Math.ceil(error.retryAfterMs)
     return errorpb.Error.create({ serverIsBusy: errorpb.ServerIsBusy.create({ reason: error.reason, backoffMs }) })
   }
@@ -81,8 +81,8 @@ export function regionErrorToMessage(error: RegionError): errorpb.Error {
   if (error instanceof MaxTimestampNotSyncedError) {
     return errorpb.Error.create({ message, maxTimestampNotSynced: {} })
   }
-  // TiKV sends this text while it closes. Clients recognise it and look for another leader.
+  // TiKV sends this message during shutdown. Clients match it and try another store.
   if (error instanceof StoreStoppedError) return errorpb.Error.create({ message: `TiKV is Closing: ${message}` })
-  // PeerMismatchError and others have no field in TiKV 6.1, so the text says everything.
+  // The remaining errors have no field of their own, so only the message is set.
   return errorpb.Error.create({ message })
 }

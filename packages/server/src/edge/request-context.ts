@@ -10,7 +10,7 @@ const isolationOf: Record<number, IsolationLevel> = {
   [kvrpcpb.IsolationLevel.RCCheckTS]: 'rc-check-ts',
 }
 
-/** Stands in for a missing context. It names region 0, which does not exist, so the client gets a region error. */
+/** Replaces a missing context. Its region id 0 does not exist, so the client gets a region error. */
 const emptyContext = kvrpcpb.Context.create()
 
 function kvContext(context: kvrpcpb.Context): KvContext {
@@ -26,7 +26,7 @@ function kvContext(context: kvrpcpb.Context): KvContext {
 
 /** @throws UnsupportedFieldError */
 export function checkContext({ apiVersion, keyspace, txnSource }: kvrpcpb.Context = emptyContext): void {
-  // The keys of API V3 come without their keyspace prefix, so they would be taken for keys of another keyspace.
+  // API V3 keys have no keyspace prefix, so they would be attributed to the wrong keyspace.
   if (apiVersion > kvrpcpb.APIVersion.V2)
     throw new UnsupportedFieldError(`api_version = ${apiVersion}`, 'use API V1 or V2')
   if (keyspace?.case === 'keyspaceIdentity')
@@ -69,9 +69,10 @@ export function readContext(context: kvrpcpb.Context = emptyContext, readTs: Tim
 }
 
 /**
- * Checks the cluster id that newer clients send. TiKV 6.1 has no such field. Later versions of TiKV answer a wrong id with the same status.
+ * Validates the cluster id that newer clients send. TiKV 6.1 has no such field; later versions reject a mismatch with
+ * the same status.
  *
- * @throws RpcStatusError INVALID_ARGUMENT when the client means another cluster
+ * @throws RpcStatusError INVALID_ARGUMENT on a mismatch
  */
 export function checkClusterId(context: kvrpcpb.Context | undefined, clusterId: ClusterId): void {
   const named = context?.clusterId ?? 0n

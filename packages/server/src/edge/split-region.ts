@@ -7,8 +7,8 @@ import { answering, type Failures, type ReportIncident } from './answer.ts'
 import { requestContext } from './request-context.ts'
 
 /**
- * Splits a region at `keys`, which may come in any order. Keys are in the form of region boundaries: encoded for transactional keys.
- * Resolves to the new regions by ascending key. @throws RegionError
+ * Splits a region at `keys`, which may be in any order. Keys are in the form of region boundaries: encoded for
+ * transactional keys. Resolves to the new regions by ascending key. @throws RegionError
  */
 export type SplitRegion = (context: KvContext, keys: readonly Uint8Array[]) => Promise<readonly Region[]>
 
@@ -21,7 +21,10 @@ const failures: Failures<SplitRegionResponse> = {
     }),
 }
 
-/** Handles tikvpb.Tikv/SplitRegion. The request has the client's own keys. They are transactional keys unless it says that they are raw. */
+/**
+ * Handles tikvpb.Tikv/SplitRegion. The request contains unencoded user keys, which are transactional unless `is_raw_kv`
+ * is set.
+ */
 export function splitRegionCommand(
   splitRegion: SplitRegion,
   apiVersion: Pick<ApiVersion, 'encodeRawKey'>,

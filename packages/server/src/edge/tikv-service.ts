@@ -38,17 +38,17 @@ export interface ServedStore {
   /** Splits a region that this store leads. */
   readonly splitRegion: SplitRegion
   readonly readIndex: ReadIndex
-  /** Stands in front of the raw commands when the cluster can move to API V2. Absent: it cannot. */
+  /** Intercepts raw commands if the cluster can migrate to API V2. */
   readonly apiMove?: RawAccess | undefined
-  /** Remembers commands that took long. Absent: nobody does. */
+  /** The slow log. If omitted, slow commands are not recorded. */
   readonly slowCommands?: SlowCommands | undefined
 }
 
 export interface TikvServiceDeps {
   readonly node: ServedStore
-  /** `call` for function calls within this process: they are not counted in the metrics for gRPC messages. Default `message`. */
+  /** Use `call` for in-process calls, which are excluded from the gRPC metrics. Default: `message`. */
   readonly transport?: 'message' | 'call'
-  /** Absent: no faults are injected. */
+  /** If `undefined`, no faults are injected. */
   readonly faultyCalls: FaultyCalls | undefined
   readonly onUnexpectedError: (path: string, error: unknown) => void
 }
@@ -97,7 +97,7 @@ export function tikvService(deps: TikvServiceDeps): readonly MethodBinding[] {
     return unary(method, deps.transport === 'call' ? handler : metered(name, handler))
   }
 
-  const report = (error: unknown) => logger.error('a request met what an operator must know', { error: String(error) })
+  const report = (error: unknown) => logger.error('request failed: internal error', { error: String(error) })
   const raw = rawCommands(apiMove?.requests ?? storage.raw, report)
   const txn = txnCommands(storage, report)
   const batched: BatchedCommands = {
@@ -175,7 +175,7 @@ export function tikvService(deps: TikvServiceDeps): readonly MethodBinding[] {
           ),
           responseBatchSize: batchSize(
             'tikv_server_grpc_resp_batch_size',
-            'Answers in one BatchCommands response message.',
+            'Responses in one BatchCommands response message.',
           ),
           onUnexpectedError: deps.onUnexpectedError,
         },

@@ -33,7 +33,7 @@ interface HasRegionError {
   regionError: errorpb.Error | undefined
 }
 
-/** Failures of a response with one key error beside the region error. */
+/** Error responses for a message with a region error and one key error. */
 function keyFailures<Res extends HasRegionError & { error: kvrpcpb.KeyError | undefined }>(
   empty: () => Res,
 ): Failures<Res> {
@@ -43,7 +43,7 @@ function keyFailures<Res extends HasRegionError & { error: kvrpcpb.KeyError | un
   }
 }
 
-/** Failures of a response with a list of key errors. */
+/** Error responses for a message with a list of key errors. */
 function keyListFailures<Res extends HasRegionError & { errors: kvrpcpb.KeyError[] }>(empty: () => Res): Failures<Res> {
   return {
     region: (regionError) => ({ ...empty(), regionError }),
@@ -51,7 +51,10 @@ function keyListFailures<Res extends HasRegionError & { errors: kvrpcpb.KeyError
   }
 }
 
-/** Failures of a response with pairs. Like TiKV, this sets the error and repeats it in one pair, because old clients look only there. */
+/**
+ * Error responses for a message with pairs. As in TiKV, the error is repeated in one pair, because old clients check
+ * only there.
+ */
 function pairFailures<Res extends HasRegionError & { error: kvrpcpb.KeyError | undefined; pairs: kvrpcpb.KvPair[] }>(
   empty: () => Res,
 ): Failures<Res> {
@@ -187,7 +190,7 @@ export function txnCommands(storage: Storage, report: ReportIncident) {
         return kvrpcpb.BatchRollbackResponse.create()
       }),
 
-    /** May take as long as a wait for another transaction's lock. The wait ends when the call does. */
+    /** May block on another transaction's lock. The wait is canceled when the call ends. */
     kvPessimisticLock: (
       request: kvrpcpb.PessimisticLockRequest,
       call: Pick<RpcCall, 'signal'>,

@@ -32,7 +32,8 @@ export function prewriteRequest(request: kvrpcpb.PrewriteRequest): PrewriteReque
     primary: request.primaryLock,
     startTs: request.startVersion,
     lockTtlMs: request.lockTtl,
-    // client-rust sends the greatest uint64, which no number holds. For those who meet the lock, both mean a large transaction.
+    // client-rust sends the maximum uint64, which a number cannot hold. Either value marks a large transaction to lock
+    // resolvers.
     txnSize: Math.min(Number(request.txnSize), Number.MAX_SAFE_INTEGER),
     minCommitTs: request.minCommitTs,
     forUpdateTs: request.forUpdateTs,
@@ -41,7 +42,7 @@ export function prewriteRequest(request: kvrpcpb.PrewriteRequest): PrewriteReque
     assertionLevel: enumValue('assertion_level', request.assertionLevel, assertionLevels),
     tryOnePhase: request.tryOnePc,
     maxCommitTs: request.maxCommitTs,
-    // The flag decides, not the list: some clients send secondaries without asking for async commit.
+    // Only the flag counts, because some clients send secondaries without requesting async commit.
     ...(request.useAsyncCommit ? { asyncCommitSecondaries: request.secondaries } : {}),
   }
 }

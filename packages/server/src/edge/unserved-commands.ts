@@ -3,15 +3,15 @@ import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import type { BatchedCommands } from './commands.ts'
 
 /**
- * Commands that TiKV has in BatchCommands and this version does not. An empty answer would look like success or leave the client
- * waiting. So each of these commands answers with an error, in the field where clients look for errors. As separate calls the same commands
- * get the status UNIMPLEMENTED.
+ * BatchCommands commands that TiKV supports and this version does not. An empty response would look like success or
+ * leave the client waiting, so each returns an error in the field that clients check. As unary calls, they fail with
+ * UNIMPLEMENTED.
  */
 export const unservedCommands: BatchedCommands = {
   gc: {
     run: () =>
       kvrpcpb.GCResponse.create({
-        error: kvrpcpb.KeyError.create({ abort: unserved('KvGC', 'move the safe point at the placement driver') }),
+        error: kvrpcpb.KeyError.create({ abort: unserved('KvGC', 'advance the GC safe point in PD') }),
       }),
   },
   import: {
@@ -48,5 +48,5 @@ export const unservedCommands: BatchedCommands = {
 }
 
 function unserved(command: string, instead: string): string {
-  return `${command} is not served by this version: ${instead}`
+  return `${command} is not supported by this version: ${instead}`
 }

@@ -4,15 +4,15 @@ import { showValue } from '../show-value.ts'
 /** A fault rule is not valid. No rule was added. */
 export class FaultRuleError extends StrataError {
   readonly code = 'SERVER_FAULT_RULE'
-  /** The wrong field of the rule, such as `probability`, or `rule` when the rule as a whole is wrong. */
+  /** The invalid field, such as `probability`, or `rule` if the rule as a whole is invalid. */
   readonly field: string
-  /** The wrong value, as JSON. */
+  /** The invalid value, as JSON. */
   readonly got: string
   /** Description of the values that the field allows. */
   readonly takes: string
   constructor(field: string, got: unknown, takes: string) {
     const shown = showValue(got)
-    super(`fault rule: ${field} takes ${takes}, but is ${shown}`)
+    super(`invalid fault rule: ${field} is ${shown}, expected ${takes}`)
     this.field = field
     this.got = shown
     this.takes = takes
@@ -23,11 +23,11 @@ export class FaultRuleError extends StrataError {
 export class FaultsOffError extends StrataError {
   readonly code = 'SERVER_FAULTS_OFF'
   constructor() {
-    super('this node cannot fail on purpose: open it with `faults: {}`')
+    super('fault injection is disabled on this node: open it with `faults: {}`')
   }
 }
 
-/** A node that other machines can reach was opened with faults. */
+/** Fault injection was enabled on a node that other machines can reach. */
 export class FaultsExposedError extends StrataError {
   readonly code = 'SERVER_FAULTS_EXPOSED'
   /** The configuration key that names the address. */
@@ -35,8 +35,8 @@ export class FaultsExposedError extends StrataError {
   readonly address: string
   constructor(key: string, address: string) {
     super(
-      `${key} is ${address}, which other machines may reach, and anybody who reaches a node with faults may break it: ` +
-        'listen on 127.0.0.1, or say that this is meant (faults.exposed, --faults-exposed)',
+      `${key} is ${address}, which would let other machines inject faults into this node: ` +
+        'listen on 127.0.0.1, or allow this explicitly (faults.exposed, --faults-exposed)',
     )
     this.key = key
     this.address = address

@@ -1,6 +1,6 @@
 import { FaultRuleError } from './errors.ts'
 
-/** Region errors that a rule can give as answers, named as in errorpb.Error. */
+/** Region errors that a rule can inject, named as in errorpb.Error. */
 export const regionFaults = [
   'NotLeader',
   'EpochNotMatch',
@@ -20,13 +20,13 @@ export type DiskFault = (typeof diskFaults)[number]
 /** Other faults of calls. {@link CallFaultRule} explains each. */
 export const callFaults = ['drop', 'drop-answer', 'unavailable', 'undetermined'] as const
 
-/** Decides how often a rule fires on the calls or disk operations that match it. */
+/** Determines how often a rule fires on matching calls or disk operations. */
 export interface FaultOdds {
-  /** Chance that the rule fires, in (0, 1]. Default 1. */
+  /** Probability that the rule fires, in (0, 1]. Default: 1. */
   readonly probability?: number
-  /** Number of matching calls that are spared first. Default 0. */
+  /** Number of matching calls to skip first. Default: 0. */
   readonly after?: number
-  /** Number of times that the rule fires at most. Default: no limit. */
+  /** Maximum number of times that the rule fires. Default: no limit. */
   readonly times?: number
 }
 
@@ -46,32 +46,33 @@ export const delayFaults = ['delay', 'burn'] as const
 export type DelayFault = (typeof delayFaults)[number]
 
 /**
- * Delays calls before they are executed. With `delay` they wait. With `burn` they keep the processor busy meanwhile, so that all other calls
- * of the process wait, too, as with a command that is slow by mistake.
+ * Delays calls before they are executed. `delay` waits asynchronously. `burn` busy-loops, which blocks all other calls
+ * in the process, like an unexpectedly slow command.
  */
 export interface DelayRule extends FaultOdds, FaultedCalls {
   readonly fault: DelayFault
-  /** Delay in milliseconds, or a range from which each call draws its own. */
+  /** Delay in milliseconds, or a range from which each call's delay is drawn at random. */
   readonly delayMs: number | readonly [from: number, to: number]
 }
 
 /**
- * Makes calls fail. `fault` says how:
+ * Makes calls fail, depending on `fault`:
  *
- * - `drop`: the call is not executed and never answered. A stream of the placement driver is silent from then on.
- * - `drop-answer`: the call is executed, but never answered.
- * - `unavailable`: the call is not executed and gets the gRPC status UNAVAILABLE, as if the store were down. This ends a BatchCommands
- *   stream.
- * - `undetermined`: the call is executed or not, by chance, and gets the gRPC status UNKNOWN, like a write whose outcome is unknown.
- * - a region error: the call is not executed and gets this error as its answer.
+ * - `drop`: the call is not executed and gets no response. A PD stream sends no further responses.
+ * - `drop-response`: the call is executed, but gets no response.
+ * - `unavailable`: the call is not executed and fails with the gRPC status UNAVAILABLE, as if the store were down. This
+ *   terminates a BatchCommands stream.
+ * - `undetermined`: the call is randomly executed or not, and fails with the gRPC status UNKNOWN, like a write with an
+ *   undetermined outcome.
+ * - a region error: the call is not executed and returns this error.
  */
 export interface CallFaultRule extends FaultOdds, FaultedCalls {
   readonly fault: (typeof callFaults)[number] | RegionFault
 }
 
 /**
- * Makes reads or writes of the engine fail. After a failed write the engine refuses all further writes, as LevelDB does, and only reads
- * work. This ends when the rule is removed.
+ * Makes engine reads or writes fail. After a failed write, the engine is read-only, as LevelDB would be, until the rule
+ * is removed.
  */
 export interface DiskFaultRule extends FaultOdds {
   readonly fault: DiskFault
@@ -81,11 +82,13 @@ export interface DiskFaultRule extends FaultOdds {
 /** A rule that injects one kind of fault. */
 export type FaultRule = DelayRule | CallFaultRule | DiskFaultRule
 
-/** Longest delays: an hour. While the processor is busy, nobody can remove the rule, so that is shorter. */
+/**
+ * Maximum delays. The limit for `burn` is lower, because the rule cannot be removed while the event loop is blocked.
+ */
 const maxDelayMs: Readonly<Record<DelayFault, number>> = { delay: 3_600_000, burn: 10_000 }
 const names: readonly string[] = [...delayFaults, ...callFaults, ...regionFaults, ...diskFaults]
 
-/** True for faults that have a time. */
+/** True for faults that have a duration. */
 export function isDelayFault(fault: string | undefined): fault is DelayFault {
   return delayFaults.some((known) => known === fault)
 }
@@ -94,12 +97,12 @@ export function isDiskRule(rule: FaultRule): rule is DiskFaultRule {
   return 'on' in rule
 }
 
-/** True for faults that only commands of a store can have: region errors and `undetermined`. */
+/** True for faults that apply only to store commands: region errors and `undetermined`. */
 export function isOfCommands(rule: DelayRule | CallFaultRule): boolean {
   return rule.fault === 'undetermined' || (regionFaults as readonly string[]).includes(rule.fault)
 }
 
-/** Checks a rule from outside. @throws FaultRuleError for the first field that is wrong, missing or not allowed */
+/** Validates a user-supplied rule. @throws FaultRuleError for the first invalid, missing or unexpected field */
 export function checkFaultRule(value: unknown): FaultRule {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     throw new FaultRuleError('rule', value, 'an object with at least the field fault')
@@ -116,14 +119,14 @@ export function checkFaultRule(value: unknown): FaultRule {
   ]
   for (const [field, got] of Object.entries(given)) {
     if (!fields.includes(field))
-      throw new FaultRuleError(field, got, `nothing with ${fault}: its fields are ${fields.join(', ')}`)
+      throw new FaultRuleError(field, got, `no value, because the fields of a ${fault} rule are ${fields.join(', ')}`)
   }
   const checks: Readonly<Record<string, (got: unknown) => string | undefined>> = {
     method: (got) => (typeof got === 'string' && got !== '' ? undefined : 'the name of a method, or a pattern with *'),
-    region: (got) => (isWhole(got, 1) ? undefined : 'the id of a region, from 1'),
-    probability: (got) => (typeof got === 'number' && got > 0 && got <= 1 ? undefined : 'a number above 0, up to 1'),
-    after: (got) => (isWhole(got, 0) ? undefined : 'a whole number from 0'),
-    times: (got) => (isWhole(got, 1) ? undefined : 'a whole number from 1'),
+    region: (got) => (isWhole(got, 1) ? undefined : 'a region id of at least 1'),
+    probability: (got) => (typeof got === 'number' && got > 0 && got <= 1 ? undefined : 'a number in (0, 1]'),
+    after: (got) => (isWhole(got, 0) ? undefined : 'an integer of at least 0'),
+    times: (got) => (isWhole(got, 1) ? undefined : 'an integer of at least 1'),
   }
   for (const [field, check] of Object.entries(checks)) {
     const takes = given[field] === undefined ? undefined : check(given[field])
@@ -148,7 +151,7 @@ function isDelay(value: unknown, max: number): value is number {
 
 function checkDisk(fault: string, on: unknown): void {
   if (fault === 'ENOSPC' && on === 'read')
-    throw new FaultRuleError('on', on, '"write" with ENOSPC: reading takes no space')
+    throw new FaultRuleError('on', on, '"write" with ENOSPC: reads cannot run out of space')
   if (on !== 'read' && on !== 'write') throw new FaultRuleError('on', on, '"read" or "write"')
 }
 

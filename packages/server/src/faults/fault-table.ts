@@ -14,11 +14,11 @@ import {
 } from './fault-rule.ts'
 import { formatFaultRule, parseFaultRule } from './fault-text.ts'
 
-/** A method that rules can name. */
+/** A method that rules can target. */
 export interface FaultableMethod {
   /** Full name, such as `tikvpb.Tikv/KvGet`. */
   readonly path: string
-  /** True for commands of the store, which name a region and can be answered with a region error. */
+  /** True for store commands, which target a region and can return a region error. */
   readonly isCommand: boolean
 }
 
@@ -29,7 +29,7 @@ export type CallAction = { readonly ruleId: number } & (
   | { readonly fault: Exclude<CallFaultRule['fault'], 'undetermined'> }
 )
 
-/** A rule that was added, and its counts. */
+/** An active rule and its counters. */
 export interface ArmedFault {
   readonly id: number
   readonly rule: FaultRule
@@ -52,50 +52,50 @@ type CallRuleState = RuleState & { readonly rule: DelayRule | CallFaultRule; rea
 type DiskRuleState = RuleState & { readonly rule: DiskFaultRule }
 
 export interface FaultTableOptions {
-  /** A whole number in [0, 2^53). */
+  /** An integer in [0, 2^53). */
   readonly seed: number
   readonly methods: readonly FaultableMethod[]
 }
 
-/** Largest number of rules. There is a limit because every call is checked against every rule. */
+/** Limits the number of rules, because every call is checked against all of them. */
 const maxRules = 1000
 
 /**
- * Decides which calls and disk operations fail. Rules are tried in the order in which they were added, and the first that fires decides.
+ * Decides which calls and disk operations fail. Rules are evaluated in insertion order, and the first that fires wins.
  *
- * The same calls in the same order get the same faults. For this each rule has its own random numbers. They depend on the seed and on the
- * number of rules that were added before it since the start or the last `clear`, but not on time and not on what other rules draw.
+ * The same sequence of calls gets the same faults, because each rule has its own RNG. It is derived from the seed and
+ * the number of rules added before it since the last `clear`, and is independent of time and of other rules.
  */
 export class FaultTable {
   readonly seed: number
   readonly #methods: readonly FaultableMethod[]
   #states: (CallRuleState | DiskRuleState)[] = []
   #nextId = 1
-  /** Number of rules added since the last `clear`. It selects the random numbers of the next rule. */
+  /** Number of rules added since the last `clear`. It seeds the next rule's RNG. */
   #ordinal = 0
 
   /** @throws FaultRuleError */
   constructor(options: FaultTableOptions) {
     if (!Number.isSafeInteger(options.seed) || options.seed < 0) {
-      throw new FaultRuleError('seed', options.seed, 'a whole number in [0, 2^53)')
+      throw new FaultRuleError('seed', options.seed, 'an integer in [0, 2^53)')
     }
     this.seed = options.seed
     this.#methods = options.methods
   }
 
-  /** @throws FaultRuleError, and nothing is added */
+  /** @throws FaultRuleError if the rule is invalid */
   add(given: FaultRule | string): ArmedFault {
     return this.addAll([given])[0]!
   }
 
-  /** Adds rules in this order. @throws FaultRuleError, and then adds none of them */
+  /** Adds all rules in order, or none. @throws FaultRuleError */
   addAll(given: readonly (FaultRule | string)[]): readonly ArmedFault[] {
     const checked = Array.from(given, (each) => {
       const rule = typeof each === 'string' ? parseFaultRule(each) : checkFaultRule(each)
       return isDiskRule(rule) ? { rule } : { rule, paths: this.#pathsOf(rule) }
     })
     if (this.#states.length + checked.length > maxRules) {
-      throw new FaultRuleError('rule', `${checked.length} more`, `at most ${maxRules} in all`)
+      throw new FaultRuleError('rule', `${checked.length} more`, `at most ${maxRules} in total`)
     }
     const added = checked.map(({ rule, ...about }) => {
       const counts = { matchedCount: 0, firedCount: 0 }
@@ -115,13 +115,13 @@ export class FaultTable {
     return isFound
   }
 
-  /** Removes all rules. Rules that are added afterwards get the same random numbers as the first ones got. */
+  /** Removes all rules and resets the RNG sequence. */
   clear(): void {
     this.#states = []
     this.#ordinal = 0
   }
 
-  /** All rules, in the order in which they are tried. */
+  /** All rules, in evaluation order. */
   list(): readonly ArmedFault[] {
     return this.#states.map(report)
   }
@@ -130,7 +130,11 @@ export class FaultTable {
     return this.#states.some((state) => !('paths' in state))
   }
 
-  /** The fault for a call, if any. @param path as in {@link FaultableMethod} @param region id of the region that the call names, if any */
+  /**
+   * Returns the fault for a call, if any.
+   * @param path as in {@link FaultableMethod}
+   * @param region the call's region id, if any
+   */
   decideCall(path: string, region: number | undefined): CallAction | undefined {
     for (const state of this.#states) {
       if (!('paths' in state)) continue
@@ -156,7 +160,7 @@ export class FaultTable {
     if (named.length === 0) throw new FaultRuleError('method', method, `a method or a pattern${this.#nearest(method)}`)
     const meant = isOfCommands(rule) || rule.region !== undefined ? named.filter(({ isCommand }) => isCommand) : named
     if (meant.length === 0) {
-      const why = isOfCommands(rule) ? `no other call is answered ${rule.fault}` : 'no other call names a region'
+      const why = isOfCommands(rule) ? `other calls cannot return ${rule.fault}` : 'other calls have no region'
       throw new FaultRuleError('method', method, `a command of the store: ${why}`)
     }
     return new Set(meant.map(({ path }) => path))

@@ -2,14 +2,14 @@ import { FaultRuleError } from './errors.ts'
 import { checkFaultRule, type FaultRule, isDelayFault, isDiskRule } from './fault-rule.ts'
 
 const form =
-  'a text such as "KvPrewrite: ServerIsBusy 10%", "Raw*: delay 50..200ms times 3" or "disk write: EIO after 5"'
+  'a string such as "KvPrewrite: ServerIsBusy 10%", "Raw*: delay 50..200ms times 3" or "disk write: EIO after 5"'
 
 /**
- * Reads a rule from a line of the form `TARGET: FAULT [ODDS]`.
+ * Parses a rule of the form `TARGET: FAULT [OPTIONS]`.
  *
  * - TARGET is a method, a pattern, `disk read` or `disk write`.
- * - FAULT is a name from {@link FaultRule}. After `delay` and `burn` comes the time: `200ms` or `50..200ms`.
- * - ODDS are any of `10%`, `after 5`, `times 3` and `region 2`.
+ * - FAULT is a name from {@link FaultRule}. `delay` and `burn` are followed by a duration: `200ms` or `50..200ms`.
+ * - OPTIONS are any of `10%`, `after 5`, `times 3` and `region 2`.
  *
  * @throws FaultRuleError
  */
@@ -31,7 +31,7 @@ export function parseFaultRule(text: string): FaultRule {
   return checkFaultRule(rule)
 }
 
-/** Writes a rule as the text that {@link parseFaultRule} reads. */
+/** Formats a rule in the syntax of {@link parseFaultRule}. */
 export function formatFaultRule(rule: FaultRule): string {
   const { fault, probability, after, times } = rule
   const words = [isDiskRule(rule) ? `disk ${rule.on}:` : `${rule.method ?? '*'}:`, fault]
@@ -53,11 +53,11 @@ function asWritten(value: number): number {
 
 function delayOf(word: string): number | [number, number] {
   const [, from, to] = /^(\d+(?:\.\d+)?)(?:\.\.(\d+(?:\.\d+)?))?ms$/.exec(word) ?? []
-  if (from === undefined) throw new FaultRuleError('delayMs', word, 'a time such as 200ms, or 50..200ms')
+  if (from === undefined) throw new FaultRuleError('delayMs', word, 'a duration such as 200ms, or 50..200ms')
   return to === undefined ? Number(from) : [Number(from), Number(to)]
 }
 
 function numberOf(field: string, word: string | undefined): number {
-  if (word === undefined || !/^\d+$/.test(word)) throw new FaultRuleError(field, word, 'a whole number')
+  if (word === undefined || !/^\d+$/.test(word)) throw new FaultRuleError(field, word, 'an integer')
   return Number(word)
 }

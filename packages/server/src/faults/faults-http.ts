@@ -7,9 +7,11 @@ import type { Faults, FrozenPart } from './node-faults.ts'
  * Controls faults over HTTP:
  *
  * - `GET /faults` shows the seed, the frozen parts, and the rules with the number of times that each fired.
- * - `POST /faults` adds a rule, given as a JSON object or a JSON string, or an array of rules. If one is wrong, none is added.
+ * - `POST /faults` adds a rule, given as a JSON object or a JSON string, or an array of rules. If one is invalid, none
+ *   is added.
  * - `DELETE /faults/ID` removes a rule. `DELETE /faults` removes all and thaws the node.
- * - `POST /faults/freeze` and `POST /faults/thaw` freeze and thaw the node, or one part of it with `?part=store` or `?part=pd`.
+ * - `POST /faults/freeze` and `POST /faults/thaw` freeze and thaw the node, or one part of it with `?part=store` or
+ *   `?part=pd`.
  */
 export function faultsHttp(faults: Faults): HttpHandler {
   return ({ method, path, query, body }) => {
@@ -72,6 +74,6 @@ function isPart(part: string): part is FrozenPart {
 
 function refusal(status: number, field: string, got: string, takes: string): HttpAnswer {
   return jsonAnswer(status, {
-    error: { message: `${field} takes ${takes}, but is ${JSON.stringify(got)}`, field, takes },
+    error: { message: `invalid ${field} ${JSON.stringify(got)}: expected ${takes}`, field, takes },
   })
 }

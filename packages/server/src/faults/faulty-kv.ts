@@ -29,12 +29,12 @@ import type { DiskFault } from './fault-rule.ts'
 /** Called before every read and write of a region's data. Returns the fault, or `undefined` when the operation is to succeed. */
 export type DecideDisk = (operation: 'read' | 'write') => DiskFault | undefined
 
-/** Stands for the file name in injected disk errors. */
+/** Placeholder file name in injected disk errors. */
 const path = 'engine'
 
 /**
- * Wraps a {@link Kv} and makes its reads and writes fail with disk errors when `decide` says so. The wrapped Kv is not harmed: a real disk
- * error stops a store until its restart, but an injected one ends with `heal`.
+ * Wraps a {@link Kv} and fails its reads and writes with the disk errors that `decide` returns. The wrapped Kv is
+ * unaffected: a real disk error stops a store until it restarts, but an injected one ends with `heal`.
  */
 export class FaultyKv implements Kv {
   readonly #kv: Kv
@@ -48,7 +48,7 @@ export class FaultyKv implements Kv {
     this.#decide = decide
   }
 
-  /** Takes writes again after an injected failure, as a restart would after a real one. */
+  /** Accepts writes again after an injected failure, as a restart would after a real one. */
   heal(): void {
     this.#poison = undefined
   }
@@ -62,7 +62,10 @@ export class FaultyKv implements Kv {
     return failure === undefined ? this.#kv.write(context, changes, onStage) : Promise.reject(failure)
   }
 
-  /** The error for a write, if any. As in a real store, the first failed write has an unknown outcome, and later writes are refused. */
+  /**
+   * The error for a write, if any. As in a real store, the first failed write has an unknown outcome, and later writes
+   * are rejected.
+   */
   #writeFailure(regionId: RegionId): StrataError | undefined {
     const cause = this.#poison
     if (cause === undefined) {
@@ -71,7 +74,7 @@ export class FaultyKv implements Kv {
       this.#poison = fault === 'ENOSPC' ? new NoSpaceError(path) : new FileIoError(path, 'write', fault)
       return new WriteOutcomeUnknownError(regionId, 'failure', { cause: this.#poison })
     }
-    const detail = `${path} takes no more writes since one failed (${cause.message}): remove the fault rule`
+    const detail = `${path} rejects writes after a write failure (${cause.message}): remove the fault rule`
     if (cause instanceof NoSpaceError) return new StoreDiskFullError([this.#storeId], detail, { cause })
     return new StoreStoppedError(this.#storeId, { cause: new EnginePoisonedError(detail, { cause }) })
   }

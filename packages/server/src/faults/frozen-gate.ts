@@ -1,4 +1,4 @@
-/** Lets callers wait while it is frozen. */
+/** Blocks callers while it is frozen. */
 export class FrozenGate {
   #thawed: Promise<void> | undefined
   #open: (() => void) | undefined
@@ -21,7 +21,7 @@ export class FrozenGate {
     this.#thawed = undefined
   }
 
-  /** Thaws for good, because a node that closes must not wait for calls that it holds up itself. */
+  /** Thaws permanently, so that shutdown does not wait for frozen calls. */
   close(): void {
     this.#isLocked = true
     this.thaw()

@@ -5,15 +5,18 @@ import { type ArmedFault, type CallAction, type FaultableMethod, FaultTable } fr
 import { FaultyKv } from './faulty-kv.ts'
 import { FrozenGate } from './frozen-gate.ts'
 
-/** Options of a node in which faults can be injected. */
+/** Fault injection options of a node. */
 export interface FaultOptions {
-  /** Seed of all random decisions, a whole number in [0, 2^53). Default: drawn at random, and logged. */
+  /** Seed for all random decisions, an integer in [0, 2^53). Default: a random seed, which is logged. */
   readonly seed?: number
-  /** Allows addresses that other machines can reach. They can then break the node. Default false: such a node does not open. */
+  /**
+   * Allows non-loopback addresses, which lets other machines inject faults. Default: false, and such a node fails to
+   * open.
+   */
   readonly exposed?: boolean
 }
 
-/** The part of a node to freeze: the store, the placement driver, or both (`node`). */
+/** The part of a node to freeze: the store, PD, or both (`node`). */
 export type FrozenPart = 'store' | 'pd' | 'node'
 
 /** Injects faults into a node, for tests. With the same seed, the same calls get the same faults. */
@@ -21,17 +24,17 @@ export interface Faults {
   readonly seed: number
   /** Adds a rule, which applies from the next call on. As text it looks like `KvPrewrite: ServerIsBusy 10%`. @throws FaultRuleError */
   add(rule: FaultRule | string): ArmedFault
-  /** Adds all rules, or none if one of them is wrong. @throws FaultRuleError */
+  /** Adds all rules, or none if one of them is invalid. @throws FaultRuleError */
   addAll(rules: readonly (FaultRule | string)[]): readonly ArmedFault[]
   /** Removes a rule. Returns false when there is none with this id. */
   remove(id: number): boolean
-  /** Removes all rules and thaws the node. Rules that are added afterwards get the same random numbers as the first ones got. */
+  /** Removes all rules, thaws the node and resets the RNG sequence. */
   clear(): void
-  /** All rules, in the order in which they are tried. */
+  /** All rules, in evaluation order. */
   list(): readonly ArmedFault[]
   /**
-   * Stops answering while connections stay open, as if the process were suspended. Calls that arrive meanwhile wait, and are executed after
-   * `thaw`. The status port and the pings of HTTP/2 still answer.
+   * Stops responding while keeping connections open, as if the process were suspended. Incoming calls are queued and
+   * executed after `thaw`. The status port and HTTP/2 pings keep working.
    */
   freeze(part?: FrozenPart): void
   thaw(part?: FrozenPart): void
@@ -48,7 +51,7 @@ export interface NodeFaultsOptions {
   readonly methods: readonly FaultableMethod[]
 }
 
-/** The {@link Faults} of one node, with the methods by which its services and its engine ask for faults. */
+/** A node's {@link Faults}, plus the hooks through which its services and engine inject them. */
 export class NodeFaults implements Faults {
   readonly seed: number
   readonly gates: Readonly<Record<'store' | 'pd', FrozenGate>> = { store: new FrozenGate(), pd: new FrozenGate() }
@@ -64,7 +67,7 @@ export class NodeFaults implements Faults {
     this.#logger = deps.logger
     this.#injected = deps.telemetry.counter({
       name: 'stratakv_faults_injected_total',
-      help: 'Faults that were injected on purpose, by fault and by method or disk operation.',
+      help: 'Injected faults, by fault and by method or disk operation.',
       labels: ['fault', 'method'],
     })
   }
@@ -117,7 +120,11 @@ export class NodeFaults implements Faults {
     return this.#kv
   }
 
-  /** The fault for a call, if any. @param path such as `tikvpb.Tikv/KvGet` @param region id of the region that the call names, if any */
+  /**
+   * Returns the fault for a call, if any.
+   * @param path such as `tikvpb.Tikv/KvGet`
+   * @param region the call's region id, if any
+   */
   decideCall(path: string, region: number | undefined): CallAction | undefined {
     const action = this.#isClosed ? undefined : this.#table.decideCall(path, region)
     if (action !== undefined) this.#note(action.fault, path.slice(path.indexOf('/') + 1))

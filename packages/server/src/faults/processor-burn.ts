@@ -1,12 +1,15 @@
 import type { Clock } from '@stratakv/core'
 
-/** Steps between two looks at the clock. They take less than a millisecond. */
+/** Iterations between clock checks, which take less than a millisecond. */
 const stepCount = 20_000
 
-/** More than a fast processor does in a millisecond. A simulated clock stands still meanwhile, so the time alone would never end. */
+/**
+ * More rounds than a fast CPU completes per millisecond. This bounds the loop under a simulated clock, which does not
+ * advance.
+ */
 const roundsMaxOfMs = 200
 
-/** Calculates something useless for so long. The name of this function is in the profiles of that time. */
+/** Busy-loops for `burnMs`. This function's name appears in CPU profiles taken meanwhile. */
 export function burnProcessor(clock: Clock, burnMs: number): number {
   const end = clock.now() + burnMs
   let value = 1

@@ -24,13 +24,16 @@ export interface ResolvedLocks {
 export interface GcCoordinatorDeps {
   readonly clock: Clock
   readonly placementDriver: PlacementDriver
-  /** Where PD records that an application manages the safe point. Absent: only an application that raises it is noticed. */
+  /**
+   * Where PD records that an application manages the safe point. If omitted, this is detected only when the application
+   * advances it.
+   */
   readonly records?: ClusterRecords | undefined
   readonly logger: Logger
   readonly telemetry: Telemetry
   /**
-   * True when this store is the one that moves the safe point for its cluster. All stores could, but each run asks every region for its locks.
-   * Two stores that both do it for a moment cause no harm.
+   * True if this store coordinates GC for the cluster. Only one does, because each run scans every region for locks. A
+   * brief overlap of two coordinators is harmless.
    */
   readonly isInCharge: () => boolean
   /**
@@ -41,7 +44,7 @@ export interface GcCoordinatorDeps {
 }
 
 export interface GcCoordinatorOptions {
-  /** `gc.life-time`. A version can be dropped when a newer one replaced it longer ago than this. */
+  /** `gc.life-time`: how long an overwritten version is retained. */
   readonly lifeTimeMs: number
   /** `gc.run-interval` */
   readonly runIntervalMs: number
@@ -50,25 +53,26 @@ export interface GcCoordinatorOptions {
 /** Result of one run. `safePoint` is the safe point after it. */
 export type GcRun =
   | { readonly type: 'moved'; readonly safePoint: Timestamp; readonly resolvedLockCount: number }
-  /** The safe point cannot move yet. `heldBy` names the setting, transaction or service that keeps it back. */
+  /** The safe point cannot advance yet. `heldBy` names the setting, transaction or service that blocks it. */
   | { readonly type: 'held'; readonly safePoint: Timestamp; readonly heldBy: string }
-  /** Another process, such as TiDB, manages the safe point. This run left it alone. */
+  /** Another process, such as TiDB, manages the safe point. This run did not change it. */
   | { readonly type: 'elsewhere'; readonly safePoint: Timestamp }
 
 /**
- * Time between telling clients the new safe point and telling stores. Clients may use the safe point that they know for this long
- * (client-go `GcSafePointCacheInterval`).
+ * Delay between publishing a new safe point to clients and to stores. Clients cache it for this long (client-go
+ * `GcSafePointCacheInterval`).
  */
 export const clientCacheMs = 100_000
-/** Longest time to the first run after the start, to the next run after a failure, and between two questions who is in charge. */
+/** Maximum delay before the first run, before a retry, and between checks of whether this store is the GC leader. */
 const soonMs = 60_000
 
 /**
- * Moves the safe point, so that stores can drop old versions. One store of a cluster does it for all. In a TiDB cluster, TiDB does it. Two
- * processes that do it cause no harm, but this one leaves the safe point alone once an application has set it.
+ * Advances the GC safe point, so that stores can delete old versions. One store does this for the cluster; in a TiDB
+ * cluster, TiDB does. Two coordinators are harmless, but this one stops once an application has set the safe point.
  *
- * The order of the steps keeps data safe. First all old locks are resolved, because the fate of a lock may be recorded in a version that is
- * about to be dropped. Then clients learn the new safe point, and refuse to read before it. Stores learn it last, when all clients know it.
+ * Safety depends on the order of the steps. Old locks are resolved first, because a transaction's status may be
+ * recorded in a version that is about to be deleted. Then the safe point is published to clients, which reject older
+ * reads. Stores get it last, once all clients have it.
  */
 export class GcCoordinator {
   readonly #deps: GcCoordinatorDeps
@@ -85,12 +89,12 @@ export class GcCoordinator {
     this.#options = options
     this.#runs = deps.telemetry.counter({
       name: 'tidb_tikvclient_gc_worker_actions_total',
-      help: 'Runs of the collection of garbage by what they came to',
+      help: 'GC runs by outcome',
       labels: ['type'],
     })
     this.#stages = deps.telemetry.histogram({
       name: 'tidb_tikvclient_gc_seconds',
-      help: 'How long the stages of a run take',
+      help: 'Duration of the stages of a GC run',
       labels: ['stage'],
     })
   }
@@ -101,19 +105,19 @@ export class GcCoordinator {
   }
 
   /**
-   * Aborts a run that is under way, which does no harm. Does not wait for the run: its calls to the placement driver can take many seconds to
-   * fail. Idempotent.
+   * Aborts a run in progress, which is safe. Does not wait for it, because PD calls can take many seconds to fail.
+   * Idempotent.
    */
   close(): void {
     this.#stop.abort()
     this.#timer?.cancel()
   }
 
-  /** Does one run now. Runs must not overlap. @throws what the placement driver and `resolveLocksBefore` throw */
+  /** Runs GC once. Runs must not overlap. @throws errors of the PD client and of `resolveLocksBefore` */
   async run(): Promise<GcRun> {
     const { placementDriver } = this.#deps
     const present = await placementDriver.gcSafePoint()
-    // The real PD keeps no record of applications, so a safe point that has grown is the only sign there.
+    // Upstream PD does not record external GC, so a safe point that has advanced is the only sign of it.
     const isElsewhere = this.#known !== undefined && present > this.#known
     this.#known = present
     if (isElsewhere || (await this.#isExternal())) return { type: 'elsewhere', safePoint: present }
@@ -125,7 +129,7 @@ export class GcCoordinator {
     if (wanted <= present) return { type: 'held', safePoint: present, heldBy: `transaction ${oldestAliveStartTs}` }
     // Resolving locks can take long, and the next steps cannot be undone.
     if (await this.#isExternal()) return { type: 'elsewhere', safePoint: present }
-    // `gc_worker` is the name that TiDB uses. From now on the placement driver ignores services that ask to keep older versions.
+    // `gc_worker` is the service id that TiDB uses. After this call, PD ignores service safe points below it.
     const lowest = await placementDriver.updateServiceSafePoint('gc_worker', wanted, Number.POSITIVE_INFINITY)
     const safePoint = lowest.safePoint < wanted ? lowest.safePoint : wanted
     if (safePoint <= present) return { type: 'held', safePoint: present, heldBy: `service ${lowest.serviceId}` }
@@ -147,12 +151,15 @@ export class GcCoordinator {
     })
   }
 
-  /** Does a run, if this store is in charge, and logs its result. Returns the time until the next run, in milliseconds. */
+  /**
+   * Runs GC if this store is the GC leader, and logs the result. Returns the delay until the next run in milliseconds.
+   */
   async #attempt(): Promise<number> {
     const { logger, isInCharge } = this.#deps
     const { runIntervalMs } = this.#options
     if (!isInCharge()) {
-      // Whoever is in charge moves the safe point, and is not a stranger when this store takes over.
+      // The current GC leader advances the safe point, which must not be mistaken for external GC if this store takes
+      // over.
       this.#known = undefined
       return Math.min(soonMs, runIntervalMs)
     }
@@ -165,7 +172,7 @@ export class GcCoordinator {
       if (this.#stop.signal.aborted) return runIntervalMs
       const nextMs = Math.min(soonMs, runIntervalMs)
       this.#runs.add(1, 'failed')
-      logger.warn('garbage collection could not move the safe point', { error: String(error), nextTryMs: nextMs })
+      logger.warn('failed to advance the GC safe point', { error: String(error), nextTryMs: nextMs })
       return nextMs
     }
   }
@@ -175,7 +182,7 @@ export class GcCoordinator {
     const safePointTime = new Date(physicalMs(outcome.safePoint)).toISOString()
     const safePoint = { safePoint: outcome.safePoint, safePointTime }
     if (outcome.type === 'moved') {
-      logger.info('garbage collection moved the safe point', {
+      logger.info('advanced the GC safe point', {
         ...safePoint,
         resolvedLocks: outcome.resolvedLockCount,
       })
@@ -185,7 +192,7 @@ export class GcCoordinator {
         safePoint,
       )
     } else if (outcome.heldBy !== 'gc.life-time') {
-      logger.warn('garbage collection is held back', { ...safePoint, by: outcome.heldBy })
+      logger.warn('GC safe point is blocked', { ...safePoint, by: outcome.heldBy })
     }
   }
 
@@ -197,7 +204,7 @@ export class GcCoordinator {
     return resolved
   }
 
-  /** Waits. @throws the reason of the abort when the coordinator is closed meanwhile */
+  /** Sleeps. @throws the abort reason if the coordinator is closed meanwhile */
   async #pause(delayMs: number): Promise<void> {
     const { signal } = this.#stop
     signal.throwIfAborted()

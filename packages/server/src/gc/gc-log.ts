@@ -3,27 +3,27 @@ import type { GcEvent } from '@stratakv/storage'
 import type { Logger } from '../log/logger.ts'
 import type { PlacementDriverNews } from '../placement-driver-news.ts'
 
-/** Logs the events of the worker that drops old versions. */
+/** Logs the events of the GC worker. */
 export function logGcEvent(
   { logger, news }: { readonly logger: Logger; readonly news: PlacementDriverNews },
   event: GcEvent,
 ): void {
   if (event.type === 'safe-point-unknown') {
-    news.failed('the safe point could not be read', event.error)
+    news.failed('failed to read the GC safe point', event.error)
     return
   }
   const { safePoint } = event
   const safePointTime = new Date(physicalMs(safePoint)).toISOString()
   if (event.type === 'begun') {
-    logger.debug('dropping old versions', { safePoint, safePointTime })
+    logger.debug('GC started', { safePoint, safePointTime })
   } else if (event.type === 'finished') {
-    logger.info('dropped old versions', {
+    logger.info('GC finished', {
       safePoint,
       safePointTime,
       count: event.deletedCount,
       tookMs: Math.round(event.tookMs),
     })
   } else {
-    logger.warn('dropping old versions was interrupted', { safePoint, safePointTime, error: String(event.error) })
+    logger.warn('GC was interrupted', { safePoint, safePointTime, error: String(event.error) })
   }
 }

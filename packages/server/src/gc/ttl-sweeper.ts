@@ -2,7 +2,7 @@ import { TtlSweeper, type TtlSweeperDeps } from '@stratakv/storage'
 import type { LiveConfig } from '../config/live-config.ts'
 import type { Logger } from '../log/logger.ts'
 
-/** Makes the part that deletes expired values; `undefined` when the API version has none, or when the garbage collection deletes them. */
+/** Creates the TTL sweeper. Returns `undefined` if the API version has no TTL, or if GC deletes expired values. */
 export function openTtlSweeper(
   deps: Omit<TtlSweeperDeps, 'onEvent'>,
   { logger, config }: { readonly logger: Logger; readonly config: LiveConfig },

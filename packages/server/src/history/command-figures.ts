@@ -1,18 +1,18 @@
 import type { MetricDistribution } from '../prometheus-telemetry.ts'
 import type { Figures } from './figure-ring.ts'
 
-/** What a node has counted since its start, by kind of command, such as `kv_get`. */
+/** Cumulative counters since startup, by command type such as `kv_get`. */
 export interface CommandCounts {
   readonly durations: ReadonlyMap<string, Pick<MetricDistribution, 'bounds' | 'counts'>>
   readonly failures: ReadonlyMap<string, number>
 }
 
-/** Streams and empty requests are open as long as a client wants, so their duration says nothing. */
+/** Streams and empty requests stay open as long as the client wants, so their duration is meaningless. */
 const isCommand = (kind: string) => !/^(batch_commands|empty)/.test(kind)
 
 /**
- * What commands did between two readings: `rate:KIND` and `failures:KIND` are calls a second, `p99_ms:KIND` is the time within which 99 of 100
- * were answered. Kinds that nobody has called yet are left out.
+ * Computes command metrics between two readings: `rate:KIND` and `failures:KIND` in calls per second, and
+ * `p99_ms:KIND`, the 99th percentile latency. Commands that were never called are omitted.
  */
 export function commandFigures(before: CommandCounts, after: CommandCounts, seconds: number): Figures {
   const figures = new Map<string, number>()
@@ -31,10 +31,9 @@ export function commandFigures(before: CommandCounts, after: CommandCounts, seco
 }
 
 /**
- * The value below which a part of the observations lies, if they are spread evenly within their bucket. Prometheus' `histogram_quantile` does the
- * same.
+ * Estimates a quantile by linear interpolation within its bucket, like Prometheus' `histogram_quantile`.
  *
- * @param counts one more than `bounds`: the last is of the observations above all bounds, which count as the highest bound
+ * @param counts has one more element than `bounds`: the overflow bucket, whose observations count as the highest bound
  */
 export function quantile(part: number, bounds: readonly number[], counts: ArrayLike<number>): number {
   let left = 0

@@ -1,37 +1,43 @@
-/** Figures of one interval by name. */
+/** The metric values of one interval, by name. */
 export type Figures = ReadonlyMap<string, number>
 
 export interface RingOptions {
   readonly intervalMs: number
-  /** The ring remembers so many intervals, and then overwrites the oldest. */
+  /** Capacity of the ring. The oldest interval is overwritten when it is full. */
   readonly intervalCount: number
-  /** Further names are ignored, so that the memory is bounded: each name takes 4 bytes an interval. */
+  /** Further series are ignored to bound memory: each uses 4 bytes per interval. */
   readonly maxNameCount: number
 }
 
-/** Figures of a time range. */
+/** The metrics of a time range. */
 export interface FigureRange {
-  /** Beginning of the first interval, Unix milliseconds. */
+  /** Start of the first interval, in Unix milliseconds. */
   readonly from: number
   readonly intervalMs: number
-  /** One value for each interval, by name. `undefined`: there was none. Names without any value are left out. */
+  /** One value per interval, by name; `undefined` marks a gap. Series without any value are omitted. */
   readonly figures: ReadonlyMap<string, readonly (number | undefined)[]>
 }
 
-/** All that a ring remembers. */
+/** The complete state of a ring. */
 export interface RingContent {
-  /** Which interval each slot holds, counted from 1970. */
+  /** The interval number of each slot, counted from the Unix epoch. */
   readonly intervals: Float64Array
-  /** The value of each slot, by name. `NaN`: there is none. */
+  /** The value of each slot, by name; `NaN` marks a gap. */
   readonly columns: ReadonlyMap<string, Float32Array>
 }
 
-/** Remembers the figures of the last intervals. An interval begins at a whole multiple of its length, so those of several nodes match. */
+/**
+ * A ring buffer of recent metric values. Intervals start at multiples of their length, so they are aligned across
+ * nodes.
+ */
 export class FigureRing {
   readonly intervalMs: number
   readonly #intervalCount: number
   readonly #maxNameCount: number
-  /** Which interval each slot holds, counted from 1970. After a pause or a change of the clock old ones are told from new ones by this. */
+  /**
+   * The interval number of each slot, counted from the Unix epoch. It identifies stale slots after a pause or a clock
+   * change.
+   */
   #intervals: Float64Array
   /** `NaN`: no value. */
   #columns = new Map<string, Float32Array>()
@@ -43,7 +49,7 @@ export class FigureRing {
     this.#intervals = new Float64Array(intervalCount).fill(-1)
   }
 
-  /** Sets the figures of the interval that contains a time. They replace those that it had. */
+  /** Replaces the metrics of the interval that contains `unixMs`. */
   set(unixMs: number, figures: Figures): void {
     const interval = Math.floor(unixMs / this.intervalMs)
     const slot = interval % this.#intervalCount
@@ -55,7 +61,7 @@ export class FigureRing {
     }
   }
 
-  /** The intervals that touch a range of Unix milliseconds, as far as the ring reaches back from `to`. */
+  /** Returns the intervals that overlap a range of Unix milliseconds, as far as the ring reaches back from `to`. */
   read(from: number, to: number): FigureRange {
     const end = Math.floor(to / this.intervalMs) + 1
     const start = Math.max(Math.floor(from / this.intervalMs), end - this.#intervalCount)
@@ -72,17 +78,17 @@ export class FigureRing {
     return { from: start * this.intervalMs, intervalMs: this.intervalMs, figures }
   }
 
-  /** The arrays of the ring itself, which change with the next figures. */
+  /** The ring's own arrays, which change with the next `set`. */
   get content(): RingContent {
     return { intervals: this.#intervals, columns: this.#columns }
   }
 
-  /** Goes on with what a ring of the same size has remembered. The arrays belong to this ring from now on. Ignores content of another size. */
+  /** Restores saved contents and takes ownership of the arrays. Contents of a different size are ignored. */
   restore({ intervals, columns }: RingContent): void {
     const isOfThisSize = [intervals, ...columns.values()].every(({ length }) => length === this.#intervalCount)
     if (!isOfThisSize) return
     this.#intervals = intervals
-    // Names without values are of a former version, and would take the place of new ones.
+    // Empty series are left over from an older version and would count against the limit.
     this.#columns = new Map([...columns].filter(([, values]) => values.some((value) => !Number.isNaN(value))))
   }
 

@@ -3,12 +3,15 @@ import { crc32 } from 'node:zlib'
 import { type FileSystem, parentDirectory } from '@stratakv/core'
 import type { HistoryContent } from './figure-history.ts'
 
-/** Grows when the content gets another meaning. Files of another format are ignored. */
+/** The file format version. Files with another version are ignored. */
 const format = 1
 
 const checksumBytes = 4
 
-/** Reads a saved history. `undefined`: there is none, or the file is damaged or of another format. @throws FileIoError */
+/**
+ * Reads a saved history. Returns `undefined` if the file is missing, corrupted or in another format. @throws
+ * FileIoError
+ */
 export async function readHistoryFile(fs: FileSystem, path: string): Promise<HistoryContent | undefined> {
   if ((await fs.stat(path)) === undefined) return undefined
   const file = await fs.open(path, 'read')

@@ -5,15 +5,18 @@ import type { NodeHistory } from './node-history.ts'
 
 const hourMs = 3_600_000
 
-/** Serves the key figures of the node at `GET /history`. `from` and `to` are Unix milliseconds; the default is the last hour. */
+/**
+ * Serves the node's metric history at `GET /history`. `from` and `to` are Unix milliseconds; the default is the last
+ * hour.
+ */
 export function historyHttp(clock: Clock, history: NodeHistory): HttpHandler {
   return ({ method, path, query }) => {
     if (path !== '/history') return undefined
-    if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'only GET is served here\n')
+    if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'method not allowed: use GET\n')
     const now = clock.unixMs()
     const to = Math.min(now, Number(query.get('to') ?? now))
     const from = Number(query.get('from') ?? to - hourMs)
-    if (!(from >= 0 && to >= from)) return textAnswer(400, 'from and to take Unix milliseconds, and from comes first\n')
+    if (!(from >= 0 && to >= from)) return textAnswer(400, 'from and to must be Unix milliseconds, with from <= to\n')
     const range = history.read(from, to)
     const report: HistoryReport = {
       unix_ms: now,
@@ -26,7 +29,7 @@ export function historyHttp(clock: Clock, history: NodeHistory): HttpHandler {
   }
 }
 
-/** Four digits are more than anybody sees in a curve, and make the answer a third as long. */
+/** Four significant digits are enough for a chart, and shrink the response to a third. */
 function shortNumber(value: number | undefined): number | null {
   return value === undefined ? null : Number(value.toPrecision(4))
 }

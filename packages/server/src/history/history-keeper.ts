@@ -13,8 +13,8 @@ export interface HistoryKeeperDeps {
 const saveIntervalMs = 2 * 60_000
 
 /**
- * Saves a history to a file every 2 minutes and at the end, so that it survives a restart. A history that cannot be read or saved is no reason to
- * stop a node: the log tells why, and the node goes on.
+ * Saves a history to a file every 2 minutes and on close, so that it survives a restart. Read and write errors are
+ * logged and do not stop the node.
  */
 export class HistoryKeeper {
   readonly #deps: HistoryKeeperDeps
@@ -22,7 +22,7 @@ export class HistoryKeeper {
   readonly #figures: FigureHistory
   #timer: Timer | undefined
   #saving: Promise<void> = Promise.resolve()
-  /** The log tells of the first failure in a row only. */
+  /** Only the first of consecutive failures is logged. */
   #hasFailed = false
 
   private constructor(deps: HistoryKeeperDeps, path: string, figures: FigureHistory) {
@@ -32,26 +32,26 @@ export class HistoryKeeper {
     this.#arm()
   }
 
-  /** Fills `figures` with what the file has, and keeps the file up to date from now on. */
+  /** Loads the file into `metrics`, then saves it periodically. */
   static async open(deps: HistoryKeeperDeps, path: string, figures: FigureHistory): Promise<HistoryKeeper> {
     try {
       const saved = await readHistoryFile(deps.fs, path)
       if (saved !== undefined) figures.restore(saved)
     } catch (error) {
-      deps.logger.warn('the key figures of the time before the start cannot be read', { path, error: String(error) })
+      deps.logger.warn('failed to load the metric history', { path, error: String(error) })
     }
     return new HistoryKeeper(deps, path, figures)
   }
 
   /** Saves the history for the last time. */
   async close(): Promise<void> {
-    // The end of a save sets the timer again.
+    // A save reschedules the timer when it finishes.
     await this.#saving
     this.#timer?.cancel()
     await this.#save()
   }
 
-  /** The next time is counted from the end of a save, so that a slow disk never has two to do. */
+  /** The interval starts when a save finishes, so saves never overlap on a slow disk. */
   #arm(): void {
     this.#timer = this.#deps.clock.after(saveIntervalMs, () => {
       this.#saving = this.#save()
@@ -66,7 +66,7 @@ export class HistoryKeeper {
     } catch (error) {
       if (this.#hasFailed) return
       this.#hasFailed = true
-      this.#deps.logger.warn('the key figures of the node cannot be saved, and are lost at a restart', {
+      this.#deps.logger.warn('failed to save the metric history; it will be lost at restart', {
         path: this.#path,
         error: String(error),
       })

@@ -5,19 +5,19 @@ import { type CommandCounts, commandFigures } from './command-figures.ts'
 import { type FigureHistory, shortIntervalMs } from './figure-history.ts'
 import type { Figures } from './figure-ring.ts'
 
-/** What a store has at this moment. */
+/** A point-in-time sample of a store. */
 export interface StoreMoment {
   readonly regionCount: number
   readonly leaderCount: number
   /** All sizes are 0 when the disk space is not known. */
   readonly diskSpace: DiskSpace
-  /** True while flow control slows clients down. */
+  /** True while flow control throttles writes. */
   readonly isThrottled: boolean
 }
 
-/** What the process of a node has used. */
+/** Resource usage of the node's process. */
 export interface ProcessUse {
-  /** Since its start. */
+  /** Cumulative since process start. */
   readonly cpuSeconds: number
   readonly memoryBytes: number
 }
@@ -29,11 +29,11 @@ export interface NodeHistoryDeps {
   readonly loopDelay: LoopDelay
   readonly processUse: () => ProcessUse
   readonly store: () => StoreMoment
-  /** Gets the figures. */
+  /** Receives the samples. */
   readonly figures: FigureHistory
 }
 
-/** Adds the key figures of a node to a history, every 10 seconds. */
+/** Samples a node's key metrics into a history every 10 seconds. */
 export class NodeHistory {
   readonly #deps: NodeHistoryDeps
   #before: Reading
@@ -45,7 +45,7 @@ export class NodeHistory {
     this.#arm()
   }
 
-  /** The figures between two times, Unix milliseconds. */
+  /** Returns the metrics between two Unix millisecond times. */
   read(from: number, to: number): ReturnType<FigureHistory['read']> {
     return this.#deps.figures.read(from, to, this.#deps.clock.unixMs())
   }
@@ -55,13 +55,13 @@ export class NodeHistory {
     this.#deps.loopDelay.close()
   }
 
-  /** Waits for the end of the interval. */
+  /** Schedules a sample for the end of the current interval. */
   #arm(): void {
     const unixMs = this.#deps.clock.unixMs()
     const end = (Math.floor(unixMs / shortIntervalMs) + 1) * shortIntervalMs
     this.#timer = this.#deps.clock.after(end - unixMs, () => {
       const after = this.#read()
-      // A timer can be a little early by the clock on the wall, so the middle of the interval says which one it was.
+      // A timer can fire slightly early in wall-clock time, so the interval is identified by its midpoint.
       this.#deps.figures.add(end - shortIntervalMs / 2, this.#figuresSince(this.#before, after))
       this.#before = after
       this.#arm()
@@ -83,7 +83,7 @@ export class NodeHistory {
   #figuresSince(before: Reading, after: Reading): Figures {
     const { store, loopDelay } = this.#deps
     const { regionCount, leaderCount, diskSpace, isThrottled } = store()
-    // Two readings are never at the same moment, except when the machine has slept.
+    // Two readings can coincide only if the machine was suspended.
     const seconds = Math.max(0.001, (after.at - before.at) / 1000)
     const delay = loopDelay.take()
     return new Map([

@@ -13,16 +13,16 @@ export interface ServedHistory {
   close(): Promise<void>
 }
 
-/** Where the key figures of a node are saved. */
+/** Where a node's metric history is saved. */
 export interface HistoryPlace {
   readonly fs: FileSystem
   readonly path: string
 }
 
 /**
- * Begins to keep the key figures of a running node. Figures of the process are those of all nodes in it.
+ * Starts recording a node's metric history. Process metrics cover all nodes in the process.
  *
- * @param place absent: the figures begin anew when the node is started
+ * @param location if `undefined`, the history is not persisted
  */
 export async function openHistory(
   node: ComposedNode,

@@ -6,11 +6,11 @@ import pino from 'pino'
 export interface LogFileOptions {
   /** The log file. Its directory is created if missing. */
   readonly path: string
-  /** Largest size of the log file, in bytes. Before it grows beyond this, it is renamed and a new one begins. 0 = no limit. */
+  /** The file is rotated before it exceeds this size. 0 = no limit. */
   readonly maxSizeBytes: number
-  /** Renamed log files are removed after this many days. 0 = never. */
+  /** Rotated log files are removed after this many days. 0 = never. */
   readonly maxDays: number
-  /** Number of renamed log files that are kept. The oldest are removed. 0 = all are kept. */
+  /** Maximum number of rotated files. The oldest are deleted first. 0 = no limit. */
   readonly maxBackupCount: number
 }
 
@@ -20,24 +20,24 @@ export class LogFileError extends StrataError {
   readonly path: string
   constructor(path: string, options: { readonly cause: unknown }) {
     const reason = options.cause instanceof Error ? options.cause.message : String(options.cause)
-    super(`log.file.filename: ${path} cannot be written: ${reason}`, options)
+    super(`log.file.filename: cannot write ${path}: ${reason}`, options)
     this.path = path
   }
 }
 
-/** Where log lines go. */
+/** A destination for log lines. */
 export interface LogOutput {
-  /** Writes the line before it returns. Never throws: when the line cannot be written, it is lost, and the process goes on. */
+  /** Writes the line synchronously. Never throws: a line that cannot be written is dropped. */
   write(line: string): void
 }
 
-/** Lines that could not be written are tried again with the next line. Beyond this many characters they are dropped. */
+/** Unwritten lines are retried with the next line, and dropped beyond this many characters. */
 const maxUnwritten = 64 * 1024
 const dayMs = 86_400_000
 
 type Destination = ReturnType<typeof pino.destination>
 
-/** Synchronous, so that nothing is lost when the process ends. */
+/** Synchronous, so that nothing is lost when the process exits. */
 function openDestination(
   target: { readonly fd: number } | { readonly dest: string; readonly mkdir: true },
 ): Destination {
@@ -52,9 +52,9 @@ export function descriptorOutput(fd: number): LogOutput {
 }
 
 /**
- * Writes to a file and renames the file when it is full, as TiKV does: `tikv.log` becomes `tikv-2026-11-25T22-28-14.123.log` (UTC), and a
- * new `tikv.log` begins. The maintained libraries for this do not fit: some write asynchronously and lose the last lines before a crash,
- * others put a number into the name of the current file, which `tail -F` then cannot follow.
+ * Writes to a file and rotates it by size, as TiKV does: `tikv.log` is renamed to `tikv-2026-11-25T22-28-14.123.log`
+ * (UTC) and a new `tikv.log` is created. The maintained rotation libraries are unsuitable: some write asynchronously
+ * and lose the last lines in a crash, and others number the current file, which breaks `tail -F`.
  *
  * @throws LogFileError
  */
@@ -68,7 +68,7 @@ export function rotatingOutput({ clock }: { readonly clock: Clock }, options: Lo
   } catch (cause) {
     throw new LogFileError(path, { cause })
   }
-  /** Time in the name of the last renamed file. The next one gets a later time, so that two names never collide. */
+  /** Timestamp in the name of the last rotated file. The next one is always later, so names never collide. */
   let lastRotationMs = 0
 
   const rotate = () => {
@@ -82,7 +82,7 @@ export function rotatingOutput({ clock }: { readonly clock: Clock }, options: Lo
       sizeBytes = 0
       removeOldBackups(options, clock.unixMs())
     } catch {
-      // Lines still go to the old file, even if it was renamed already. The next try is after another `maxSizeBytes`.
+      // Keep writing to the old file, even if it was already renamed, and retry after another `maxSizeBytes`.
       sizeBytes = 0
     }
   }
@@ -113,7 +113,7 @@ function backupPath(path: string, unixMs: number): string {
   return join(dirname(path), `${basename(path, extension)}-${stampOf(unixMs)}${extension}`)
 }
 
-/** Names among `files` that are to be removed: renamed log files older than `maxDays`, and the oldest beyond `maxBackupCount`. */
+/** Returns the rotated files to delete: those older than `maxDays`, and the oldest beyond `maxBackupCount`. */
 export function expiredBackups(
   files: readonly string[],
   { path, maxDays, maxBackupCount }: LogFileOptions,

@@ -2,8 +2,8 @@ import { type HttpHandler, jsonAnswer, textAnswer } from '@stratakv/core'
 import { type Logger, type LogLevel, logLevels } from './logger.ts'
 
 /**
- * Lets `pd-ctl log debug` and `pd-ctl config set log.level debug` change what this process logs, until it is restarted. Each process answers for
- * itself. Other requests go to `next`.
+ * Lets `pd-ctl log debug` and `pd-ctl config set log.level debug` change this process's log level until it restarts.
+ * These requests are not forwarded to the leader. All others go to `next`.
  */
 export function logLevelHttp(logger: Logger, next: HttpHandler): HttpHandler {
   return (request) => {
@@ -13,36 +13,36 @@ export function logLevelHttp(logger: Logger, next: HttpHandler): HttpHandler {
     if (!isLog && asked === undefined) return next(request)
     if (method !== 'POST') return jsonAnswer(405, `method ${method} is not allowed here`)
     const level = logLevels.find((each) => each === (isLog ? jsonIn(body) : asked))
-    if (level === undefined) return jsonAnswer(400, `log level takes ${logLevels.join(', ')}`)
-    if (logger.setLevel === undefined) return jsonAnswer(501, 'the program around this node decides what is logged')
+    if (level === undefined) return jsonAnswer(400, `log level must be one of ${logLevels.join(', ')}`)
+    if (logger.setLevel === undefined) return jsonAnswer(501, 'the log level is controlled by the embedding application')
     logger.setLevel(level)
     return jsonAnswer(200, 'The log level is updated.')
   }
 }
 
-/** TiKV's names of levels that have another name here. */
+/** Maps TiKV's level names to ours where they differ. */
 const tikvLevels: Readonly<Record<string, LogLevel>> = { trace: 'debug', warning: 'warn', critical: 'fatal' }
 
 /**
- * Changes what this process logs until it is restarted, at `PUT /log-level` with `{"log-level": "debug"}`, as on the status port of TiKV.
+ * Changes the log level until restart, via `PUT /log-level` with `{"log-level": "debug"}`, as on TiKV's status port.
  */
 export function storeLogLevelHttp(logger: Logger): HttpHandler {
   return ({ method, path, body }) => {
     if (path !== '/log-level') return undefined
-    if (method !== 'PUT') return textAnswer(405, 'only PUT is served here\n')
+    if (method !== 'PUT') return textAnswer(405, 'method not allowed: use PUT\n')
     const asked = (jsonIn(body) as Record<string, unknown> | null | undefined)?.['log-level']
     const level =
       logLevels.find((each) => each === asked) ??
       (Object.hasOwn(tikvLevels, String(asked)) ? tikvLevels[String(asked)] : undefined)
     if (level === undefined)
       return textAnswer(400, `send a JSON object such as {"log-level": "debug"}. Levels are ${logLevels.join(', ')}\n`)
-    if (logger.setLevel === undefined) return textAnswer(501, 'the program around this node decides what is logged\n')
+    if (logger.setLevel === undefined) return textAnswer(501, 'the log level is controlled by the embedding application\n')
     logger.setLevel(level)
     return textAnswer(200, '')
   }
 }
 
-/** The level in `{"log.level": ...}`. A request with other options too is not for this handler. */
+/** Extracts the level from `{"log.level": ...}`. Requests that also set other options are not handled here. */
 function logLevelOption(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return undefined
   const [option, ...others] = Object.entries(value)

@@ -1,15 +1,15 @@
 /**
- * TiKV's text form of a log line, which its dashboards and collectors parse:
+ * TiKV's text log format, which its dashboards and collectors parse:
  *
  *     [2026/11/25 22:28:14.123 +00:00] [INFO] [<unknown>] ["shutting down"] [signal=SIGTERM]
  *
- * Time, level, source file, message, fields. A value is quoted as a JSON text when it holds a blank, a control character or one of `"=[]`.
+ * Time, level, source file, message, fields. A value is quoted as a JSON string if it contains a space, a control character or one of `"=[]`.
  */
 
-/** Stands where TiKV writes the source file. Positions in a bundle would help nobody. */
+/** Placeholder for TiKV's source location, because positions in a bundle are not useful. */
 const unknownSource = '<unknown>'
 
-/** Formats one log line, with its newline. `fields` appear in their own order. */
+/** Formats one log line, with its newline. `fields` appear in insertion order. */
 export function textLine(
   time: string,
   level: string,
@@ -25,7 +25,7 @@ export function textLine(
 export function logTime(unixMs: number): string {
   const date = new Date(unixMs)
   const offset = -date.getTimezoneOffset()
-  // The instant is shifted by the offset, so that its text in UTC shows the local time.
+  // Shifting by the offset makes the UTC string show local time.
   const [day, time] = new Date(unixMs + offset * 60_000).toISOString().slice(0, -1).split('T')
   const [hours, minutes] = [Math.floor(Math.abs(offset) / 60), Math.abs(offset) % 60]
   return `${day!.replaceAll('-', '/')} ${time} ${offset < 0 ? '-' : '+'}${twoDigits(hours)}:${twoDigits(minutes)}`
@@ -40,6 +40,6 @@ function textOf(value: unknown): string {
 }
 
 function quoted(text: string): string {
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what must not stand bare in a line
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters must be quoted in a log line
   return text === '' || /[\u0000-\u0020"=[\]\u007f\u2028\u2029]/.test(text) ? JSON.stringify(text) : text
 }

@@ -3,7 +3,7 @@ import pino from 'pino'
 import { descriptorOutput, type LogFileOptions, type LogOutput, rotatingOutput } from './log-file.ts'
 import { logTime, textLine } from './log-line.ts'
 
-/** Fields that are logged with a message. The names `time`, `level` and `message` are taken by the line itself. */
+/** Fields that are logged with a message. The names `time`, `level` and `message` are reserved for the line itself. */
 export type LogFields = Readonly<Record<string, unknown>> & {
   readonly time?: never
   readonly level?: never
@@ -20,7 +20,7 @@ export interface Logger {
   info(message: string, fields?: LogFields): void
   warn(message: string, fields?: LogFields): void
   error(message: string, fields?: LogFields): void
-  /** From now on, messages below this level are dropped. Absent: the level cannot change. */
+  /** Drops subsequent messages below this level. If omitted, the level cannot be changed. */
   setLevel?(level: LogLevel): void
 }
 
@@ -28,7 +28,7 @@ export interface LogOptions {
   readonly level: LogLevel
   /** TiKV's text lines, or TiKV's JSON with one object on each line. */
   readonly format: 'text' | 'json'
-  /** A file descriptor, or a file that is renamed when it is full. */
+  /** A file descriptor, or a file that is rotated by size. */
   readonly output: { readonly fd: number } | LogFileOptions
 }
 
@@ -54,9 +54,9 @@ export function silentLogger(): Logger {
 }
 
 /**
- * Logs through pino in TiKV's formats, so that tools for TiKV's logs can read them. Each line is written before the call returns, so
- * nothing is lost when the process ends. Lines that cannot be written, on a full disk for example, are dropped: a log must not stop the
- * node.
+ * Creates a pino logger that writes TiKV's log formats, so that TiKV's log tools can parse them. Writes are
+ * synchronous, so nothing is lost on exit. Lines that cannot be written, for example on a full disk, are dropped,
+ * because logging must not stop the node.
  *
  * @throws LogFileError
  */
@@ -87,7 +87,7 @@ export function pinoLogger(deps: { readonly clock: Clock }, options: LogOptions)
   }
 }
 
-/** Turns bigints, such as timestamps and cluster ids, into decimal text. Readers of JSON numbers would round them. */
+/** Converts bigints, such as timestamps and cluster ids, to decimal strings, because JSON parsers would round them. */
 function showBigints(fields: LogFields): LogFields {
   return Object.fromEntries(
     Object.entries(fields).map(([name, value]) => [name, typeof value === 'bigint' ? value.toString() : value]),

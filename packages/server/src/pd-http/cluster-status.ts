@@ -4,12 +4,15 @@ import type { PdRegions, PdStore, PdStores } from './pd-answers.ts'
 import { type PdHttp, PdHttpRefusedError, validPdHttp } from './pd-http.ts'
 import { drainOf } from './store-drains.ts'
 
-/** A store with this slow score or a higher one loses its leaders, when evict-slow-store-scheduler is there. */
+/** The slow score at which evict-slow-store-scheduler, if enabled, evicts a store's leaders. */
 const minSlowScore = 80
-/** Moves that ended within this time say how fast the rest will go. */
+/** Operators that finished within this window are used to estimate the remaining time. */
 const paceSeconds = 30
 
-/** Asks a placement driver for the state of its cluster. What an older PD does not tell is left out. @param unixSeconds now */
+/**
+ * Queries PD for the cluster status. Fields that an older PD does not provide are omitted.
+ * @param unixSeconds the current time
+ */
 export async function clusterStatus(pd: PdHttp, unixSeconds: number): Promise<ClusterStatus> {
   checkArgument('pd', pd, validPdHttp)
   checkArgument('unixSeconds', unixSeconds, is.number(0))
@@ -23,15 +26,15 @@ export async function clusterStatus(pd: PdHttp, unixSeconds: number): Promise<Cl
     regionCount('down-peer'),
     pd.get<readonly string[] | null>('/schedulers'),
     pd.get<readonly string[] | null>('/operators'),
-    // PD refuses the question when nothing has ended.
+    // PD returns an error if no operator has finished.
     unlessRefused(pd.get<readonly string[] | null>(`/operators/records?from=${unixSeconds - paceSeconds}`)),
   ])
   const moves = countByReason(running ?? [])
   const schedulers = (names ?? []).map(async (name): Promise<SchedulerStatus> => {
-    // PD knows this path since version 6.3, and answers for some schedulers only.
+    // PD has had this endpoint since 6.3, and only for some schedulers.
     const told = await unlessRefused(pd.get<Diagnosis>(`/schedulers/diagnostic/${name}`))
     const reason = name.replace(/-scheduler$/, '')
-    // Some schedulers count the moves that are under way among those that wait.
+    // Some schedulers include running operators in their waiting count.
     const leftCount = Math.max(told?.waiting_moves ?? 0, moves.get(reason) ?? 0)
     const seconds = secondsLeft(leftCount, finishTimes(ended ?? [], reason))
     return {
@@ -43,7 +46,7 @@ export async function clusterStatus(pd: PdHttp, unixSeconds: number): Promise<Cl
     }
   })
   return {
-    placement_driver: { leader: members.leader?.name ?? 'nobody', member_count: members.members.length },
+    placement_driver: { leader: members.leader?.name ?? 'none', member_count: members.members.length },
     stores: (stores.stores ?? []).map(storeStatus).sort((left, right) => left.id - right.id),
     regions: {
       count: stats.count,
@@ -64,7 +67,7 @@ interface MembersAnswer {
 interface Diagnosis {
   readonly status: string
   readonly summary: string
-  /** Only from StrataKV's placement driver. */
+  /** Only StrataKV's PD sets this. */
   readonly waiting_moves?: number
 }
 
@@ -96,14 +99,17 @@ function storeStatus(answer: PdStore): StoreStatus {
     capacity: status.capacity ?? '0B',
     uptime: status.uptime ?? '',
     version: store.version ?? '',
-    // A drain is kept as a label, which says nothing to people.
+    // The drain label is internal, so it is hidden.
     labels: Object.fromEntries(
       (store.labels ?? []).filter(({ value }) => value !== drain?.text).map(({ key, value }) => [key, value]),
     ),
   }
 }
 
-/** An operator is a text that begins with its reason: `balance-leader {transfer leader: store 1 to 2} (kind:leader, ...`. */
+/**
+ * PD formats an operator as a string that starts with its reason: `balance-leader {transfer leader: store 1 to 2}
+ * (kind:leader, ...`.
+ */
 function countByReason(operators: readonly string[]): Map<string, number> {
   const counts = new Map<string, number>()
   for (const operator of operators) {
@@ -113,7 +119,7 @@ function countByReason(operators: readonly string[]): Map<string, number> {
   return counts
 }
 
-/** When the successful operators with this reason ended, Unix ms. */
+/** Finish times of the successful operators with this reason, in Unix milliseconds. */
 function finishTimes(ended: readonly string[], reason: string): number[] {
   return ended
     .filter((operator) => operator.startsWith(`${reason} `) && operator.includes(') finished'))
@@ -124,7 +130,7 @@ function finishTimes(ended: readonly string[], reason: string): number[] {
     })
 }
 
-/** How long `leftCount` moves take at the pace of those that have ended; `undefined` when that is not known. */
+/** Estimates how long `remainingCount` operators will take at the rate of the finished ones; `undefined` if unknown. */
 export function secondsLeft(leftCount: number, endedUnixMs: readonly number[]): number | undefined {
   if (leftCount === 0 || endedUnixMs.length < 2) return undefined
   const spanMs = Math.max(...endedUnixMs) - Math.min(...endedUnixMs)

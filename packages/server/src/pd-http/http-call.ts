@@ -4,20 +4,20 @@ import { request as requestHttps } from 'node:https'
 import { checkArgument, is } from '@stratakv/core'
 import { type ChannelSecurityOptions, validChannelSecurity } from '@stratakv/grpc/channel'
 
-/** A request over HTTP to a node of the cluster. */
+/** An HTTP request to a node of the cluster. */
 export interface HttpCall {
   readonly method: string
   /** `host:port`. */
   readonly address: string
-  /** With its query. */
+  /** Includes the query string. */
   readonly path: string
   /** Sent as JSON. */
   readonly body?: unknown
-  /** JSON that is sent as it is. Instead of `body`. */
+  /** Serialized JSON, sent verbatim instead of `body`. */
   readonly json?: string
-  /** Further headers, lower-case names. */
+  /** Additional headers, with lower-case names. */
   readonly headers?: Readonly<Record<string, string>>
-  /** Absent: without TLS. */
+  /** If omitted, TLS is not used. */
   readonly security?: ChannelSecurityOptions | undefined
   readonly timeoutMs: number
   readonly signal?: AbortSignal | undefined
@@ -39,11 +39,14 @@ export interface HttpReply {
   readonly status: number
   readonly contentType: string
   readonly body: Buffer
-  /** The body as text. */
+  /** The body as a string. */
   readonly text: string
 }
 
-/** Makes a request. `fetch` of Node takes no certificates. @throws when no whole answer comes */
+/**
+ * Sends an HTTP request. It does not use Node's `fetch`, which has no certificate options. @throws if no complete
+ * response arrives
+ */
 export async function callHttp(call: HttpCall): Promise<HttpReply> {
   checkArgument('call', call, validCall)
   const { address, security, path, body, json } = call
@@ -55,7 +58,7 @@ export async function callHttp(call: HttpCall): Promise<HttpReply> {
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     const request = security === undefined ? requestHttp : requestHttps
     const sent = request(`${security === undefined ? 'http' : 'https'}://${address}${path}`, options, resolve)
-    sent.on('timeout', () => sent.destroy(new Error('no answer')))
+    sent.on('timeout', () => sent.destroy(new Error('request timed out')))
     sent.on('error', reject)
     sent.end(json ?? (body === undefined ? undefined : JSON.stringify(body)))
   })

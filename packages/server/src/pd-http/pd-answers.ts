@@ -1,4 +1,4 @@
-/** Answers of PD's HTTP paths, as far as they are used here. PD leaves out fields that are 0 or empty. */
+/** The fields of PD's HTTP responses that are used here. PD omits fields that are 0 or empty. */
 
 export interface PdStore {
   readonly store: {
@@ -20,7 +20,7 @@ export interface PdStore {
     readonly region_count?: number
     readonly slow_score?: number
     readonly is_busy?: boolean
-    /** As Go writes a duration, such as `1h2m3s`. */
+    /** In Go's duration format, such as `1h2m3s`. */
     readonly uptime?: string
   }
 }

@@ -2,25 +2,25 @@ import { checkArgument, is, StrataError } from '@stratakv/core'
 import { type ChannelSecurityOptions, validChannelSecurity } from '@stratakv/grpc/channel'
 import { callHttp, type HttpCall, type HttpReply } from './http-call.ts'
 
-/** No address of the placement driver answers over HTTP. */
+/** No PD endpoint responds over HTTP. */
 export class PdHttpUnreachableError extends StrataError {
   readonly code = 'PD_HTTP_UNREACHABLE'
   readonly endpoints: readonly string[]
   constructor(endpoints: readonly string[], cause: unknown) {
     const reason = cause instanceof Error ? cause.message : String(cause)
-    super(`no placement driver answers at ${endpoints.join(', ')}: ${reason}`, { cause })
+    super(`cannot connect to PD at ${endpoints.join(', ')}: ${reason}`, { cause })
     this.endpoints = endpoints
   }
 }
 
-/** The placement driver refuses a request over HTTP. */
+/** PD responded with an HTTP error status. */
 export class PdHttpRefusedError extends StrataError {
   readonly code = 'PD_HTTP_REFUSED'
   readonly status: number
   /** Method and path. */
   readonly request: string
   constructor(request: string, status: number, text: string) {
-    super(`the placement driver answers ${request} with ${status}: ${text}`)
+    super(`PD request ${request} failed with status ${status}: ${text}`)
     this.request = request
     this.status = status
   }
@@ -29,7 +29,7 @@ export class PdHttpRefusedError extends StrataError {
 export interface PdHttpOptions {
   /** `host:port` or URL of one or more members. */
   readonly endpoints: readonly string[]
-  /** Absent: without TLS. */
+  /** If omitted, TLS is not used. */
   readonly security?: ChannelSecurityOptions | undefined
 }
 
@@ -39,16 +39,18 @@ export const validPdHttp = is.implementing('PdHttp', 'get', 'change')
 const maxAnswerMs = 10_000
 const version1 = '/pd/api/v1'
 
-/** Carries one request over HTTP. */
+/** Sends one HTTP request. */
 export type CarryHttp = (call: HttpCall) => Promise<Pick<HttpReply, 'status' | 'text'>>
 
-/** Calls the HTTP paths of a placement driver: StrataKV's or PD. Any member takes a request, and passes it on to the leader. */
+/**
+ * A client for the HTTP API of StrataKV's or upstream PD. Any member accepts a request and forwards it to the leader.
+ */
 export class PdHttp {
   readonly #addresses: readonly string[]
   readonly #security: ChannelSecurityOptions | undefined
   readonly #send: CarryHttp
 
-  /** @param send carries the requests. Default: the network */
+  /** @param send the transport; default: the network */
   constructor(options: PdHttpOptions, send: CarryHttp = callHttp) {
     checkArgument('options', options, validOptions)
     checkArgument('send', send, is.function)
@@ -58,13 +60,16 @@ export class PdHttp {
     this.#security = security
   }
 
-  /** The JSON at a path below `/pd/api/v1`. @throws PdHttpUnreachableError, PdHttpRefusedError */
+  /** GETs the JSON at a path under `/pd/api/v1`. @throws PdHttpUnreachableError, PdHttpRefusedError */
   async get<T>(path: string, signal?: AbortSignal): Promise<T> {
     checkArgument('path', path, is.string)
     return JSON.parse(await this.#call({ method: 'GET', path: `${version1}${path}`, signal })) as T
   }
 
-  /** Changes something. A change may be made twice when an answer gets lost. @throws PdHttpUnreachableError, PdHttpRefusedError */
+  /**
+   * Sends a mutating request. It may be applied twice if a response is lost. @throws PdHttpUnreachableError,
+   * PdHttpRefusedError
+   */
   async change(method: 'POST' | 'DELETE', path: string, body?: unknown, signal?: AbortSignal): Promise<void> {
     checkArgument('method', method, is.oneOf('POST', 'DELETE'))
     checkArgument('path', path, is.string)
@@ -72,7 +77,8 @@ export class PdHttp {
   }
 
   /**
-   * Calls a path below `/pd/api/v2`, and returns the JSON of the answer. A change may be made twice when an answer gets lost.
+   * Calls a path under `/pd/api/v2` and returns the parsed response. A mutation may be applied twice if a response is
+   * lost.
    * @throws PdHttpUnreachableError, PdHttpRefusedError
    */
   async callV2<T>(method: 'GET' | 'POST' | 'PUT' | 'PATCH', path: string, body?: unknown): Promise<T> {
@@ -81,7 +87,10 @@ export class PdHttp {
     return JSON.parse(await this.#call({ method, path: `/pd/api/v2${path}`, body })) as T
   }
 
-  /** The answer to a GET request, whatever its status. `path` is whole, with its query. @throws PdHttpUnreachableError */
+  /**
+   * GETs an absolute path, including its query, and returns the response regardless of its status. @throws
+   * PdHttpUnreachableError
+   */
   ask(path: string, signal?: AbortSignal): ReturnType<CarryHttp> {
     return this.#first({ method: 'GET', path, signal, security: this.#security, timeoutMs: maxAnswerMs })
   }
@@ -92,7 +101,7 @@ export class PdHttp {
     return text
   }
 
-  /** The answer of the first member that gives one. */
+  /** Tries the members in order and returns the first response. */
   async #first(call: Omit<HttpCall, 'address'>): ReturnType<CarryHttp> {
     checkArgument('path', call.path, is.string)
     checkArgument('signal', call.signal, is.optional(is.abortSignal))
@@ -101,7 +110,7 @@ export class PdHttp {
       try {
         return await this.#send({ ...call, address })
       } catch (error) {
-        // A carrier that asks several members itself has named them in its error.
+        // A transport that tries several members itself has already listed them in its error.
         if (call.signal?.aborted || error instanceof PdHttpUnreachableError) throw error
         cause = error
       }
@@ -110,7 +119,7 @@ export class PdHttp {
   }
 }
 
-/** PD writes most of its errors as a JSON text. */
+/** Unquotes an error body, because PD encodes most errors as JSON strings. */
 function plain(text: string): string {
   try {
     const parsed: unknown = JSON.parse(text)

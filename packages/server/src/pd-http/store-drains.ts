@@ -2,13 +2,13 @@ import { checkArgument, is } from '@stratakv/core'
 import type { PdStore } from './pd-answers.ts'
 import { type PdHttp, PdHttpRefusedError, validPdHttp } from './pd-http.ts'
 
-/** A store that gets no leaders for a while, because it is about to be restarted. */
+/** A drain: a store's leaders are temporarily evicted because it is about to be restarted. */
 export interface StoreDrain {
-  /** When the store was started that the drain is for, Unix seconds. The drain ends when the store has been started anew. */
+  /** Start time of the drained store process, in Unix seconds. The drain ends once the store has restarted. */
   readonly startTimestamp: number
   /** The drain ends after this time even if the store is not restarted. */
   readonly seconds: number
-  /** The drain as the value of a label: `START-SECONDS-ASKED`. A drain that is asked for again has another text. */
+  /** The label value, `START-SECONDS-REQUESTED_AT`. A repeated drain has a different value. */
   readonly text: string
 }
 
@@ -17,7 +17,7 @@ const validStore = is.having({ store: is.having({ id: is.integer(1) }) })
 const labelName = 'stratakv-drain'
 const scheduler = 'evict-leader-scheduler'
 
-/** The drain that a store is under. */
+/** Returns a store's active drain, if any. */
 export function drainOf(pdStore: PdStore): StoreDrain | undefined {
   checkArgument('pdStore', pdStore, validStore)
   const { store } = pdStore
@@ -29,9 +29,9 @@ export function drainOf(pdStore: PdStore): StoreDrain | undefined {
 }
 
 /**
- * Begins and ends drains. PD's scheduler `evict-leader-scheduler` takes the leaders away, and would do so for ever. So the store gets a label
- * too, by which it knows that it has to remove itself from the scheduler: see `DrainWatch`. Both are kept by the placement driver, so nothing
- * depends on the process that has asked for the drain.
+ * Starts and ends drains. PD's `evict-leader-scheduler` evicts leaders indefinitely, so the store also gets a label,
+ * which tells it to remove itself from the scheduler later: see `DrainWatch`. Both are stored in PD, so nothing depends
+ * on the process that requested the drain.
  */
 export class StoreDrains {
   readonly #pd: PdHttp
@@ -41,7 +41,7 @@ export class StoreDrains {
     this.#pd = pd
   }
 
-  /** True when leaders are being kept off the store, by a drain or by an operator. */
+  /** True if the store's leaders are evicted, by a drain or manually. */
   async isEvicted(storeId: number): Promise<boolean> {
     checkArgument('storeId', storeId, is.integer(1))
     try {
@@ -50,21 +50,22 @@ export class StoreDrains {
       )
       return settings?.['store-id-ranges']?.[storeId] !== undefined
     } catch (error) {
-      // The scheduler is not there while it has no store.
+      // The scheduler exists only while it has at least one store.
       if (error instanceof PdHttpRefusedError && error.status === 404) return false
       throw error
     }
   }
 
-  /** @param unixSeconds now */
+  /** @param unixSeconds the current time */
   async begin(pdStore: PdStore, seconds: number, unixSeconds: number): Promise<void> {
     checkArgument('pdStore', pdStore, validStore)
     checkArgument('seconds', seconds, is.integer(0))
     checkArgument('unixSeconds', unixSeconds, is.integer(0))
     const { store } = pdStore
-    // The label comes first. After a crash between the two steps there is a drain without effect, and never an eviction without an end.
+    // Set the label first, so that a crash in between leaves a harmless label instead of a permanent eviction.
     await this.#label(store.id, `${store.start_timestamp ?? 0}-${seconds}-${unixSeconds}`)
-    // StrataKV's placement driver ends the eviction after a restart as well, also for stores that do not know the label. PD ignores the field.
+    // StrataKV's PD also ends the eviction after a restart, even for stores that ignore the label. Upstream PD ignores
+    // the field.
     await this.#pd.change('POST', '/schedulers', { name: scheduler, store_id: store.id, 'until-restart': true })
   }
 

@@ -1,7 +1,7 @@
 import { type Profile, ProfileBuilder, type ValueMeaning } from '@stratakv/profiler/stacks'
 import type { PrometheusTelemetry } from '../prometheus-telemetry.ts'
 
-/** Waits that a store measures, by the metric that has them. Each is split by the command that waited, where that is known. */
+/** The wait-time histograms and what each one waits for. Where available, they are labeled by command. */
 const waits: readonly (readonly [metric: string, cause: string])[] = [
   ['tikv_scheduler_latch_wait_duration_seconds', 'latches'],
   ['tikv_lock_manager_waiter_lifetime_duration', 'pessimistic locks'],
@@ -11,10 +11,10 @@ const waits: readonly (readonly [metric: string, cause: string])[] = [
 const contentions: ValueMeaning = { type: 'contentions', unit: 'count' }
 
 /**
- * What commands have waited for since the process started, in the form of Go's profile `mutex`. A store has no mutexes, because one thread
- * does everything: its commands wait for latches, for locks of transactions and for flow control.
+ * Builds a profile of command wait times since process start, in the format of Go's `mutex` profile. A store is
+ * single-threaded and has no mutexes; its commands wait for latches, transaction locks and flow control.
  *
- * @param unixMs the present time
+ * @param unixMs the current time
  */
 export function waitProfile(telemetry: Pick<PrometheusTelemetry, 'distributions'>, unixMs: number): Profile {
   const builder = new ProfileBuilder([contentions, { type: 'delay', unit: 'nanoseconds' }])
@@ -35,10 +35,10 @@ export function waitProfile(telemetry: Pick<PrometheusTelemetry, 'distributions'
 }
 
 /**
- * What keeps the process running, such as sockets and timers, in the form of Go's profile `goroutine`.
+ * Builds a profile of active resources, such as sockets and timers, in the format of Go's `goroutine` profile.
  *
- * @param resources a name for each of them, as `process.getActiveResourcesInfo` gives them
- * @param unixMs the present time
+ * @param resources their names, from `process.getActiveResourcesInfo`
+ * @param unixMs the current time
  */
 export function resourceProfile(resources: readonly string[], unixMs: number): Profile {
   const meaning: ValueMeaning = { type: 'resources', unit: 'count' }

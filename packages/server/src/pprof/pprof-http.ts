@@ -17,16 +17,19 @@ import { type ProfileForm, profileForm } from './profile-form.ts'
 export interface PprofHttpDeps {
   readonly clock: Clock
   readonly telemetry: PrometheusTelemetry
-  /** `undefined`: the process has no profiler, or another node of it has one. */
+  /** Returns `undefined` if the process is not profiled, or is profiled by another node. */
   readonly profiler: () => Pick<NodeProfiler, 'get'> | undefined
 }
 
 export interface PprofHttpOptions {
-  /** What `profile` is for clients that accept everything, such as curl. TiKV sends them an image, and PD a message of pprof. */
+  /**
+   * The format of `profile` for clients that accept any type, such as curl. TiKV sends them an SVG, and PD a pprof
+   * protobuf.
+   */
   readonly anyForm: ProfileForm
 }
 
-/** What a profile is made from. */
+/** The inputs of a profile handler. */
 interface PprofCall extends PprofHttpDeps {
   readonly running: ContinuousProfiler
   readonly request: HttpRequest
@@ -34,48 +37,49 @@ interface PprofCall extends PprofHttpDeps {
 }
 
 interface PprofPath {
-  /** For people who open the list of paths. */
+  /** Shown on the index page. */
   readonly about: string
   readonly answer: (call: PprofCall) => MaybePromise<HttpAnswer>
 }
 
 const secondsDefault = 10
-/** Longer captures end here. Clients and proxies give up on connections that are silent for longer. */
+/** Captures are capped at this duration, because clients and proxies time out idle connections. */
 const maxSeconds = 60
 
 const paths: Readonly<Record<string, PprofPath>> = {
-  profile: { about: `where time goes, for ?seconds=${secondsDefault}`, answer: cpuAnswer },
-  heap: { about: 'which code made the objects that are in memory', answer: heapAnswer },
+  profile: { about: `CPU profile, default ?seconds=${secondsDefault}`, answer: cpuAnswer },
+  heap: { about: 'allocation sites of live objects', answer: heapAnswer },
   allocs: { about: 'the same as heap', answer: heapAnswer },
-  heap_list: { about: 'stored profiles of the heap, for heap?name=', answer: heapListAnswer },
-  heap_activate: { about: 'changes nothing', answer: heapSwitchAnswer },
-  heap_deactivate: { about: 'changes nothing', answer: heapSwitchAnswer },
+  heap_list: { about: 'stored heap profiles, for heap?name=', answer: heapListAnswer },
+  heap_activate: { about: 'no effect', answer: heapSwitchAnswer },
+  heap_deactivate: { about: 'no effect', answer: heapSwitchAnswer },
   goroutine: {
-    about: 'sockets, timers and others that keep the process running; with ?debug=1 as text',
+    about: 'active resources such as sockets and timers; as text with ?debug=1',
     answer: activityAnswer,
   },
-  mutex: { about: 'what commands have waited for', answer: waitAnswer },
+  mutex: { about: 'command wait times', answer: waitAnswer },
   block: { about: 'the same as mutex', answer: waitAnswer },
-  cmdline: { about: 'the command that started the process', answer: () => textAnswer(200, process.argv.join('\0')) },
+  cmdline: { about: 'the command line of the process', answer: () => textAnswer(200, process.argv.join('\0')) },
 }
 
 /**
- * Serves profiles of this process below `/debug/pprof/`, as Go programs and TiKV do. So `go tool pprof`, Pyroscope, NgMonitoring and browsers
- * can read them. Each profile is recorded for its request: several can be at the same time, and one whose client goes away ends at once.
+ * Serves this process's profiles under `/debug/pprof/`, as Go programs and TiKV do, for `go tool pprof`, Pyroscope,
+ * NgMonitoring and browsers. Each request has its own capture: captures can run concurrently, and one is aborted when
+ * its client disconnects.
  */
 export function pprofHttp(deps: PprofHttpDeps, { anyForm }: PprofHttpOptions): HttpHandler {
   return (request) => {
-    // The links of the list need the slash.
+    // The index page's relative links need the trailing slash.
     if (request.path === '/debug/pprof') {
       return { ...textAnswer(301, 'see pprof/\n'), headers: { location: 'pprof/' } }
     }
     const [, name] = /^\/debug\/pprof\/(\w*)$/.exec(request.path) ?? []
     if (name === undefined || (name !== '' && !Object.hasOwn(paths, name))) return undefined
-    if (request.method !== 'GET' && request.method !== 'HEAD') return refusal(405, 'only GET is served here')
+    if (request.method !== 'GET' && request.method !== 'HEAD') return refusal(405, 'method not allowed: use GET')
     if (name === '') return listAnswer()
     const profiler = deps.profiler()
     if (profiler === undefined) {
-      return refusal(501, 'this node does not profile its process: another node in it may, or the program around it')
+      return refusal(501, 'profiling is not enabled on this node; another node in the process or the embedding application may provide it')
     }
     const answer = async () => paths[name]!.answer({ ...deps, running: await profiler.get(), request, anyForm })
     return answer().catch((error) => {
@@ -101,11 +105,11 @@ async function cpuAnswer({ request, running, anyForm }: PprofCall): Promise<Http
   for (const name of ['seconds', 'frequency']) {
     const text = query.get(name) ?? '1'
     if (/^0*[1-9]\d{0,8}$/.test(text)) continue
-    return refusal(400, `${name} takes a whole number, but is ${text}. A profile lasts at most ${maxSeconds} seconds`)
+    return refusal(400, `${name} must be a positive integer, got ${text}. A profile lasts at most ${maxSeconds} seconds`)
   }
   const seconds = Math.min(maxSeconds, Number(query.get('seconds') ?? secondsDefault))
   const data = await running.capture('cpu', seconds * 1000, signal)
-  const about = { name: 'cpu_profile', type: 'cpu', title: `Processor time within ${seconds} s` }
+  const about = { name: 'cpu_profile', type: 'cpu', title: `CPU time over ${seconds} s` }
   return profileAnswer(data, profileForm(headers, anyForm), about)
 }
 
@@ -115,12 +119,12 @@ async function heapAnswer({ request, running }: PprofCall): Promise<HttpAnswer> 
   const [, unixMs] = /^heap-(\d{1,15})$/.exec(name ?? '') ?? []
   const stored = { kind: 'heap', thread: 'main', unixMs: Number(unixMs), durationMs: 0 } as const
   const data = name === null ? await running.capture('heap', 0, signal) : await running.profiles.read(stored)
-  if (data === undefined) return refusal(400, `heap profile ${name} not found: heap_list has the names`)
-  const about = { name: 'heap', type: 'inuse_space', title: 'Objects in memory' }
+  if (data === undefined) return refusal(400, `heap profile ${name} not found: heap_list lists the available ones`)
+  const about = { name: 'heap', type: 'inuse_space', title: 'Heap in use' }
   return profileAnswer(data, profileForm(headers, 'pprof'), about)
 }
 
-/** TiKV's form: a line for each profile, the newest first. */
+/** Uses TiKV's format: one line per profile, newest first. */
 function heapListAnswer({ running }: PprofCall): HttpAnswer {
   const stored = running.profiles.list({ kind: 'heap' }).filter(({ state }) => state === 'finished')
   return textAnswer(200, stored.map(({ unixMs }) => `heap-${unixMs}\t\t${new Date(unixMs).toISOString()}`).join('\n'))
@@ -128,7 +132,7 @@ function heapListAnswer({ running }: PprofCall): HttpAnswer {
 
 /** In TiKV, heap profiles are stored only between two such requests. */
 function heapSwitchAnswer(): HttpAnswer {
-  return textAnswer(200, 'heap profiles are stored all the time, unless continuous-profiling.enable is false\n')
+  return textAnswer(200, 'heap profiles are stored continuously, unless continuous-profiling.enable is false\n')
 }
 
 async function activityAnswer({ request, running, clock }: PprofCall): Promise<HttpAnswer> {
@@ -138,7 +142,7 @@ async function activityAnswer({ request, running, clock }: PprofCall): Promise<H
   const { encodeProfile } = await import('@stratakv/profiler/stacks')
   const { resourceProfile } = await import('./count-profiles.ts')
   const data = await encodeProfile(resourceProfile(process.getActiveResourcesInfo(), clock.unixMs()))
-  const about = { name: 'goroutine', type: 'resources', title: 'What keeps the process running' }
+  const about = { name: 'goroutine', type: 'resources', title: 'Active resources' }
   return profileAnswer(data, profileForm(request.headers, 'pprof'), about)
 }
 
@@ -146,14 +150,14 @@ async function waitAnswer({ request, telemetry, clock }: PprofCall): Promise<Htt
   const { encodeProfile } = await import('@stratakv/profiler/stacks')
   const { waitProfile } = await import('./count-profiles.ts')
   const data = await encodeProfile(waitProfile(telemetry, clock.unixMs()))
-  const about = { name: 'mutex', type: 'delay', title: 'What commands have waited for since the start' }
+  const about = { name: 'mutex', type: 'delay', title: 'Command wait time since startup' }
   return profileAnswer(data, profileForm(request.headers, 'pprof'), about)
 }
 
 interface ProfileAbout {
-  /** For the file that a browser saves. */
+  /** The download file name. */
   readonly name: string
-  /** The kind of value that an image shows. */
+  /** The sample type shown in a flame graph. */
   readonly type: string
   readonly title: string
 }

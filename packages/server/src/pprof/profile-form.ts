@@ -10,13 +10,13 @@ import type { HttpRequest } from '@stratakv/core'
 export type ProfileForm = 'image' | 'pprof' | 'unzipped'
 
 /**
- * Finds out which form a client can read, so that all of them can use one address:
+ * Selects the format that a client can read, so that all clients can use the same URL:
  *
- * - Tools for TiKV send `Content-Type: application/protobuf` with their GET request, and TiKV does not compress its answer.
- * - `go tool pprof`, Pyroscope and other Go programs send no `Accept`.
- * - Browsers accept images and pages.
+ * - TiKV's tools send `Content-Type: application/protobuf` with their GET request and expect an uncompressed response.
+ * - `go tool pprof`, Pyroscope and other Go programs send no `Accept` header.
+ * - Browsers accept images and HTML.
  *
- * @param anyForm for clients that accept everything, such as curl
+ * @param anyForm for clients that accept any type, such as curl
  */
 export function profileForm(headers: HttpRequest['headers'] = {}, anyForm: ProfileForm): ProfileForm {
   const { accept = '', 'content-type': type = '' } = headers

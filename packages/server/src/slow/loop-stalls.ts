@@ -1,20 +1,20 @@
 import type { Clock, Timer } from '@stratakv/core'
 import type { LiveConfig } from '../config/live-config.ts'
 
-/** A time in which the process did one thing only, and nobody else got an answer. */
+/** A period in which the event loop was blocked. */
 export interface LoopStall {
-  /** When it began, Unix milliseconds, at most 50 ms late. */
+  /** Start time in Unix milliseconds, up to 50 ms later than the actual start. */
   readonly unixMs: number
   readonly durationMs: number
 }
 
-/** A timer that comes late tells how long the event loop was busy. This often costs less than 0.1% of a processor. */
+/** Stalls are measured by how late a timer fires. At this interval that costs less than 0.1% of a CPU. */
 const stepMs = 50
 
-/** Number of stalls that are kept. The oldest go first. */
+/** Maximum number of stalls kept. The oldest are evicted first. */
 const maxKeptCount = 500
 
-/** Remembers when the event loop was held up, which the histograms of the runtime do not tell. */
+/** Records when the event loop stalled, which the runtime's histograms do not show. */
 export class LoopStalls {
   readonly #clock: Clock
   readonly #config: LiveConfig
@@ -32,7 +32,7 @@ export class LoopStalls {
     return this.#config.current['dashboard.loop-stall-threshold']
   }
 
-  /** The newest comes last. */
+  /** Oldest first. */
   list(): readonly LoopStall[] {
     return this.#stalls
   }

@@ -2,26 +2,26 @@ import type { Clock, Instant } from '@stratakv/core'
 import type { SlowWrite, SlowWrites, WriteWaits } from '@stratakv/storage'
 import type { LiveConfig } from '../config/live-config.ts'
 
-/** A command that took long, as its client saw it. */
+/** A slow command, as observed at the service layer. */
 export interface SlowCommand {
   /** As in the metric tikv_grpc_msg_duration_seconds, such as `raw_put`. */
   readonly name: string
   readonly regionId: number
   readonly startedAt: Instant
   readonly durationMs: number
-  /** Absent: the command only reads, or it never got as far as the storage. */
+  /** Not set for reads, or for commands that never reached the storage layer. */
   readonly waits?: WriteWaits
 }
 
-/** Number of commands that are kept. The oldest go first. */
+/** Maximum number of commands kept. The oldest are evicted first. */
 const maxKeptCount = 500
 
-/** The scheduler may end a command a moment after its answer has left. */
+/** The scheduler may finish a command slightly after its response was sent. */
 const toleranceMs = 1
 
 /**
- * Remembers the last commands that took long. The edge tells how long a client has waited, and the storage tells where a write has spent that
- * time. Both are put together when somebody asks, so that a fast command costs nothing but a few comparisons.
+ * The slow log. The service layer reports a command's total latency, and the storage layer reports where a write spent
+ * that time. The two are joined only on read, so a fast command costs just a few comparisons.
  */
 export class SlowCommands implements SlowWrites {
   readonly #clock: Clock
@@ -39,22 +39,22 @@ export class SlowCommands implements SlowWrites {
     return this.#config.current['dashboard.slow-command-threshold']
   }
 
-  /** Called by the storage. */
+  /** Called by the storage layer. */
   add(write: SlowWrite): void {
     keep(this.#writes, write)
   }
 
-  /** Called by the edge with a command that took at least `thresholdMs`. */
+  /** Called by the service layer for a command that took at least `thresholdMs`. */
   ended(name: string, regionId: number | undefined, startedAt: Instant, durationMs: number): void {
     keep(this.#commands, { name, regionId: regionId ?? 0, startedAt, durationMs })
   }
 
-  /** The newest comes last. */
+  /** Oldest first. */
   list(): readonly SlowCommand[] {
     return withWaits(this.#commands, this.#writes)
   }
 
-  /** When something happened, Unix milliseconds. */
+  /** Converts a monotonic time to Unix milliseconds. */
   unixMsOf(instant: Instant): number {
     return Math.round(this.#clock.unixMs() - (this.#clock.now() - instant))
   }
@@ -66,8 +66,8 @@ function keep<T>(list: T[], item: T): void {
 }
 
 /**
- * Adds to each command the waits of its write. That is the write in the same region which ran within the command and began soonest after it. A
- * write without a command came from this process, and is listed as it is.
+ * Joins each command with the wait times of its write: the earliest write in the same region that ran within the
+ * command's duration. Unmatched writes come from the embedded client and are listed on their own.
  */
 export function withWaits(commands: readonly SlowCommand[], writes: readonly SlowWrite[]): readonly SlowCommand[] {
   const left = new Set(writes)

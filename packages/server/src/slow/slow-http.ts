@@ -4,14 +4,14 @@ import { LoopStalls } from './loop-stalls.ts'
 import type { SlowCommand, SlowCommands } from './slow-commands.ts'
 
 export interface SlowCommandReport {
-  /** When the command came, Unix milliseconds. */
+  /** Arrival time, in Unix milliseconds. */
   readonly unix_ms: number
   /** Such as `raw_put`. */
   readonly command: string
-  /** 0: the command is about no region. */
+  /** 0 if the command has no region. */
   readonly region_id: number
   readonly duration_ms: number
-  /** Where a write has waited. `null`: it is no write, or the storage has never seen it. */
+  /** Wait times by stage; `null` for reads and for writes that never reached the storage layer. */
   readonly waits: {
     readonly latches_ms: number
     readonly snapshot_ms: number
@@ -21,28 +21,28 @@ export interface SlowCommandReport {
   } | null
 }
 
-/** The body of `GET /slow`. The newest come last. */
+/** The body of `GET /slow`. Entries are oldest first. */
 export interface SlowReport {
   readonly command_threshold_ms: number
   readonly commands: readonly SlowCommandReport[]
   readonly stall_threshold_ms: number
-  /** When the process did one thing only, and nobody else got an answer. */
+  /** Event loop stalls. */
   readonly stalls: readonly { readonly unix_ms: number; readonly duration_ms: number }[]
 }
 
-/** What served `GET /slow` keeps running. */
+/** The `GET /slow` handler and its stall monitor. */
 export interface ServedSlowMoments {
   readonly http: HttpHandler
   close(): void
 }
 
-/** Serves the last commands that took long, and the last stalls of the event loop, at `GET /slow`. Measures the event loop until `close`. */
+/** Serves recent slow commands and event loop stalls at `GET /slow`. Monitors the event loop until `close`. */
 export function openSlowMoments({ clock, liveConfig, slowCommands }: ComposedNode): ServedSlowMoments {
   const stalls = new LoopStalls(clock, liveConfig)
   return {
     http({ method, path }) {
       if (path !== '/slow') return undefined
-      if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'only GET is served here\n')
+      if (method !== 'GET' && method !== 'HEAD') return textAnswer(405, 'method not allowed: use GET\n')
       const report: SlowReport = {
         command_threshold_ms: slowCommands.thresholdMs,
         commands: slowCommands.list().map((command) => commandReport(slowCommands, command)),

@@ -15,7 +15,7 @@ function cluster() {
   let isAway = false
   const records: ClusterRecords = {
     read: async (prefix) => {
-      if (isAway) throw new AwayError('no placement driver answers')
+      if (isAway) throw new AwayError('PD is unreachable')
       return stored.read(prefix)
     },
     replace: stored.replace.bind(stored),
@@ -32,8 +32,8 @@ function cluster() {
 
 const is = (text: string) => (token: string) => token === text
 
-describe('the token of a cluster', () => {
-  it('is the same on all nodes, whoever makes it first', async () => {
+describe('the cluster token', () => {
+  it('is the same on all nodes, whichever creates it', async () => {
     const { node, records } = cluster()
     const tokens = await Promise.all([node().current(), node().current(), node().current()])
     expect(new Set(tokens).size).toBe(1)
@@ -41,7 +41,7 @@ describe('the token of a cluster', () => {
     expect(await readToken(records, seededRandom(9))).toBe(tokens[0])
   })
 
-  it('is accepted at once, and a wrong one is answered after a second', async () => {
+  it('is accepted immediately, while a wrong one is rejected after a second', async () => {
     const { node, clock } = cluster()
     const one = node()
     const token = await one.current()
@@ -54,7 +54,7 @@ describe('the token of a cluster', () => {
     clock.assertIdle()
   })
 
-  it('can be replaced: the new one opens every node at once, the old one for some seconds', async () => {
+  it('can be rotated: the new token works immediately, the old one for a few more seconds', async () => {
     const { node, clock, records } = cluster()
     const one = node()
     const old = await one.current()
@@ -68,7 +68,7 @@ describe('the token of a cluster', () => {
     expect(await clock.settle(other.find(is(next)), 2000)).toBeUndefined()
   })
 
-  it('stays known while no placement driver answers', async () => {
+  it('stays cached while PD is unreachable', async () => {
     const { node, clock, setAway } = cluster()
     const one = node()
     const token = await one.current()
@@ -78,7 +78,7 @@ describe('the token of a cluster', () => {
     await expect(node().find(is(token))).rejects.toThrow(AwayError)
   })
 
-  it('goes with a token from the configuration, which needs no placement driver', async () => {
+  it('coexists with a configured token, which works without PD', async () => {
     const { node, setAway } = cluster()
     const one = node('0123456789abcdef')
     const token = await one.current()
@@ -88,11 +88,11 @@ describe('the token of a cluster', () => {
   })
 })
 
-describe('the cookie for a token', () => {
+describe('the session cookie', () => {
   const now = Date.UTC(2026, 0, 1)
   const header = (token: string) => sessionCookie(token, now, false).split(';')[0]!
 
-  it('holds for a week, for its token only', () => {
+  it('is valid for a week, and only for its token', () => {
     const day = 24 * 60 * 60 * 1000
     expect(isSessionOf('one', header('one'), now + 6.9 * day)).toBe(true)
     expect(isSessionOf('one', header('one'), now + 7 * day)).toBe(false)
@@ -102,7 +102,7 @@ describe('the cookie for a token', () => {
     expect(hasSessionCookie('other=1')).toBe(false)
   })
 
-  it('cannot be made longer, and does not have the token in it', () => {
+  it('cannot be extended, and does not contain the token', () => {
     const [name, ends, signed] = header('secret-token').split(/[=.]/) as [string, string, string]
     expect(isSessionOf('secret-token', `${name}=${ends}.${signed}`, now)).toBe(true)
     expect(isSessionOf('secret-token', `${name}=${Number(ends) + 1}.${signed}`, now)).toBe(false)
@@ -112,7 +112,7 @@ describe('the cookie for a token', () => {
     expect(header('secret-token')).not.toContain('secret-token')
   })
 
-  it('is kept from scripts, other sites and, with TLS, from ports without', () => {
+  it('is HttpOnly, SameSite and, with TLS, Secure', () => {
     expect(sessionCookie('one', now, false)).toMatch(/; Max-Age=604800; HttpOnly; SameSite=Strict$/)
     expect(sessionCookie('one', now, true)).toMatch(/; Secure$/)
   })

@@ -22,7 +22,7 @@ interface Answer {
   readonly text: string
 }
 
-/** `fetch` does not let its caller choose the host. */
+/** Uses node:http, because `fetch` cannot set the Host header. */
 function ask(path: string, headers: Record<string, string> = {}, method = 'GET', body = ''): Promise<Answer> {
   return new Promise((resolve, reject) => {
     request({ host: '127.0.0.1', port, path, method, headers }, (response) => {
@@ -40,7 +40,7 @@ function ask(path: string, headers: Record<string, string> = {}, method = 'GET',
 const bearer = (text: string) => ({ authorization: `Bearer ${text}` })
 
 describe('a status port that other machines can reach', () => {
-  it('is announced with an address that opens the pages', async () => {
+  it('is announced with a working dashboard URL', async () => {
     expect(served.endpoints.dashboard).toMatch(/^http:\/\/127\.0\.0\.1:\d+\/dashboard\/\?token=[0-9a-f]{32}$/)
     const first = await ask(`/dashboard/?token=${token}&page=stores`)
     expect(first).toMatchObject({ status: 303, headers: { location: './?page=stores', 'cache-control': 'no-store' } })
@@ -48,12 +48,12 @@ describe('a status port that other machines can reach', () => {
     expect(cookie).toMatch(/; HttpOnly; SameSite=Strict$/)
     const headers = { cookie: cookie.split(';')[0]! }
     expect(JSON.parse((await ask('/dashboard/api/pd/stores', headers)).text)).toMatchObject({ count: 1 })
-    // The node asks itself for this, as it would ask another one.
+    // The node fetches this from itself over HTTP, as it would from another node.
     const locks = await ask(`/dashboard/api/stores/${served.route.storeId}/locks`, headers)
     expect(JSON.parse(locks.text)).toMatchObject({ locks: [] })
   })
 
-  it('shows no keys and changes nothing without the token', async () => {
+  it('exposes no keys and accepts no changes without the token', async () => {
     for (const path of ['/locks', '/dashboard/api/pd/regions']) {
       expect(await ask(path), path).toMatchObject({ status: 401, headers: { 'www-authenticate': /Bearer/ } })
       expect(await ask(path, bearer(token)), path).toMatchObject({ status: 200 })
@@ -66,7 +66,7 @@ describe('a status port that other machines can reach', () => {
     expect(served.node.config['pessimistic-txn.pipelined']).toBe(false)
   })
 
-  it('refuses a wrong token, in a header, a cookie, the address and the form', async () => {
+  it('rejects a wrong token in a header, a cookie, the URL and the form', async () => {
     const refused = await Promise.all([
       ask('/locks', bearer('wrong')),
       ask('/locks', bearer(token.slice(0, -1))),
@@ -79,7 +79,7 @@ describe('a status port that other machines can reach', () => {
     for (const { headers } of refused) expect(headers['set-cookie']).toBeUndefined()
   })
 
-  it('refuses pages of other sites, even with the token', async () => {
+  it('rejects cross-site requests, even with the token', async () => {
     const foreign = { ...bearer(token), origin: 'http://evil.example' }
     expect(await ask('/config', foreign, 'POST', '{}')).toMatchObject({ status: 403 })
     expect(await ask('/locks', foreign)).toMatchObject({ status: 403 })
@@ -88,7 +88,7 @@ describe('a status port that other machines can reach', () => {
     })
   })
 
-  it("leaves TiKV's tools alone, and shows them no secret", async () => {
+  it("serves TiKV's tools without a token, and redacts secrets", async () => {
     for (const path of ['/status', '/metrics', '/config']) expect(await ask(path), path).toMatchObject({ status: 200 })
     const { text } = await ask('/config?full=true')
     expect(JSON.parse(text).dashboard).toMatchObject({ token: '******', access: 'auto' })
@@ -96,7 +96,7 @@ describe('a status port that other machines can reach', () => {
   })
 })
 
-it('a port that only this machine can reach needs no token, but a page must not bind its own name to it', async () => {
+it('a loopback port needs no token, but rejects DNS rebinding', async () => {
   await using own = await serveTestNode()
   expect(own.endpoints.dashboard).toBe(`http://${own.endpoints.status}/dashboard/`)
   const statuses = async (address: string, path: string) => {

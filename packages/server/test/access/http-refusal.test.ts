@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { httpRefusal, type PortAccess, type Proof } from '../../src/access/http-refusal.ts'
 
-/** Only this machine can reach it. */
+/** A loopback port. */
 const privatePort: PortAccess = { isFree: true, certificates: undefined, hostNames: new Set(['pd.example']) }
 const openPort: PortAccess = { ...privatePort, isFree: false }
 const host = '127.0.0.1:2379'
@@ -25,46 +25,46 @@ describe.each([...changes, ...reads])('%s', (request) => {
   it.each([
     ['curl', { 'content-type': 'application/x-www-form-urlencoded' }],
     ['pd-ctl', { 'content-type': 'application/json' }],
-    ['a program under an advertised name', { host: 'pd.example:2379' }],
-    ['a program in the same network of containers', { host: 'pd:2379' }],
+    ['a non-browser client using an advertised name', { host: 'pd.example:2379' }],
+    ['a non-browser client in the same container network', { host: 'pd:2379' }],
     ['a program in Kubernetes', { host: 'pd.tikv.svc:2379' }],
-    ['a program on the same machine', { host: 'localhost:2379' }],
-    ['a page of the node itself', { origin: `http://${host}`, 'content-type': 'application/json' }],
+    ['a non-browser client on the same machine', { host: 'localhost:2379' }],
+    ['a same-origin page', { origin: `http://${host}`, 'content-type': 'application/json' }],
     [
-      'a page of the node behind a proxy',
+      'a same-origin page behind a proxy',
       { origin: 'https://tikv.example', 'sec-fetch-site': 'same-origin', 'content-type': 'application/json' },
     ],
-  ])('is taken from %s', (_who, headers) => {
+  ])('is accepted from %s', (_who, headers) => {
     expect(ask(request, { headers })).toBeUndefined()
   })
 
   it.each([
-    ['a page of another site', { origin: 'http://evil.example' }, /^403 a page of http:\/\/evil\.example/],
-    ['a page without an origin', { origin: 'null' }, /^403 a page of null/],
-    ['another port of the same machine', { origin: 'http://127.0.0.1:8080' }, /^403 .*may not use/],
-    ['an image or script in a page of another site', { 'sec-fetch-site': 'cross-site' }, /^403 .*another site/],
-    ['a name that was bound to this address', { host: 'evil.example' }, /^403 evil\.example is no name of this node/],
+    ['a cross-site page', { origin: 'http://evil.example' }, /^403 cross-origin requests from http:\/\/evil\.example/],
+    ['a page without an origin', { origin: 'null' }, /^403 cross-origin requests from null/],
+    ['another port of the same machine', { origin: 'http://127.0.0.1:8080' }, /^403 .*are not allowed/],
+    ['an image or script in a cross-site page', { 'sec-fetch-site': 'cross-site' }, /^403 cross-site requests/],
+    ['a rebound DNS name', { host: 'evil.example' }, /^403 evil\.example is not a known host name/],
     ['nowhere', { host: '' }, /^403 no host/],
-  ])('is refused from %s', (_who, headers, says) => {
+  ])('is rejected from %s', (_who, headers, says) => {
     expect(ask(request, { headers })).toMatch(says)
   })
 })
 
-it('a form is refused, because pages of other sites can send one', () => {
+it('rejects a form submission, which a cross-site page could send', () => {
   for (const request of changes) {
     const headers = { origin: `http://${host}`, 'content-type': 'text/plain' }
     expect(ask(request, { headers })).toMatch(/^403 .*application\/json/)
   }
 })
 
-it('a link to an answer may be on any page: that page cannot read the answer', () => {
+it('allows a cross-site link, because the linking page cannot read the response', () => {
   const headers = { 'sec-fetch-site': 'cross-site', 'sec-fetch-dest': 'document' }
   expect(ask('GET /locks', { headers })).toBeUndefined()
   expect(ask('POST /config', { headers })).toMatch(/^403/)
 })
 
 describe('a port that other machines can reach', () => {
-  it('shows figures and the empty pages to everybody', () => {
+  it('serves metrics and static dashboard files without authentication', () => {
     for (const path of [
       '/metrics',
       '/status',
@@ -81,20 +81,20 @@ describe('a port that other machines can reach', () => {
     )
   })
 
-  it('asks for the token or a certificate before it shows keys or changes anything', () => {
+  it('requires the token or a certificate to expose keys or modify state', () => {
     for (const request of ['GET /locks', 'GET /dashboard/api/pd/regions', 'POST /config', 'POST /faults', 'GET /new']) {
       expect(ask(request, { port: openPort }), request).toMatch(/^401 .*`stratakv dashboard token`.*dashboard\.access/)
       expect(ask(request, { port: openPort, proof: 'token' }), request).toBeUndefined()
     }
   })
 
-  it('can be called by any name with a token, but not by a page of another site', () => {
+  it('accepts any host name with a token, but no cross-site requests', () => {
     const known = { port: openPort, proof: 'token' } as const
     expect(ask('GET /locks', { ...known, headers: { host: 'proxy.example' } })).toBeUndefined()
     expect(ask('POST /config', { ...known, headers: { origin: 'http://evil.example' } })).toMatch(/^403/)
   })
 
-  it('serves the API of the placement driver as PD does: to all programs', () => {
+  it("serves PD's API without authentication, as PD does", () => {
     for (const request of ['GET /pd/api/v1/regions', 'POST /pd/api/v1/operators']) {
       expect(ask(request, { port: openPort })).toBeUndefined()
     }
@@ -104,26 +104,26 @@ describe('a port that other machines can reach', () => {
 describe('with TLS', () => {
   const port = (certificates: PortAccess['certificates']) => ({ ...openPort, certificates })
 
-  it('an accepted certificate is as good as the token', () => {
+  it('an allowed certificate is equivalent to the token', () => {
     expect(ask('GET /locks', { port: port('signed') })).toMatch(/^401/)
     expect(ask('GET /locks', { port: port('signed'), proof: 'certificate' })).toBeUndefined()
   })
 
-  it('a certificate with another name opens what it opens in TiKV', () => {
+  it('a certificate with another common name has the same access as in TiKV', () => {
     const other = { port: port('selected'), proof: 'other-certificate' } as const
     expect(ask('GET /metrics', other)).toBeUndefined()
     expect(ask('GET /locks', other)).toMatch(/^403 certificate role error/)
     expect(ask('POST /config', other)).toMatch(/^403 certificate role error/)
   })
 
-  it('figures need some certificate where only some names are accepted, as in TiKV', () => {
+  it('metrics require a certificate when common names are restricted, as in TiKV', () => {
     expect(ask('GET /metrics', { port: port('signed') })).toBeUndefined()
     expect(ask('GET /metrics', { port: port('selected') })).toMatch(/^401/)
     expect(ask('GET /metrics', { port: port('selected'), proof: 'token' })).toBeUndefined()
     expect(ask('GET /dashboard/', { port: port('selected') })).toBeUndefined()
   })
 
-  it('without client certificates, the placement driver takes changes only with the token', () => {
+  it('without client certificates, PD mutations require the token', () => {
     expect(ask('GET /pd/api/v1/stores', { port: port('none') })).toBeUndefined()
     expect(ask('POST /pd/api/v1/operators', { port: port('none') })).toMatch(/^401/)
     expect(ask('POST /pd/api/v1/operators', { port: port('none'), proof: 'token' })).toBeUndefined()

@@ -6,10 +6,10 @@ import { expect, it, onTestFinished } from 'vitest'
 import { tableRows } from '../../../../test/markdown-table.ts'
 import { serveTestNode } from '../support/test-node.ts'
 
-/** Names that TiKV's own paths have, and names that a path for files would have. */
+/** Parameter names that TiKV's endpoints use, and names that a file endpoint would use. */
 const names = ['name', 'file', 'path', 'dir', 'id', 'key', 'seconds', 'full', 'type', 'page', 'token', 'jeprof']
 
-/** Sends the path as it stands. `fetch` and URL would resolve the dots in it. */
+/** Sends the path verbatim, because `fetch` and URL would normalize its dot segments. */
 function textAt(address: string, path: string, method: string): Promise<string> {
   const [host, port] = address.split(':')
   return new Promise((resolve, reject) => {
@@ -25,11 +25,11 @@ function textAt(address: string, path: string, method: string): Promise<string> 
   })
 }
 
-it('no parameter of any HTTP path names a file, as one did in TiKV (tikv#11161)', async () => {
+it('no HTTP parameter can read a file, as one could in TiKV (tikv#11161)', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-secret-'))
   onTestFinished(() => rm(directory, { recursive: true }))
   const secretFile = join(directory, 'secret')
-  await writeFile(secretFile, 'what nobody may read')
+  await writeFile(secretFile, 'secret contents')
   await using served = await serveTestNode({ 'dashboard.access': 'open' })
   const page = await readFile(join(import.meta.dirname, '../../../../docs/compat.md'), 'utf8')
   const climbing = `../../../../../../../..${secretFile}`
@@ -39,10 +39,10 @@ it('no parameter of any HTTP path names a file, as one did in TiKV (tikv#11161)'
       const query = names.map((name) => `${name}=${encodeURIComponent(file)}`).join('&')
       const named = path!.replaceAll(/{\w+}/g, encodeURIComponent(file))
       for (const target of [`${named}?${query}`, `${path}/${climbing}`]) {
-        expect(await textAt(address, target, 'GET'), target).not.toContain('what nobody may read')
+        expect(await textAt(address, target, 'GET'), target).not.toContain('secret contents')
       }
     }
   }
   const refused = await textAt(served.endpoints.status!, '/config', 'POST')
-  expect(refused).toContain('log.file.filename cannot change while the node runs')
+  expect(refused).toContain('log.file.filename cannot be changed online')
 })

@@ -6,13 +6,13 @@ it.each([
   ['auto', ['server.addr']],
   ['open', ['server.addr', 'server.status-addr']],
 ] as const)(
-  'without TLS, ports that other machines reach are warned of at the start; dashboard.access = %s',
+  'warns at startup about non-loopback ports without TLS; dashboard.access = %s',
   async (access, keys) => {
     const said: { readonly text: string; readonly key?: unknown }[] = []
     const logger = { ...silentLogger(), warn: (text: string, fields?: object) => said.push({ text, ...fields }) }
     const config = { 'server.addr': '0.0.0.0:20160', 'server.status-addr': '0.0.0.0:20180', 'dashboard.access': access }
     expect(await openNodeSecurity(completeConfig(config), logger)).toBeUndefined()
     expect(said.map(({ key }) => key)).toEqual(keys)
-    for (const { text } of said) expect(text).toMatch(/whoever reaches this address .*security\.\*/)
+    for (const { text } of said) expect(text).toMatch(/this address allows unauthenticated .*security\.\*/)
   },
 )

@@ -6,7 +6,7 @@ import { audienceOf } from '../../src/access/path-audience.ts'
 
 const page = (name: string) => readFileSync(join(import.meta.dirname, '../../../../docs', name), 'utf8')
 
-it('every path that is served has a rule that says who may use it', () => {
+it('every served path has an access rule', () => {
   const paths = tableRows(page('compat.md'), '## HTTP paths').map(([path]) => path!)
   expect(paths.length).toBeGreaterThan(50)
   const without = paths.filter((path) => !audienceOf('GET', path) || !audienceOf('POST', path))
@@ -14,7 +14,7 @@ it('every path that is served has a rule that says who may use it', () => {
   expect(audienceOf('GET', '/a-new-path')).toBeUndefined()
 })
 
-it('the guide says of each kind of path who may use it', () => {
+it('the guide documents the access rule of each kind of path', () => {
   const words = { anyone: 'everybody', scrapers: 'everybody', operators: 'operators', programs: 'programs' }
   const rows = tableRows(page('guides/access.md'), '## What needs the token')
   expect(rows.length).toBeGreaterThan(5)
@@ -24,7 +24,7 @@ it('the guide says of each kind of path who may use it', () => {
   }
 })
 
-it('no path gets out of its rule by another spelling', () => {
+it('no alternative spelling of a path bypasses its rule', () => {
   for (const path of ['/locks/', '//locks', '/Locks', '/locks/x', '/dashboard/API/pd/regions', '/metrics/../locks']) {
     expect(['operators', 'anyone', undefined], path).toContain(audienceOf('GET', path))
   }

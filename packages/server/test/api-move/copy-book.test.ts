@@ -10,7 +10,7 @@ function region(id: number, start: string, end: string): Region {
   return { id, startKey: bytes(start), endKey: bytes(end), epoch: { confVer: 1, version: 1 }, peers: [] }
 }
 
-describe('the book of copies', () => {
+describe('CopyTracker', () => {
   const whole = region(1, '', '')
   let book: CopyBook
   const write = (target: Region, ...keys: string[]) => {
@@ -28,7 +28,7 @@ describe('the book of copies', () => {
     book.onBeginLeading(whole, 6, true)
   })
 
-  it('remembers writes to keys that were compared, or are being compared', () => {
+  it('tracks writes to keys that were compared or are being compared', () => {
     write(whole, 'a')
     expect(changed()).toEqual([])
     compare('a', 'c')
@@ -45,7 +45,7 @@ describe('the book of copies', () => {
     expect([book.compared, changed()]).toEqual([[range('m', 'z')], []])
   })
 
-  it('forgets what it knew of a region when another store may have led it', () => {
+  it('resets a region that another store may have led', () => {
     compare('a', 'm')
     write(whole, 'b')
     book.onEndLeading(region(1, '', 'c'))
@@ -57,7 +57,7 @@ describe('the book of copies', () => {
     expect(book.compared).toEqual([range('c', 'm')])
   })
 
-  it('keeps what it knows over a split', () => {
+  it('keeps its state across a split', () => {
     compare('a', 'm')
     const right = region(2, 'g', '')
     book.onBeginLeading(right, 6, true)
@@ -68,7 +68,7 @@ describe('the book of copies', () => {
     expect(book.compared).toEqual([range('a', 'g')])
   })
 
-  it('compares anew where a range was deleted, and passes late copies once for each leadership', () => {
+  it('compares a deleted range again, and fences delayed copies once per leadership', () => {
     compare('a', 'm')
     const change: Modify = { type: 'delete-range', cf: 'default', ...range('b', 'd') }
     book.onWrite(whole, { index: 2, term: 6, changes: [change] })
@@ -80,7 +80,7 @@ describe('the book of copies', () => {
     expect(book.beginComparing(range('n', 'z'))).toBe('first')
   })
 
-  it('puts back only what is still in its care', () => {
+  it('requeues only keys that it still tracks', () => {
     compare('a', 'm')
     book.putBack([bytes('b'), bytes('x')])
     expect(changed()).toEqual(['b'])

@@ -12,12 +12,12 @@ const halves: readonly RequestRange[] = [
   { start: middle, end: emptyBytes },
 ]
 
-/** Half of the keys. Notes down what it is told, and needs three pieces of work for each phase. */
+/** A store with half of the keys. It records its calls and needs three batches per phase. */
 class SampleStore implements MovingStore {
   readonly log: string[]
   readonly id: number
   #left = 0
-  /** Not resolved while a request that began earlier goes on. */
+  /** Stays pending while an earlier request is in flight. */
   earlierRequests = Promise.resolve()
 
   constructor(id: number, log: string[]) {
@@ -87,7 +87,7 @@ afterEach(async () => {
   clock.assertIdle()
 })
 
-it('takes both stores through a move, and no store works before both obey', async () => {
+it('runs a migration on two stores, and starts no work until both have applied the state', async () => {
   await ask('preparing')
   await clock.advance(10_000)
   expect((await present()).phase).toBe('copying')
@@ -103,7 +103,7 @@ it('takes both stores through a move, and no store works before both obey', asyn
   }
 })
 
-it('gives a commit up when a store does not come along, and can try again', async () => {
+it('aborts a commit when a store does not respond, and can retry it', async () => {
   await ask('preparing')
   await clock.advance(10_000)
   let endRequest = () => {}
@@ -116,7 +116,7 @@ it('gives a commit up when a store does not come along, and can try again', asyn
   await clock.advance(3000)
   expect(await present()).toMatchObject({
     phase: 'copying',
-    note: 'the last commit was given up: no answer from store 2',
+    note: 'the last commit was aborted: no response from store 2',
   })
   endRequest()
   stores[1]!.earlierRequests = Promise.resolve()
@@ -126,7 +126,7 @@ it('gives a commit up when a store does not come along, and can try again', asyn
   expect((await present()).phase).toBe('finished')
 })
 
-it('goes on when a store is started again in the middle of a commit', async () => {
+it('continues when a store restarts in the middle of a commit', async () => {
   await ask('preparing')
   await clock.advance(10_000)
   await clock.settle(followers[1]!.close(), 10_000)

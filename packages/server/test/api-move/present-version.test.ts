@@ -6,7 +6,7 @@ import { key, sampleDriver, storeMeta } from '../../../pd-scheduler/test/sample-
 import { presentVersion } from '../../src/api-move/present-version.ts'
 import { silentLogger } from '../../src/log/logger.ts'
 
-it('a store that comes back with its old configuration serves what the cluster has moved to', async () => {
+it('a store restarted with its old config serves the version that the cluster has migrated to', async () => {
   const { pd } = await sampleDriver()
   const engine = createMemoryEngine()
   const records = createMemoryClusterRecords()

@@ -5,7 +5,7 @@ import { simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
 import { RawGate } from '../../src/api-move/raw-gate.ts'
 
-/** Raw commands of which only `get` is asked. It answers with this text. */
+/** A raw handler stub whose `get` returns this string. */
 const answering = (text: string) => ({ get: () => new TextEncoder().encode(text) }) as unknown as RawRequests
 
 const servers = {
@@ -21,9 +21,9 @@ it.each<[MovePhase, string, string]>([
   ['copying', 'v1WithoutCopies', 'v2OnV1'],
   ['committed', 'v2', 'v2'],
   ['finished', 'v2', 'v2'],
-  // The commands of API V1 refuse a request of API V2 because of its version, not because of its key.
+  // The API V1 handler rejects an API V2 request for its version, not for its key.
   ['returning', 'v1WithoutCopies', 'v1'],
-])('at the phase %s, %s serves clients of API V1, and %s those of API V2', async (phase, ofV1, ofV2) => {
+])('in phase %s, %s serves API V1 clients and %s serves API V2 clients', async (phase, ofV1, ofV2) => {
   const gate = new RawGate({ clock: simulatedClock(), servers })
   await gate.enter(enter(noMove, phase))
   const serverOf = async (apiVersion: number) => {

@@ -30,7 +30,7 @@ class Subscriber {
     this.#call.write(cdcpb.ChangeDataRequest.encode(message))
   }
 
-  /** Reads messages until `isLast` says so, and returns them all. */
+  /** Reads messages until `isLast` returns true, and returns them all. */
   async readUntil(isLast: (message: cdcpb.ChangeDataEvent) => boolean): Promise<cdcpb.ChangeDataEvent[]> {
     for (let count = 0; ; count++) {
       while (count === this.#messages.length) {
@@ -53,7 +53,7 @@ const errorOf = (message: cdcpb.ChangeDataEvent) =>
   message.events.map(({ event }) => (event?.case === 'error' ? event.value : undefined)).find(Boolean)
 
 describe('cdcpb.ChangeData over gRPC', () => {
-  it('tells what was committed before, and then each change, up to the resolved timestamp', async () => {
+  it('sends the incremental scan, then live changes, up to the resolved timestamp', async () => {
     await using served = await serveTestNode()
     const { node } = served
     await node.txn(async (txn) => txn.put(bytes('a'), bytes('before')))
@@ -82,7 +82,7 @@ describe('cdcpb.ChangeData over gRPC', () => {
     expect(changes.some(({ value }) => value.length === 1000)).toBe(true)
   })
 
-  it('ends a subscription when the region is split, and names the regions that are there now', async () => {
+  it('ends a subscription when the region splits, and returns the current regions', async () => {
     await using served = await serveTestNode()
     const subscriber = new Subscriber(served)
     subscriber.subscribe()
@@ -93,7 +93,7 @@ describe('cdcpb.ChangeData over gRPC', () => {
     expect(errorOf(last!)?.epochNotMatch?.currentRegions).toHaveLength(2)
   })
 
-  it('refuses a time before the safe point by name', async () => {
+  it('rejects a checkpoint below the GC safe point with a specific error', async () => {
     await using served = await serveTestNode({ 'gc.enable': false })
     const { pd, route } = served
     const header = RequestHeader.create({ clusterId: route.clusterId })

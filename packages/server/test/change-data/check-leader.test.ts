@@ -35,7 +35,7 @@ it('CheckLeader does not wait for a partitioned store once a quorum has responde
   expect(await confirmedAfter(1, [[1, 2, 3]])).toEqual([1])
 })
 
-it('CheckLeader gives up on a region without a quorum after one advance interval', async () => {
+it('CheckLeader times out for a region without a quorum after one advance interval', async () => {
   expect(
     await confirmedAfter(2001, [
       [1, 2],

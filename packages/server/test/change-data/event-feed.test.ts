@@ -31,7 +31,7 @@ import { bytes } from '../support/test-node.ts'
 
 const clusterId = 77n
 
-/** The server's end of a stream. The test plays the client. */
+/** The server side of a stream. The test acts as the client. */
 class ScriptedStream implements RpcStream<cdcpb.ChangeDataRequest, cdcpb.ChangeDataEvent> {
   readonly peer = 'script'
   readonly #abort = new AbortController()
@@ -81,7 +81,7 @@ class ScriptedStream implements RpcStream<cdcpb.ChangeDataRequest, cdcpb.ChangeD
   }
 }
 
-/** A stream whose subscriptions the test leads by hand. */
+/** Opens a stream whose subscriptions the test drives manually. */
 function opened({ apiVersion = v1(), isMultiplexed = false, memoryBytes = 1 << 20 } = {}) {
   const stream = new ScriptedStream()
   const clock = simulatedClock()
@@ -128,8 +128,8 @@ const row = (key: string, value = 'v'): ChangeRow => ({
   oldValue: undefined,
 })
 
-describe('a stream of changes', () => {
-  it('carries many regions, and repeats what the client has named them', async () => {
+describe('a CDC stream', () => {
+  it("multiplexes regions, and echoes the client's ids", async () => {
     const { stream, subscriptions } = opened()
     await stream.say({ regionId: 1, requestId: 3 })
     await stream.say({ regionId: 2, requestId: 4 })
@@ -153,7 +153,7 @@ describe('a stream of changes', () => {
     expect(resolved).toEqual({ events: [], resolvedTs: { regions: [1, 2], ts: 20n, requestId: 0 } })
   })
 
-  it('sends the rows of small writes together, at the latest with the next resolved timestamp', async () => {
+  it('batches the rows of small writes until the next resolved timestamp at the latest', async () => {
     const { stream, clock, subscriptions } = opened()
     await stream.say({})
     const [subscription] = subscriptions
@@ -178,7 +178,7 @@ describe('a stream of changes', () => {
     clock.assertIdle()
   })
 
-  it('tells resolved timestamps as the client understands them', async () => {
+  it('sends resolved timestamps in the format that the client supports', async () => {
     const toldTo = async (ticdcVersion: string, isMultiplexed: boolean) => {
       const { stream, subscriptions } = opened({ isMultiplexed })
       for (const requestId of [1, 2]) await stream.say({ requestId, header: { clusterId, ticdcVersion } })
@@ -204,7 +204,7 @@ describe('a stream of changes', () => {
     ])
   })
 
-  it('refuses what it cannot serve', async () => {
+  it('rejects unsupported requests', async () => {
     const old = opened()
     await old.stream.say({ header: { clusterId: 1n, ticdcVersion: '6.1.0' } })
     await old.stream.say({ kvApi: cdcpb.ChangeDataRequest_KvAPI.RawKV })
@@ -259,13 +259,13 @@ describe('a stream of changes', () => {
     expect(stream.ended).toBe('no')
   })
 
-  it('names the features of EventFeedV2 that it does not know', () => {
+  it('reports unknown EventFeedV2 features', () => {
     expect(requestedFeatures(undefined)).toBe(false)
     expect(requestedFeatures('stream-multiplexing')).toBe(true)
     expect(() => requestedFeatures('stream-multiplexing, time-travel')).toThrow('time-travel')
   })
 
-  it('ends subscriptions when the client asks, and takes them anew', async () => {
+  it('deregisters subscriptions on request, and accepts them again', async () => {
     const { stream, subscriptions } = opened()
     for (const regionId of [1, 2]) await stream.say({ regionId, requestId: 5 })
     await stream.say({ regionId: 3, requestId: 6 })
@@ -282,7 +282,7 @@ describe('a stream of changes', () => {
     expect(subscriptions.map(({ isEnded }) => isEnded)).toEqual([true, true, false, false])
   })
 
-  it('cuts large writes into messages', async () => {
+  it('splits large writes into several messages', async () => {
     const { stream, subscriptions } = opened({ memoryBytes: 1 << 24 })
     await stream.say({})
     subscriptions[0]!.scanEnds()
@@ -296,7 +296,7 @@ describe('a stream of changes', () => {
     expect(Math.max(...sizes)).toBeLessThan(300_000)
   })
 
-  it('ends a client that never reads, and lets requests wait meanwhile', async () => {
+  it('aborts a client that never reads, and pauses its requests meanwhile', async () => {
     const { stream, subscriptions, clock, memory, problems } = opened({ memoryBytes: 100_000 })
     await stream.say({})
     stream.isReading = false
@@ -314,7 +314,7 @@ describe('a stream of changes', () => {
     expect(problems).toEqual([])
   })
 
-  it('goes on when the client reads again', async () => {
+  it('resumes when the client reads again', async () => {
     const { stream, subscriptions, clock, problems } = opened()
     await stream.say({})
     stream.isReading = false
@@ -332,7 +332,7 @@ describe('a stream of changes', () => {
     expect(stream.ended).toBe('no')
   })
 
-  it('ends its subscriptions when the client has gone', async () => {
+  it('ends its subscriptions when the client disconnects', async () => {
     const { stream, subscriptions, memory } = opened()
     await stream.say({})
     subscriptions[0]!.wrote(1, [row('a')])
@@ -358,7 +358,7 @@ describe('the last event of a subscription', () => {
     [new ServerIsBusyError('why', 7), { serverIsBusy: { reason: 'why', backoffMs: 7 } }],
     [new CongestedError(1), { congested: { regionId: 1 } }],
     [new ChangesCollectedError(1, 5n, 6n), { changesCollected: { regionId: 1, checkpointTs: 5n, safePoint: 6n } }],
-    // Without a field of its own, the client asks again where the region is.
+    // An error without its own field makes the client reload the region.
     [new StaleCommandError(), { regionNotFound: { regionId: 1 } }],
   ]
   it.each(cases)('%s', (error, expected) => {

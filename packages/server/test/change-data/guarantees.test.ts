@@ -217,7 +217,7 @@ describe('a feed', () => {
     expect((await follow({ from, prefix: 'b' })).error).toBeUndefined()
   })
 
-  it('has every raw write after its first batch, live and replayed, but no expiry or range deletion', async () => {
+  it('delivers every raw write after its first batch, live and replayed, but no expiry or range deletion', async () => {
     const { clock, node, follow } = await openNode({ 'storage.api-version': 2 })
     // This fills the store's batch of timestamps before the feed starts.
     await node.raw.put('before', '1')
@@ -250,7 +250,7 @@ describe('the retention of changes', () => {
     )
   })
 
-  it('is the whole of keepFor after the consumer stops, and then ends', async () => {
+  it('lasts for keepFor after the consumer stops, and then ends', async () => {
     const { clock, put, follow } = await openNode(gc)
     const first = await follow({ keepFor: { name: 'mailer', seconds: 18 * 60 } })
     await clock.advance(6 * minuteMs - 1000)

@@ -2,8 +2,8 @@ import { settled, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { ResolvedSteps, StepPace } from '../../src/resolved-steps.ts'
 
-describe('steps of resolved timestamps', () => {
-  it('are rare while nobody waits, close together after a change, and then rarer again', () => {
+describe('resolved-ts advancement', () => {
+  it('is slow while idle, fast after a write, and then backs off', () => {
     const pace = new StepPace(0, { idleMs: 1000 })
     expect(pace.nextAt(1)).toBe(1000)
     pace.hurry()
@@ -17,14 +17,14 @@ describe('steps of resolved timestamps', () => {
     expect(times).toEqual([5, 15, 35, 75, 155, 315, 635, 1275, 2275])
   })
 
-  it('leave time for others when they move many regions', () => {
+  it('is rate-limited with many regions', () => {
     const pace = new StepPace(0, { idleMs: 1000 })
     pace.hurry()
     expect(pace.nextAt(3_000)).toBe(60)
     expect(pace.nextAt(100_000)).toBe(2000)
   })
 
-  it('come at once after a quiet time, and never at the same time', async () => {
+  it('starts immediately after an idle period, and never overlaps', async () => {
     const clock = simulatedClock()
     const begunAt: number[] = []
     let end = () => {}

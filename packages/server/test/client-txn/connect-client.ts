@@ -17,7 +17,7 @@ export function connectClient(
   const { placementDriver } = cluster
   const client = createClient(
     { ...deps, rpc: link.rpc, placementDriver, telemetry: noTelemetry() },
-    // The budget is so small that it is used up now and then, because those errors are tested too.
+    // The retry budget is small enough to run out occasionally, so that those errors are tested too.
     { txn: { budgetMs: 20_000 }, regionCache: { maxRegionCount: 8 } },
   )
   return { client, link }

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { faultsOf } from './judgement.ts'
 import { drawOptions, simulate, simulateOverGrpc } from './simulation.ts'
 
-/** Seeds that found a bug once. They are run for ever. */
+/** Regression seeds, each of which once found a bug. */
 const keptSeeds = readFileSync(join(import.meta.dirname, 'kept-seeds.txt'), 'utf8')
   .split('\n')
   .filter((line) => /^\d/.test(line))
@@ -25,7 +25,7 @@ describe.each([
     await forSeeds(6, (seed) => checkSeed(seed, takesOffers))
   })
 
-  it('keep it for the seeds that broke it once', async () => {
+  it('keep snapshot isolation for the regression seeds', async () => {
     for (const seed of keptSeeds) await checkSeed(seed, takesOffers)
   })
 })

@@ -5,19 +5,19 @@ import { type FaultyRpc, faultyRpc, type RpcCallSeen, type RpcFault } from '@str
 
 export interface FaultDice {
   readonly random: Random
-  /** Chance that a call fails, from 0 to 1. */
+  /** Probability that a call fails, from 0 to 1. */
   readonly chance: number
-  /** The cluster's present regions. */
+  /** The cluster's current regions. */
   readonly regions: () => readonly Region[]
 }
 
-/** Carries the calls of one client to the store. Calls fail at random until `heal`, or until the client dies. */
+/** Carries the calls of one client to the store. Calls fail at random until `heal`, or until the client crashes. */
 export class UnreliableLink {
   readonly rpc: FaultyRpc
   readonly #dice: FaultDice
   #isDead = false
   #isHealed = false
-  /** Number of calls until the client dies. `undefined` for a client that does not die. */
+  /** Number of calls until the client crashes; `undefined` if it never does. */
   #callsToLive: number | undefined
   #onDeath: () => void = () => {}
 
@@ -30,7 +30,7 @@ export class UnreliableLink {
     })
   }
 
-  /** Lets the client die: after `callCount` more calls no request of it reaches the store. */
+  /** Simulates a client crash: after `callCount` more calls, none of its requests reach the store. */
   dieAfter(callCount: number, onDeath: () => void): void {
     this.#callsToLive = callCount
     this.#onDeath = onDeath

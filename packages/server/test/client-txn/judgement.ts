@@ -1,7 +1,7 @@
 import { snapshotIsolationAnomalies } from '@stratakv/testkit'
 import { bankTotal, type SimulationResult } from './simulation.ts'
 
-/** Describes everything that is wrong with a run. Empty when nothing is. */
+/** Describes all violations in a run. Empty if there are none. */
 export function faultsOf({ history, bankTotals, staleStarts, locksLeft }: SimulationResult): string[] {
   const found = snapshotIsolationAnomalies(history).map(
     ({ type, key, txns, detail }) => `${type}${key === undefined ? '' : ` of ${key}`}, transactions ${txns}: ${detail}`,

@@ -18,7 +18,7 @@ const settleMs = 600_000
 const text = (bytes: Uint8Array | undefined) => (bytes === undefined ? undefined : new TextDecoder().decode(bytes))
 
 describe.each([{ takesOffers: true }, { takesOffers: false }])(
-  'what clients leave behind, offers $takesOffers',
+  'abandoned transactions, async commit: $allowsAsyncCommit',
   ({ takesOffers }) => {
     let clock: SimulatedClock
     let cluster: TestCluster
@@ -58,7 +58,7 @@ describe.each([{ takesOffers: true }, { takesOffers: false }])(
 
     const settle = <T>(promise: Promise<T>) => clock.settle(promise, settleMs)
 
-    it('is decided for all keys alike, wherever the client died', async () => {
+    it('are resolved consistently for all keys, wherever the client crashed', async () => {
       const outcomes = new Set<string>()
       for (let diesAfter = 0; diesAfter < 8; diesAfter++) {
         const death = new AbortController()
@@ -90,7 +90,7 @@ describe.each([{ takesOffers: true }, { takesOffers: false }])(
       expect(outcomes).toEqual(new Set(['committed', 'not']))
     })
 
-    it('is swept up, and told alive while its client is', async () => {
+    it('are cleaned up, but reported as alive while their client is', async () => {
       // Its commits never arrive, its heartbeats do.
       const stuck = connect((path) => (path === tikvMethods.kvCommit.path ? { type: 'lose-request' } : undefined))
       const stuckCommit = stuck
@@ -114,8 +114,8 @@ describe.each([{ takesOffers: true }, { takesOffers: false }])(
       expect(text(await settle((await settle(sweeper.snapshot())).get('a')))).toBe(undefined)
     })
 
-    it('does not stop a reader that came before it could commit', async () => {
-      // The reader pushes the commit behind itself, and the writer takes a later timestamp.
+    it('do not block a reader that arrived before the commit', async () => {
+      // The reader pushes min_commit_ts above its own timestamp, so the writer commits later.
       const slow = connect((path) =>
         path === tikvMethods.kvCommit.path ? { type: 'delay', requestMs: 2000, answerMs: 0 } : undefined,
       )
@@ -138,7 +138,7 @@ describe.each([{ takesOffers: true }, { takesOffers: false }])(
       expect((await settle(later.batchGet(['a', 'x']))).map(text)).toEqual(['late', 'late'])
     })
 
-    it('tells committed from unknown: an answer that is lost and a retry that gets through', async () => {
+    it('are reported as committed when a response is lost and the retry succeeds', async () => {
       let lost = 0
       const client = connect((path) => {
         const decides = path === tikvMethods.kvCommit.path || path === tikvMethods.kvPrewrite.path
@@ -157,7 +157,7 @@ describe.each([{ takesOffers: true }, { takesOffers: false }])(
       expect(text(await at(commitTs! - 1n))).toBe(undefined)
     })
 
-    it('keeps the true timestamp of a one-phase commit whose answer was lost with its region', async () => {
+    it('keep the actual timestamp of a one-phase commit whose response was lost with its region', async () => {
       let prewriteCount = 0
       const client = connect((path) => {
         if (path !== tikvMethods.kvPrewrite.path) return undefined
@@ -176,7 +176,7 @@ describe.each([{ takesOffers: true }, { takesOffers: false }])(
       expect((await settle(at.batchGet(['a', 'b']))).map(text)).toEqual(['v', 'v'])
     })
 
-    it('is unknown when no answer ever came to what decides', async () => {
+    it('are undetermined when the deciding request never gets a response', async () => {
       const client = connect((path) => (path === tikvMethods.kvPrewrite.path ? { type: 'lose-answer' } : undefined))
       const commit = async (offers: { asyncCommit: boolean; onePhaseCommit: boolean }) => {
         const txn = await settle(client.begin(offers))
@@ -184,17 +184,17 @@ describe.each([{ takesOffers: true }, { takesOffers: false }])(
         txn.put('x', 'v')
         return { txn, error: await settle(txn.commit().catch((failure) => failure)) }
       }
-      // A prewrite that may have been taken for the whole commit.
+      // A prewrite that may have committed the transaction.
       const offered = await commit({ asyncCommit: true, onePhaseCommit: true })
       expect(offered.error).toBeInstanceOf(UndeterminedCommitError)
       expect(offered.txn.state).toBe('undetermined')
-      // One that decides nothing.
+      // A prewrite that cannot have committed it.
       const plain = await commit({ asyncCommit: false, onePhaseCommit: false })
       expect(plain.error).toBeInstanceOf(BackoffExhaustedError)
       expect(plain.txn.state).toBe('rolled-back')
     })
 
-    it('can be older than what may be read', async () => {
+    it('can be older than the safe point', async () => {
       const client = connect()
       await settle(client.txn((txn) => txn.put('a', 'v')))
       const old = await settle(client.snapshot())

@@ -50,7 +50,7 @@ describe('the locks of a pessimistic transaction', () => {
 
   const settle = <T>(promise: Promise<T>) => clock.settle(promise, settleMs)
 
-  it('are asked for region by region, with the primary first, and named in the prewrite', async () => {
+  it('are requested per region, primary first, and flagged in the prewrite', async () => {
     const locks: kvrpcpb.PessimisticLockRequest[] = []
     const prewrites: kvrpcpb.PrewriteRequest[] = []
     const client = connect((path, request) => {
@@ -71,10 +71,10 @@ describe('the locks of a pessimistic transaction', () => {
     }))
     expect(seen).toEqual([
       { keys: 'ab', primary: 'a', isFirstLock: true, isRaised: false },
-      // The conflict makes the client ask for the newer version.
+      // The conflict makes the client request the newer version.
       { keys: 'x', primary: 'a', isFirstLock: false, isRaised: false },
       { keys: 'x', primary: 'a', isFirstLock: false, isRaised: true },
-      // Written without a lock: it must not have changed since the beginning.
+      // Written without a lock: it must not have changed since the start timestamp.
       { keys: 'c', primary: 'a', isFirstLock: false, isRaised: false },
     ])
     expect(prewrites.map(({ pessimisticActions }) => pessimisticActions)).toEqual([[1, 1, 1], [1]])
@@ -101,7 +101,7 @@ describe('the locks of a pessimistic transaction', () => {
     await settle(txn.rollback())
   })
 
-  it('make the work run again when they were lost', async () => {
+  it('cause a retry of the transaction when they are lost', async () => {
     let isCutOff = false
     const client = connect((path) =>
       isCutOff && path === tikvMethods.kvTxnHeartBeat.path ? { type: 'lose-request' } : undefined,
@@ -128,7 +128,7 @@ describe('the locks of a pessimistic transaction', () => {
     expect(text(await settle((await settle(client.snapshot())).get('count')))).toBe('12')
   })
 
-  it('are taken once when the answer is lost, and none is left over from a call that failed', async () => {
+  it('are acquired once when the response is lost, and none is left by a failed call', async () => {
     let lost = 0
     const client = connect((path) =>
       path === tikvMethods.kvPessimisticLock.path && lost++ < 2 ? { type: 'lose-answer' } : undefined,

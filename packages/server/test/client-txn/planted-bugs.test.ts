@@ -3,7 +3,7 @@ import { faultsOf } from './judgement.ts'
 import { plantedBugs, plantedLockBugs } from './planted-bugs.ts'
 import { type SimulationOptions, simulate } from './simulation.ts'
 
-/** Much contention and some crashes: what it takes to find each of the bugs within a few seeds. */
+/** High contention and some crashes, which is enough to find each bug within a few seeds. */
 const hostile: Omit<SimulationOptions, 'pessimisticChance'> = {
   clientCount: 5,
   txnsPerClient: 10,
@@ -14,8 +14,8 @@ const hostile: Omit<SimulationOptions, 'pessimisticChance'> = {
 }
 const maxSeedCount = 60
 
-/** The histories would prove nothing if bugs went through. */
-describe('the judges of histories find', () => {
+/** The history checks would prove nothing if they missed these bugs. */
+describe('the history checkers detect', () => {
   for (const [bugs, pessimisticChance] of [
     [plantedBugs, 0],
     [plantedLockBugs, 1],

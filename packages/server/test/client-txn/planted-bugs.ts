@@ -2,7 +2,7 @@ import { chain, type MaybePromise, type MethodDefinition, type Rpc, type RpcCall
 import { tikvMethods } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 
-/** A bug of a client: it changes the requests that the client sends, or the answers that it sees. */
+/** A client bug, simulated by modifying the client's requests or responses. */
 interface Mutation {
   request?(path: string, request: unknown): unknown
   response?(path: string, request: unknown, response: unknown): unknown
@@ -32,9 +32,9 @@ const reads: ReadonlySet<string> = new Set([
   tikvMethods.kvScan.path,
 ])
 
-/** Bugs that would be easy to make in a client. They are planted between the client and the store, and the tests must find each. */
+/** Plausible client bugs. They are injected between the client and the store, and the tests must detect each. */
 export const plantedBugs: Readonly<Record<string, (rpc: Rpc) => Rpc>> = {
-  'reads do not look at locks': (rpc) =>
+  'reads ignore locks': (rpc) =>
     mutated(rpc, {
       request(path, request) {
         if (!reads.has(path)) return request
@@ -43,13 +43,13 @@ export const plantedBugs: Readonly<Record<string, (rpc: Rpc) => Rpc>> = {
       },
     }),
 
-  'prewrites do not look for conflicts': (rpc) =>
+  'prewrites skip conflict checks': (rpc) =>
     mutated(rpc, {
       request: (path, request) =>
         path === tikvMethods.kvPrewrite.path ? { ...(request as object), skipConstraintCheck: true } : request,
     }),
 
-  'secondaries are committed at a timestamp of their own': (rpc) =>
+  'secondaries are committed at a different timestamp': (rpc) =>
     mutated(rpc, {
       request(path, request) {
         if (path !== tikvMethods.kvCommit.path) return request
@@ -65,7 +65,7 @@ export const plantedBugs: Readonly<Record<string, (rpc: Rpc) => Rpc>> = {
         path === tikvMethods.kvResolveLock.path ? { ...(request as object), commitVersion: 0n } : request,
     }),
 
-  'reads take place a little before their timestamp': (rpc) =>
+  'reads use a timestamp that is slightly too old': (rpc) =>
     mutated(rpc, {
       request(path, request) {
         if (!reads.has(path)) return request
@@ -74,13 +74,13 @@ export const plantedBugs: Readonly<Record<string, (rpc: Rpc) => Rpc>> = {
       },
     }),
 
-  'a commit that was refused is taken for done': (rpc) =>
+  'a rejected commit is treated as successful': (rpc) =>
     mutated(rpc, {
       response: (path, _, response) =>
         path === tikvMethods.kvCommit.path ? { ...(response as object), error: undefined } : response,
     }),
 
-  'a prewrite that met a conflict is taken for done': (rpc) =>
+  'a conflicting prewrite is treated as successful': (rpc) =>
     mutated(rpc, {
       response(path, _, response) {
         if (path !== tikvMethods.kvPrewrite.path) return response
@@ -90,7 +90,7 @@ export const plantedBugs: Readonly<Record<string, (rpc: Rpc) => Rpc>> = {
     }),
 }
 
-/** Bugs that only pessimistic transactions can show. */
+/** Bugs that only pessimistic transactions can expose. */
 export const plantedLockBugs: Readonly<Record<string, (rpc: Rpc) => Rpc>> = {
   'written keys are locked although they have changed': (rpc) =>
     mutated(rpc, {
@@ -101,7 +101,7 @@ export const plantedLockBugs: Readonly<Record<string, (rpc: Rpc) => Rpc>> = {
       },
     }),
 
-  'a lock that somebody else has is taken for ours': (rpc) =>
+  "another transaction's lock is treated as our own": (rpc) =>
     mutated(rpc, {
       request: (path, request) =>
         path === tikvMethods.kvPrewrite.path ? { ...(request as object), pessimisticActions: [] } : request,

@@ -16,7 +16,10 @@ let client: TikvClient
 
 const settle = <T>(promise: Promise<T>) => clock.settle(promise, settleMs)
 
-/** Raw and transactional keys share a cluster, and its regions end at raw keys; no transactional key lies between the last two. */
+/**
+ * Raw and transactional keys share a cluster, and its regions end at raw keys; no transactional key is between the last
+ * two.
+ */
 beforeEach(async () => {
   clock = simulatedClock()
   cluster = await openTestCluster({ clock, random: seededRandom(1) }, { takesOffers: true })
@@ -36,7 +39,7 @@ afterEach(async () => {
   await cluster.close()
 })
 
-it.each([1, 2, 256])('scans transactional keys across regions that end at raw keys, %i a page', async (pageSize) => {
+it.each([1, 2, 256])('scans transactional keys across regions that end at raw keys, %i per page', async (pageSize) => {
   const found = async (order: 'scan' | 'reverseScan', range: { start?: string; end?: string }) => {
     const snapshot = await client.snapshot()
     const pairs: string[] = []
@@ -50,7 +53,7 @@ it.each([1, 2, 256])('scans transactional keys across regions that end at raw ke
   expect(await settle(found('reverseScan', part))).toEqual(['raw:city:1', 'raw:city'])
 })
 
-it('finds every lock, which is what garbage collection begins with', async () => {
+it('finds every lock, which GC depends on', async () => {
   const startTs = await settle(client.timestamp())
   for (const key of keys) {
     const stored = encodeBytes(bytes(key))

@@ -18,11 +18,11 @@ export interface SimulationOptions {
   readonly txnsPerClient: number
   /** Longest pause between two transactions of a client. Short pauses lead to more conflicts. */
   readonly maxThinkMs: number
-  /** Chance that a call fails. */
+  /** Probability that a call fails. */
   readonly faultChance: number
-  /** Chance that a client dies during a transaction. */
+  /** Probability that a client crashes during a transaction. */
   readonly crashChance: number
-  /** Share of the transactions that are pessimistic. */
+  /** Fraction of transactions that are pessimistic. */
   readonly pessimisticChance: number
   /** Whether the store serves async commit and one-phase commit. */
   readonly takesOffers: boolean
@@ -55,7 +55,7 @@ const listKey = (index: number) => `list/${index}`
 /** Longest simulated time of one run. */
 const maxRunMs = 3_600_000
 
-/** Draws the options of a run from its seed. Some runs have no faults at all, others have many. */
+/** Derives the options of a run from its seed. Some runs have no faults at all, others have many. */
 export function drawOptions(seed: number, { takesOffers }: { readonly takesOffers: boolean }): SimulationOptions {
   const random = seededRandom(seed).fork('options')
   const clientCount = 2 + below(random, 4)
@@ -70,7 +70,9 @@ export function drawOptions(seed: number, { takesOffers }: { readonly takesOffer
   }
 }
 
-/** Runs one cluster and several clients in simulated time. The seed decides about transactions, faults, crashes and splits. */
+/**
+ * Runs one cluster and several clients in simulated time. The seed determines transactions, faults, crashes and splits.
+ */
 export async function simulate(seed: number, options: SimulationOptions): Promise<SimulationResult> {
   const random = seededRandom(seed)
   const clock = simulatedClock()
@@ -199,7 +201,7 @@ class Simulation {
       if (dies) client.link.dieAfter(below(random, 12), () => death.abort())
       await this.#transact(client, random, death.signal)
       if (!dies) continue
-      // The client may have had fewer calls than its death needed. It is cut off now in any case.
+      // The client may have made fewer calls than its crash needed, so it is disconnected now.
       client.link.dieAfter(0, () => {})
       client = this.#connect(random.fork(`after ${done}`), { isReliable: false })
     }
@@ -241,13 +243,13 @@ class Simulation {
       else if (!(error instanceof ClientError)) throw error
       await txn.rollback().catch(() => {})
     }
-    // A client that died cannot report an outcome.
+    // A client that crashed cannot report an outcome.
     if (death.aborted) {
       outcome = 'unknown'
       commitTs = undefined
     }
-    // A pessimistic transaction here reads only keys that it locks, at the latest in its commit. So it sees all that was committed before,
-    // if it gets there. Otherwise it may have lost its locks, and what it has seen need not fit together.
+    // A pessimistic transaction here reads only keys that it locks by commit time, so if it commits it has seen all
+    // earlier commits. Otherwise it may have lost its locks, and its reads need not be consistent.
     const isSure = !locksFirst || commitTs !== undefined
     if (isSure) this.#bankTotals.push(...seen.bankTotals)
     else seen.reads.clear()
@@ -315,7 +317,7 @@ class Simulation {
       try {
         switch (below(random, 7)) {
           case 6: {
-            // Without a lock of its own. The commit checks that the list has not changed.
+            // This key is not locked. The commit checks that the list has not changed.
             const key = listKey(below(random, listCount))
             const value = await txn.get(key, { signal })
             seen.read(key, value)
@@ -341,7 +343,7 @@ class Simulation {
           }
         }
       } catch (error) {
-        // The transaction can go on without these keys.
+        // The transaction can continue without these keys.
         if (!(error instanceof KeyLockedError)) throw error
       }
     }
@@ -393,12 +395,14 @@ class Footprint {
     this.#id = id
   }
 
-  /** Notes a read. Reads of a list that this transaction has changed are left out, because they show its own change. */
+  /**
+   * Records a read. Reads of a list that this transaction has changed are left out, because they show its own change.
+   */
   read(key: string, value: Uint8Array | undefined): void {
     if (!this.appends.has(key) && !this.reads.has(key)) this.reads.set(key, idsOf(value))
   }
 
-  /** Notes an append, and returns the list with this transaction's id at its end. */
+  /** Records an append, and returns the list with this transaction's id at its end. */
   append(key: string, value: Uint8Array | undefined): string {
     this.appends.set(key, (this.appends.get(key) ?? 0) + 1)
     return [...idsOf(value), this.#id].join(',')

@@ -1,10 +1,10 @@
 import { compareBytes, keyInRange, type PlacementDriver, type Region } from '@stratakv/core'
 import { type LocalKvOptions, LocalRegions } from '@stratakv/testkit'
 
-/** {@link LocalRegions} that can be split and merged at a key while they serve, and that report this to a placement driver. */
+/** {@link LocalRegions} that can be split and merged at a key while they serve, and that report this to PD. */
 export class SplittingKv extends LocalRegions {
   readonly #placementDriver: PlacementDriver
-  /** Called when regions have changed, and awaited before clients can hear of that. */
+  /** Called when regions have changed, and awaited before clients can see the change. */
   onReshaped: () => Promise<void> = () => Promise.resolve()
 
   constructor(placementDriver: PlacementDriver, options: LocalKvOptions) {

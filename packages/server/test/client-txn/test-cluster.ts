@@ -151,7 +151,10 @@ function listen(
   return startRpcServer({ clock, methods, onUnexpectedError }, { host: '127.0.0.1', port: 0, ...limits })
 }
 
-/** Removes async commit and one-phase commit from prewrites. The answers then have no timestamps, and the client commits in two phases. */
+/**
+ * Removes async commit and one-phase commit from prewrites. The responses then have no timestamps, and the client
+ * commits in two phases.
+ */
 function declining(binding: MethodBinding): MethodBinding {
   if (binding.style !== 'unary' || binding.method.path !== tikvMethods.kvPrewrite.path) return binding
   return unary(binding.method, (request, call) => {

@@ -11,7 +11,7 @@ import { openTestCluster } from './test-cluster.ts'
 const deps = { clock: systemClock(), random: systemRandom(), telemetry: noTelemetry() }
 
 for (const takesOffers of [true, false]) {
-  describe(`in this process, over four regions, ${takesOffers ? 'with' : 'without'} offers taken`, () => {
+  describe(`in this process, over four regions, ${takesOffers ? 'with' : 'without'} async and one-phase commit`, () => {
     txnClientCases(
       { describe, it, expect },
       {

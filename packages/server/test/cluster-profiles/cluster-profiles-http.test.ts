@@ -4,12 +4,12 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import type { GroupDetailReport, GroupReport } from '../../src/cluster-profiles/profile-groups.ts'
 import { type ServedTestNode, serveTestNode } from '../support/test-node.ts'
 
-describe('the profiles of a cluster, as NgMonitoring serves them', () => {
+describe('the NgMonitoring-compatible profiling API', () => {
   let served: ServedTestNode
   /** Address of a store that was closed. */
   let away: string
   let group: GroupReport
-  /** Names the stored profile of the processor. */
+  /** Query parameters that select the stored CPU profile. */
   let target: string
 
   const ask = (path: string, init?: RequestInit) => fetch(`http://${served.endpoints.status}${path}`, init)
@@ -22,7 +22,7 @@ describe('the profiles of a cluster, as NgMonitoring serves them', () => {
     const other = await serveTestNode({ 'pd.endpoints': [served.endpoints.pd], 'replication.max-replicas': 1 })
     away = other.endpoints.store
     await other[Symbol.asyncDispose]()
-    // There is something to store after a second, and a change of the interval stores it at once.
+    // After a second there are samples, and changing the interval stores them immediately.
     await (await ask('/debug/pprof/profile?seconds=1')).text()
     const body = JSON.stringify({ continuous_profiling: { interval_seconds: 30, profile_seconds: 10 } })
     const changed = await ask('/continuous_profiling/config', { method: 'POST', body })
@@ -43,7 +43,7 @@ describe('the profiles of a cluster, as NgMonitoring serves them', () => {
   })
   afterAll(async () => served[Symbol.asyncDispose]())
 
-  it('are grouped, and a store that is away does not hide the others', async () => {
+  it('groups profiles, and lists them despite an unreachable store', async () => {
     expect(group).toMatchObject({ state: 'finished_with_error', component_num: { tikv: 2 } })
     const detail = (await (await askProfiles(`/group_profile/detail?ts=${group.ts}`)).json()) as GroupDetailReport
     const stateOf = (address: string) => detail.target_profiles.find((each) => each.target.address === address)
@@ -51,7 +51,7 @@ describe('the profiles of a cluster, as NgMonitoring serves them', () => {
     expect(stateOf(away)).toMatchObject({ state: 'failed', error: expect.stringContaining('ECONNREFUSED') })
   })
 
-  it('can be seen in each form', async () => {
+  it('serves a profile in each format', async () => {
     const view = (format: string) => askProfiles(`/single_profile/view?ts=${group.ts}&${target}${format}`)
     expect(await (await view('')).text()).toMatch(/^<svg /)
     const message = new Uint8Array(await (await view('&data_format=protobuf')).arrayBuffer())
@@ -59,7 +59,7 @@ describe('the profiles of a cluster, as NgMonitoring serves them', () => {
     expect((await view('&data_format=text')).headers.get('content-type')).toMatch(/^text\/plain/)
   })
 
-  it('can be downloaded together', async () => {
+  it('serves profiles as an archive', async () => {
     const answer = await askProfiles(`/download?ts=${group.ts}&${target}`)
     expect(answer.headers.get('content-type')).toBe('application/zip')
     const files = unzipSync(new Uint8Array(await answer.arrayBuffer()))
@@ -69,16 +69,16 @@ describe('the profiles of a cluster, as NgMonitoring serves them', () => {
     expect(strFromU8(files['README.md']!)).toContain('go tool pprof')
   })
 
-  it('have settings, which the port of the placement driver has where TiDB Dashboard looks for them', async () => {
+  it('serves its settings on the PD port, where TiDB Dashboard expects them', async () => {
     const settings = { enable: true, interval_seconds: 30, data_retention_seconds: 259_200 }
     for (const url of [`${served.endpoints.status}/continuous_profiling/config`, `${served.endpoints.pd}/config`]) {
       expect(await (await fetch(`http://${url}`)).json()).toMatchObject({ continuous_profiling: settings })
     }
-    // TiKV's configuration stays where it was.
+    // The status port still serves TiKV's config at this path.
     expect(await (await ask('/config')).json()).toMatchObject({ storage: { engine: 'memory' } })
   })
 
-  it('come from the stores of the cluster, and take some space', async () => {
+  it('lists the stores as components, and estimates the profile size', async () => {
     const [ip, port] = served.endpoints.store.split(':')
     const components = await (await askProfiles('/components')).json()
     expect(components).toContainEqual({
@@ -92,7 +92,7 @@ describe('the profiles of a cluster, as NgMonitoring serves them', () => {
     expect(profile_size).toBeGreaterThan(1000)
   })
 
-  it('are not given for a question that makes no sense', async () => {
+  it('rejects invalid queries', async () => {
     const wrong = [
       '/group_profiles?begin_time=1',
       '/group_profiles?begin_time=0&end_time=7201',

@@ -32,7 +32,7 @@ describe('profiles of a cluster', () => {
     ])
   })
 
-  it('of a store that is away have failed with the reason, and the others are there', () => {
+  it('are reported as failed for an unreachable store, without hiding the others', () => {
     const targets = targetProfiles([storeOf(2, [], 'connect ECONNREFUSED'), storeOf(1, [entry(0)])])
     const { state, target_profiles: profiles } = groupDetailReport(0, targets)
     expect(state).toBe('finished_with_error')
@@ -44,7 +44,7 @@ describe('profiles of a cluster', () => {
     ])
   })
 
-  it('are those of single intervals, and of whole hours only when nothing else is left', () => {
+  it('include hourly rollups only when the individual intervals are gone', () => {
     const sum = { durationMs: hour }
     const targets = targetProfiles([storeOf(1, [entry(0, sum), entry(hour, sum), entry(hour), entry(hour + minute)])])
     expect(targets.map(({ ts, seconds }) => [ts, seconds])).toEqual([

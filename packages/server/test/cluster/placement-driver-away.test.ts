@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 
 const anyPort = '127.0.0.1:0'
 
-/** A port of this machine at which nobody listens. */
+/** Returns an unused local address. */
 async function freeAddress(): Promise<string> {
   const server = createServer()
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
@@ -22,19 +22,19 @@ function firstWarning() {
   return { warned, logger: { ...silentLogger(), warn: (text: string) => warn(text) } }
 }
 
-it('a store that starts before its placement driver waits for it, says so, and then serves', async () => {
+it('a store that starts before PD logs a warning, waits, and then serves', async () => {
   const address = await freeAddress()
   const { warned, logger } = firstWarning()
   const config = { 'storage.engine': 'memory', 'server.status-addr': '', 'server.addr': anyPort } as const
   const opening = StorageNode.open({ logger, config: { ...config, 'pd.endpoints': [address] } })
-  expect(await warned).toMatch(/no placement driver answers/)
+  expect(await warned).toMatch(/cannot connect to PD/)
   await using first = await StorageNode.open({ config: { ...config, 'embedded-pd.addr': address } })
   await first.serve()
   await using node = await opening
   expect(node.clusterId).toBe(first.clusterId)
 })
 
-it('a store that waits for a placement driver ends when it is told to', async () => {
+it('a store that is waiting for PD can be aborted', async () => {
   const { warned, logger } = firstWarning()
   const stop = new AbortController()
   const config = { 'storage.engine': 'memory', 'pd.endpoints': [await freeAddress()] } as const

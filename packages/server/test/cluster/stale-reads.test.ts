@@ -45,7 +45,7 @@ async function startNode(name: string, config: Partial<Config> = {}): Promise<St
   return { node, pd, store }
 }
 
-/** Polls, as clusters do things by themselves. The bound is the test's own timeout. */
+/** Polls until a value is found, bounded by the test's timeout. */
 async function until<T>(found: () => Promise<T | undefined>): Promise<T> {
   const clock = systemClock()
   for (;;) {
@@ -55,7 +55,7 @@ async function until<T>(found: () => Promise<T | undefined>): Promise<T> {
   }
 }
 
-/** Asks one replica for stale reads. */
+/** Sends stale reads to one replica. */
 class StaleReader implements Disposable {
   readonly rpc: RpcClient
   readonly context: kvrpcpb.Context
@@ -81,7 +81,7 @@ class StaleReader implements Disposable {
     )
   }
 
-  /** Resolves when the replica knows that it has everything up to `version`. */
+  /** Resolves when the replica's safe timestamp has reached `version`. */
   ready(key: string, version: Timestamp): Promise<kvrpcpb.GetResponse> {
     return until(async () => {
       const answer = await this.get(key, version)
@@ -95,7 +95,7 @@ class StaleReader implements Disposable {
 }
 
 describe('stale reads', () => {
-  it('are served by each replica alone, also when all others are gone, and never with a wrong value', async () => {
+  it('are served by each replica alone, even when all others are down, and never return a wrong value', async () => {
     const { node: first, pd } = await startNode('one')
     const { node: second } = await startNode('two', { 'pd.endpoints': [pd] })
     const { store: lastAddress } = await startNode('three', { 'pd.endpoints': [pd] })

@@ -11,7 +11,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { RpcClient, tikvMethods } from '../support/rpc-client.ts'
 import { bytes } from '../support/test-node.ts'
 
-/** Small intervals: what takes minutes in production is seen in seconds. */
+/** Short intervals, so that what takes minutes in production takes seconds. */
 const quick: Partial<Config> = {
   'server.addr': '127.0.0.1:0',
   'server.status-addr': '',
@@ -39,7 +39,7 @@ async function startNode(name: string, config: Partial<Config>): Promise<{ node:
   return { node, pd }
 }
 
-/** Polls, as clusters do things by themselves; the bound is the test's own timeout. */
+/** Polls until the condition holds, bounded by the test's timeout. */
 async function until(isSo: () => Promise<boolean>): Promise<void> {
   const clock = systemClock()
   while (!(await isSo())) await sleep(clock, 50)
@@ -55,7 +55,7 @@ function threeVoters({ placementDriver }: StorageNode): Promise<void> {
 }
 
 describe('three stores', () => {
-  it('come to hold what the first one had, and serve without it', async () => {
+  it("replicate the first store's data, and serve without it", async () => {
     const { node: first, pd } = await startNode('one', {})
     for (let at = 0; at < 100; at++) await first.raw.put(`key ${at}`, `value ${at}`)
     const { node: second } = await startNode('two', { 'pd.endpoints': [pd] })
@@ -69,7 +69,7 @@ describe('three stores', () => {
     expect(new TextDecoder().decode(await third.raw.get('since'))).toBe('then')
   })
 
-  it('read at followers, and no async commit lands below such a read', async () => {
+  it('serve follower reads, and no async commit lands below such a read', async () => {
     const { node, pd } = await startNode('one', {})
     await startNode('two', { 'pd.endpoints': [pd] })
     await startNode('three', { 'pd.endpoints': [pd] })
@@ -127,7 +127,7 @@ describe('three stores', () => {
     for (const { rpc } of connections) rpc[Symbol.dispose]()
   })
 
-  it('find a deadlock among transactions that wait in regions of three leaders', async () => {
+  it('detect a deadlock across regions with three different leaders', async () => {
     const { node: first, pd } = await startNode('one', {})
     const all = [first]
     for (const name of ['two', 'three']) all.push((await startNode(name, { 'pd.endpoints': [pd] })).node)

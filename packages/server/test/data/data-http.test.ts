@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { type ServedTestNode, serveTestNode } from '../support/test-node.ts'
 
 const hex = (text: string) => Buffer.from(text).toString('hex').toUpperCase()
-/** A key that a page must not take for HTML, and one that is no text. */
+/** A key that must not be rendered as HTML, and a binary key. */
 const odd = ['<img src=x onerror=alert(1)>', Uint8Array.of(0xff, 0, 0x5c)] as const
 
 let served: ServedTestNode
@@ -20,7 +20,7 @@ async function ask(path: string, init?: RequestInit) {
 }
 
 describe('a list of keys', () => {
-  it('has one page, and tells where the next one begins', async () => {
+  it('returns one page and the start of the next', async () => {
     const { body } = await ask(`keys?start=${hex('users/')}&end=${hex('users0')}&limit=2`)
     expect(body).toEqual({
       api_version: 'V1',
@@ -32,7 +32,7 @@ describe('a list of keys', () => {
     expect(rest.body).toMatchObject({ keys: [{ key: hex('users/3') }], next: null })
   })
 
-  it('has keys that look like HTML and keys that are no text', async () => {
+  it('includes HTML-like and binary keys', async () => {
     const { body } = await ask('keys')
     const keys = body.keys.map(({ key }: { key: string }) => key)
     expect(keys).toContain(hex(odd[0]))
@@ -40,20 +40,20 @@ describe('a list of keys', () => {
   })
 
   it.each(['keys?limit=0', 'keys?limit=1e9', 'keys?start=xyz', 'keys?mode=other', 'key?key='])(
-    'refuses %s',
+    'rejects %s',
     async (path) => {
       expect((await ask(path)).status).toBe(400)
     },
   )
 
-  it('says that API V1 has no keyspaces', async () => {
+  it('reports that API V1 has no keyspaces', async () => {
     const { status, text } = await ask('keys?keyspace=orders')
     expect([status, text]).toEqual([502, expect.stringContaining('keyspaces')])
   })
 })
 
 describe('a key', () => {
-  it('shows the beginning of a large value, which can be downloaded as a whole', async () => {
+  it('shows a preview of a large value, which can be downloaded in full', async () => {
     const large = new Uint8Array(3_000_000).fill(0x61)
     await served.node.raw.put('zz-large', large)
     const { body } = await ask(`key?key=${hex('zz-large')}`)
@@ -64,7 +64,7 @@ describe('a key', () => {
     expect((await file.arrayBuffer()).byteLength).toBe(large.length)
   })
 
-  it('of transactions has its versions and its lock', async () => {
+  it('shows its versions and lock if it is transactional', async () => {
     const { node } = served
     await node.txn((txn) => txn.put('txn-key', 'one'))
     await node.txn((txn) => txn.delete('txn-key'))
@@ -86,7 +86,7 @@ describe('changes', () => {
   const path = `key?key=${hex('changed')}`
   const put = { method: 'PUT', body: JSON.stringify({ value: hex('new') }) }
 
-  it('are refused unless the node is told otherwise', async () => {
+  it('are rejected unless enabled in the config', async () => {
     for (const init of [put, { method: 'DELETE' }]) {
       const { status, text } = await ask(path, init)
       expect([status, text]).toEqual([403, expect.stringContaining('dashboard.data-changes')])
@@ -94,7 +94,7 @@ describe('changes', () => {
     expect(await served.node.raw.get('changed')).toBeUndefined()
   })
 
-  it('put and delete a key where they are allowed', async () => {
+  it('put and delete a key when enabled', async () => {
     await using open = await serveTestNode({ 'dashboard.data-changes': true })
     const change = (init: RequestInit) => fetch(`http://${open.endpoints.status}/dashboard/api/data/${path}`, init)
     expect((await change(put)).status).toBe(200)
@@ -104,7 +104,7 @@ describe('changes', () => {
     expect(await open.node.raw.get('changed')).toBeUndefined()
   })
 
-  it('are refused when another site sends them', async () => {
+  it('are rejected for cross-site requests', async () => {
     await using open = await serveTestNode({ 'dashboard.data-changes': true })
     const headers = { origin: 'http://evil.example', 'sec-fetch-site': 'cross-site' }
     const answer = await fetch(`http://${open.endpoints.status}/dashboard/api/data/${path}`, { ...put, headers })

@@ -5,7 +5,7 @@ import { callFaults, checkFaultRule, regionFaults } from '../../src/faults/fault
 import { formatFaultRule, parseFaultRule } from '../../src/faults/fault-text.ts'
 
 describe('a fault rule', () => {
-  it('is refused with the field that is wrong', () => {
+  it('is rejected with the invalid field', () => {
     const cases: readonly (readonly [unknown, string])[] = [
       [undefined, 'rule'],
       ['NotLeader', 'rule'],
@@ -42,8 +42,8 @@ describe('a fault rule', () => {
   })
 })
 
-describe('a fault rule in one line', () => {
-  it('says what the object says', () => {
+describe('a fault rule string', () => {
+  it('parses to the equivalent object', () => {
     const cases: readonly (readonly [string, FaultRule])[] = [
       ['KvPrewrite: ServerIsBusy 10%', { method: 'KvPrewrite', fault: 'ServerIsBusy', probability: 0.1 }],
       ['*: drop', { fault: 'drop' }],
@@ -56,7 +56,7 @@ describe('a fault rule in one line', () => {
     for (const [text, rule] of cases) expect(parseFaultRule(text), text).toEqual(rule)
   })
 
-  it('is refused with the field that is wrong', () => {
+  it('is rejected with the invalid field', () => {
     const cases = [
       ['', 'rule'],
       ['KvGet', 'rule'],
@@ -76,7 +76,7 @@ describe('a fault rule in one line', () => {
     }
   })
 
-  it('comes back as the same rule', () => {
+  it('round-trips', () => {
     const odds = {
       probability: fc.integer({ min: 1, max: 1000 }).map((thousandths) => thousandths / 1000),
       after: fc.nat(1000),

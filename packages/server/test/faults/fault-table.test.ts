@@ -21,7 +21,7 @@ const decisions = (faults: FaultTable, count = 200, path = rawGet) =>
   Array.from({ length: count }, () => faults.decideCall(path, 2))
 
 describe('a fault table', () => {
-  it('decides the same for the same seed, and otherwise not', () => {
+  it('is deterministic for a seed, and differs between seeds', () => {
     const [one, other, third] = [table(7), table(7), table(8)]
     for (const faults of [one, other, third]) {
       faults.add('Raw*: delay 10..500ms 30%')
@@ -37,7 +37,7 @@ describe('a fault table', () => {
     expect(new Set(coins.map((action) => JSON.stringify(action))).size).toBe(2)
   })
 
-  it('gives each rule dice of its own: other calls and other rules leave them alone', () => {
+  it('gives each rule its own RNG, independent of other calls and rules', () => {
     const [alone, crowded] = [table(), table()]
     alone.add('RawGet: drop 40%')
     crowded.add('RawGet: drop 40%')
@@ -60,7 +60,7 @@ describe('a fault table', () => {
     expect(fired(decisions(faults))).toEqual(fired(first))
   })
 
-  it('lets so many pass, then meets so many', () => {
+  it('honors after and times', () => {
     const faults = table()
     faults.add({ fault: 'NotLeader', method: 'RawGet', after: 2, times: 3 })
     expect(decisions(faults, 7).map((action) => action?.fault)).toEqual([
@@ -75,7 +75,7 @@ describe('a fault table', () => {
     expect(faults.list()).toMatchObject([{ matchedCount: 7, firedCount: 3, text: 'RawGet: NotLeader after 2 times 3' }])
   })
 
-  it('asks rules in their order, and the first that fires has the call', () => {
+  it('evaluates rules in order, and the first that fires wins', () => {
     const faults = table()
     faults.add('RawGet: drop times 1')
     const second = faults.add('*: unavailable')
@@ -92,7 +92,7 @@ describe('a fault table', () => {
       ['*Get*: drop', [rawGet, kvGet, getRegion]],
       ['pdpb.PD/*: drop', [tso, getRegion]],
       ['*: drop', [rawGet, rawPut, kvGet, tso, getRegion]],
-      // What only commands have is for commands only.
+      // Command-only faults match only commands.
       ['*: NotLeader', [rawGet, rawPut, kvGet]],
       ['*: drop region 2', [rawGet, rawPut, kvGet]],
       ['*: drop region 3', []],
@@ -105,7 +105,7 @@ describe('a fault table', () => {
     }
   })
 
-  it('refuses a rule that could never fire', () => {
+  it('rejects a rule that could never fire', () => {
     const faults = table()
     for (const text of ['RawGit: drop', '*Nothing: drop', 'Raw.et: drop', 'Tso: NotLeader', 'Tso: drop region 2']) {
       expect(() => faults.add(text), text).toThrow(FaultRuleError)
@@ -115,7 +115,7 @@ describe('a fault table', () => {
     expect(faults.list()).toEqual([])
   })
 
-  it('adds all of some rules or none, and what was refused draws nothing', () => {
+  it('adds rules atomically, and rejected rules do not advance the RNG', () => {
     const [faults, other] = [table(), table()]
     expect(() => faults.addAll(['RawGet: drop 40%', 'RawGet: drop 400%'])).toThrow(FaultRuleError)
     expect(faults.list()).toEqual([])
@@ -123,7 +123,7 @@ describe('a fault table', () => {
     expect(decisions(faults, 50)).toEqual(decisions(other, 50))
   })
 
-  it('keeps a rule as it was given', () => {
+  it('keeps its own copy of a rule', () => {
     const faults = table()
     const rule = { fault: 'drop', method: 'RawGet', times: 1 } as { fault: 'drop'; method: string; times: number }
     faults.add(rule)
@@ -131,13 +131,13 @@ describe('a fault table', () => {
     expect(decisions(faults, 2).map((action) => action?.fault)).toEqual(['drop', undefined])
   })
 
-  it('takes a thousand rules and no more', () => {
+  it('accepts at most 1000 rules', () => {
     const faults = table()
     for (let count = 0; count < 1000; count++) faults.add('RawGet: drop after 5')
     expect(() => faults.add('RawGet: drop')).toThrow(expect.objectContaining({ field: 'rule' }))
   })
 
-  it('decides about the disk apart from calls', () => {
+  it('evaluates disk rules separately from call rules', () => {
     const faults = table()
     faults.add('*: drop')
     faults.add('disk write: ENOSPC after 1')
@@ -145,7 +145,7 @@ describe('a fault table', () => {
     expect([faults.decideDisk('write'), faults.decideDisk('write')]).toEqual([undefined, 'ENOSPC'])
   })
 
-  it('refuses a seed that a message could not carry', () => {
+  it('rejects a seed that is not a non-negative safe integer', () => {
     for (const seed of [-1, 0.5, 2 ** 53]) expect(() => table(seed)).toThrow(expect.objectContaining({ field: 'seed' }))
   })
 })

@@ -30,8 +30,8 @@ const failureOf = <Res>(call: Promise<Res>): Promise<FailedCall> =>
     ({ code, details }: FailedCall) => ({ code, details }),
   )
 
-describe('a region error on purpose', () => {
-  /** Each as a store gives it (kvproto errorpb.Error): the field, and the text that clients may match. */
+describe('an injected region error', () => {
+  /** Each error as a store returns it (kvproto errorpb.Error): the field, and the message that clients may match. */
   const says: Readonly<Record<string, () => Partial<errorpb.Error>>> = {
     NotLeader: () => ({
       message: `peer is not leader for region ${context().regionId}, leader may be none`,
@@ -75,7 +75,7 @@ describe('a region error on purpose', () => {
     })
   }
 
-  it('is, for every command, the answer that the store itself would give', async () => {
+  it("matches the store's own error response for every command", async () => {
     const lost = { ...context(), regionId: 99 }
     const natural = new Map<string, object>()
     const ask = (method: MethodDefinition<unknown, unknown>): Promise<object> => {
@@ -96,7 +96,7 @@ describe('a region error on purpose', () => {
     expect(served.node.faults.list()).toMatchObject([{ firedCount: natural.size }])
   })
 
-  it('meets only the region it is for', async () => {
+  it('affects only its region', async () => {
     add(`Raw*: NotLeader region ${context().regionId + 1}`)
     expect(await rawGet(served.store, served.route, 'there')).toBe('value')
     add(`Raw*: NotLeader region ${context().regionId}`)
@@ -104,7 +104,7 @@ describe('a region error on purpose', () => {
   })
 })
 
-describe('a call that fails on purpose', () => {
+describe('a call with an injected fault', () => {
   it('with UNAVAILABLE is not executed; in BatchCommands the stream ends', async () => {
     add('Raw*: unavailable')
     expect(await failureOf(rawPut(served.store, served.route, 'unavailable', 'v'))).toMatchObject({
@@ -115,7 +115,7 @@ describe('a call that fails on purpose', () => {
     expect(await rawGet(served.store, served.route, 'unavailable')).toBeUndefined()
   })
 
-  it('with an undetermined outcome is executed or not, as the seed says', async () => {
+  it('with an undetermined outcome is executed or not, depending on the seed', async () => {
     const outcomes = async () => {
       served.node.faults.clear()
       add('RawPut: undetermined')
@@ -133,7 +133,7 @@ describe('a call that fails on purpose', () => {
     expect(await outcomes()).toEqual(first)
   })
 
-  it('without an answer is executed, or not, and others go on', async () => {
+  it('without a response is executed or not, and does not block other calls', async () => {
     add('RawPut: drop times 1')
     add('RawPut: drop-answer times 1')
     const lost: string[] = []
@@ -148,7 +148,7 @@ describe('a call that fails on purpose', () => {
     expect(lost).toEqual([])
   })
 
-  it('without an answer inside BatchCommands leaves the others theirs', async () => {
+  it('without a response inside BatchCommands does not affect the other commands', async () => {
     add('RawGet: drop after 1 times 1')
     const call = served.store.stream(tikvMethods.batchCommands)
     const ids: number[] = []
@@ -165,14 +165,14 @@ describe('a call that fails on purpose', () => {
     call.cancel()
   })
 
-  it('late is executed late', async () => {
+  it('with a delay is executed late', async () => {
     add('RawPut: delay 1..20ms times 1')
     await rawPut(served.store, served.route, 'late', 'v')
     expect(await rawGet(served.store, served.route, 'late')).toBe('v')
     expect(served.node.faults.list()).toMatchObject([{ matchedCount: 1, firedCount: 1 }])
   })
 
-  it('can keep the processor busy before they are executed', async () => {
+  it('can burn CPU before it is executed', async () => {
     add('RawPut: burn 30ms times 1')
     const { user, system } = process.cpuUsage()
     await rawPut(served.store, served.route, 'busy', 'v')
@@ -181,7 +181,7 @@ describe('a call that fails on purpose', () => {
     expect(await rawGet(served.store, served.route, 'busy')).toBe('v')
   })
 
-  it('of the placement driver: unary, and timestamps message by message', async () => {
+  it('to PD: unary, and per message on the Tso stream', async () => {
     const header = RequestHeader.create({ clusterId: served.route.clusterId })
     const tso = TsoRequest.encode(TsoRequest.create({ header, count: 1 }))
     add('GetMembers: unavailable')
@@ -195,8 +195,8 @@ describe('a call that fails on purpose', () => {
   })
 })
 
-describe('a client in the process of the node', () => {
-  it('meets the same rules, and gets over them', async () => {
+describe('the embedded client', () => {
+  it('is subject to the same rules, and retries through them', async () => {
     add('RawPut: NotLeader times 2')
     await served.node.raw.put('embedded', 'v')
     expect(served.node.faults.list()).toMatchObject([{ matchedCount: 3, firedCount: 2 }])
@@ -210,16 +210,16 @@ describe('a client in the process of the node', () => {
   })
 })
 
-describe('a disk that fails on purpose', () => {
+describe('an injected disk error', () => {
   const putRequest = (key: string) =>
     kvrpcpb.RawPutRequest.create({ context: context(), key: bytes(key), value: bytes('v') })
 
-  it('EIO in a write: the outcome is unknown, then no more writes, until the rule is gone', async () => {
+  it('EIO in a write: the outcome is unknown, and later writes fail until the rule is removed', async () => {
     await rawPut(served.store, served.route, 'on disk', 'v')
     add('disk write: EIO times 1')
     expect(await failureOf(rawPut(served.store, served.route, 'failed', 'v'))).toMatchObject({ code: status.UNKNOWN })
     const refused = await served.store.call(tikvMethods.rawPut, putRequest('refused'))
-    expect(refused.regionError?.message).toContain('takes no more writes')
+    expect(refused.regionError?.message).toContain('rejects writes')
     expect(await rawGet(served.store, served.route, 'on disk')).toBe('v')
     served.node.faults.clear()
     await rawPut(served.store, served.route, 'refused', 'v')
@@ -243,7 +243,7 @@ describe('a disk that fails on purpose', () => {
 })
 
 describe('a frozen node', () => {
-  it('answers nothing on any road, then everything', async () => {
+  it('responds to nothing on any transport until it is thawed', async () => {
     await rawPut(served.store, served.route, 'there', 'value')
     served.node.faults.freeze()
     const answered: string[] = []
@@ -255,7 +255,7 @@ describe('a frozen node', () => {
       fetch(`http://${served.endpoints.pd}/pd/api/v1/stores`).then(note('http')),
       rawPut(served.store, served.route, 'frozen', 'v').then(note('put')),
     ]
-    // The status port goes on, and it answers after calls that were sent before have reached the node.
+    // The status port keeps working, and its response shows that earlier calls have reached the node.
     for (let round = 0; round < 20; round++) await fetch(`http://${served.endpoints.status}/status`)
     expect(answered).toEqual([])
     expect(served.node.faults.frozen).toEqual(['store', 'pd'])
@@ -265,7 +265,7 @@ describe('a frozen node', () => {
     expect(await rawGet(served.store, served.route, 'frozen')).toBe('v')
   })
 
-  it('may be the store alone', async () => {
+  it('can be limited to the store', async () => {
     served.node.faults.freeze('store')
     const get = rawGet(served.store, served.route, 'there')
     await served.pd.call(pdMethods.getMembers, GetMembersRequest.create())
@@ -273,7 +273,7 @@ describe('a frozen node', () => {
     expect(await get).toBe('value')
   })
 
-  it('closes all the same', async () => {
+  it('can still be closed', async () => {
     const frozen = await serveTestNode({}, { faults: {} })
     frozen.node.faults.freeze()
     const get = rawGet(frozen.store, frozen.route, 'there')
@@ -298,7 +298,7 @@ describe('faults', () => {
     expect(counted('ENOSPC', 'disk write')).toBeGreaterThanOrEqual(1)
   })
 
-  it('are off unless asked for: no API, no path, no metric', async () => {
+  it('are disabled by default: no API, no path, no metric', async () => {
     await using plain = await serveTestNode()
     expect(() => plain.node.faults).toThrow(FaultsOffError)
     const answer = await fetch(`http://${plain.endpoints.status}/faults`)
@@ -307,7 +307,7 @@ describe('faults', () => {
     expect(metrics).not.toContain('stratakv_faults')
   })
 
-  it('are refused where other machines may reach the node, unless that is meant', async () => {
+  it('are rejected on non-loopback addresses unless explicitly allowed', async () => {
     const config = { ...anyPorts, 'storage.engine': 'memory' } as const
     for (const [key, address] of [
       ['server.addr', '0.0.0.0:0'],
@@ -354,7 +354,7 @@ describe('faults over HTTP', () => {
     expect(await ask('DELETE', '/faults')).toMatchObject({ status: 200, body: { rules: [] } })
   })
 
-  it('are refused with the field that is wrong, all or none', async () => {
+  it('are rejected atomically, with the invalid field', async () => {
     const cases = [
       [['RawGet: drop', { fault: 'drop', probability: 2 }], 'probability'],
       ['RawGit: drop', 'method'],

@@ -14,7 +14,7 @@ const region: Region = {
   peers: [{ id: 3, storeId: 1, role: 'voter' }],
 }
 
-describe('a Kv whose disk may fail, and does not', () => {
+describe('a FaultyKv without faults', () => {
   kvCompliance(
     { describe, it, expect },
     {

@@ -39,12 +39,12 @@ async function read(kv: FaultyKv): Promise<Uint8Array | undefined> {
   }
 }
 
-describe('a Kv on a disk that fails', () => {
+describe('a FaultyKv', () => {
   for (const [fault, later] of [
     ['EIO', StoreStoppedError],
     ['ENOSPC', StoreDiskFullError],
   ] as const) {
-    it(`fails a write with ${fault}, takes no more writes, and goes on reading`, async () => {
+    it(`fails a write with ${fault}, rejects later writes, and keeps serving reads`, async () => {
       const { kv, next } = faultyKv()
       await kv.write(context, [put])
       next.write = fault
@@ -58,7 +58,7 @@ describe('a Kv on a disk that fails', () => {
     })
   }
 
-  it('fails every kind of read, and writes on', async () => {
+  it('fails every kind of read, and keeps accepting writes', async () => {
     const { kv, next } = faultyKv()
     const snapshot = await kv.snapshot(context)
     const iterator = snapshot.iterate('default')

@@ -5,7 +5,7 @@ import { FaultyStream, type StreamRules } from '../../src/edge/faulty-stream.ts'
 import type { CallAction } from '../../src/faults/fault-table.ts'
 import { FrozenGate } from '../../src/faults/frozen-gate.ts'
 
-/** The transport's end of a stream, played by the test; the handler answers each message `n` with `-n`. */
+/** A scripted transport side of a stream. The handler responds to each message `n` with `-n`. */
 class Script implements RpcStream<number, number> {
   readonly peer = 'script'
   readonly signal = new AbortController().signal
@@ -56,8 +56,8 @@ function played(...actions: (CallAction | undefined)[]) {
   return { clock, gate, script, stream }
 }
 
-describe('a stream that may fail', () => {
-  it('answers within the call when nothing does', () => {
+describe('a FaultyStream', () => {
+  it('responds synchronously without faults', () => {
     const { script } = played()
     script.say(1)
     script.halfClose()
@@ -65,7 +65,7 @@ describe('a stream that may fail', () => {
     expect(script.isPaused).toBe(false)
   })
 
-  it('says nothing while it is frozen, and everything in order afterwards', async () => {
+  it('sends nothing while frozen, and everything in order afterwards', async () => {
     const { gate, script, stream } = played()
     gate.freeze()
     script.say(1)
@@ -80,7 +80,7 @@ describe('a stream that may fail', () => {
     expect(script.isPaused).toBe(false)
   })
 
-  it('holds an answer that comes when it has just been frozen', async () => {
+  it('holds back a response that is written just after freezing', async () => {
     const { gate, script, stream } = played()
     script.say(1)
     gate.freeze()
@@ -93,7 +93,7 @@ describe('a stream that may fail', () => {
     expect(script.sent).toEqual([-1, -7, 'end'])
   })
 
-  it('lets nothing overtake a message that is late', async () => {
+  it('lets nothing overtake a delayed message', async () => {
     const { clock, script } = played({ ruleId: 1, fault: 'delay', delayMs: 50 })
     script.say(1)
     script.say(2)
@@ -104,14 +104,14 @@ describe('a stream that may fail', () => {
     expect([script.sent, script.isPaused]).toEqual([[-1, -2, 'end'], false])
   })
 
-  it('keeps the processor busy before it takes a message', () => {
+  it('burns CPU before delivering a message', () => {
     const { script } = played({ ruleId: 1, fault: 'burn', delayMs: 50 })
     script.say(1)
     script.say(2)
     expect(script.sent).toEqual([-50, -1, -2])
   })
 
-  it('falls silent after a lost message, and after a lost answer', async () => {
+  it('stops responding after a dropped request or response', async () => {
     for (const fault of ['drop', 'drop-answer'] as const) {
       const { script } = played(undefined, { ruleId: 1, fault })
       script.say(1)
@@ -131,7 +131,7 @@ describe('a stream that may fail', () => {
     expect(script.sent).toEqual([-1, expect.objectContaining({ status: rpcStatus.unavailable })])
   })
 
-  it('delivers nothing that was held to a handler that has paused', async () => {
+  it('delivers no held messages to a paused handler', async () => {
     const { gate, script, stream } = played()
     gate.freeze()
     script.say(1)

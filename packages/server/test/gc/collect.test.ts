@@ -12,7 +12,7 @@ const bytes = (text: string) => new TextEncoder().encode(text)
 
 async function countOf(engine: KvEngine, cf: 'write' | 'default'): Promise<number> {
   let count = 0
-  // Users' data, without the store's own records.
+  // User data only, without the store's own records.
   const cursor = engine.iterate(cf, { lowerBound: bytes('z') })
   for (let valid = await cursor.seekToFirst(); valid; valid = await cursor.next()) count++
   cursor.close()
@@ -45,7 +45,7 @@ async function write(
   await storage.execute(commitCommand({ context, keys: [primary], startTs, commitTs }))
 }
 
-describe('a node whose safe point moves', () => {
+describe('a node whose safe point advances', () => {
   it('keeps one version of each key of the thousands that were written', async () => {
     const { clock, placementDriver, engine, node } = await openNode()
     const versionCount = 1000
@@ -56,7 +56,7 @@ describe('a node whose safe point moves', () => {
       }
     }
     expect([await countOf(engine, 'write'), await countOf(engine, 'default')]).toEqual([2 * versionCount, versionCount])
-    // One poll takes note of where it was, one of the growth, and an interval later it is acted upon.
+    // One poll records the initial safe point, the next sees it advance, and GC runs an interval later.
     await clock.advance(10_000)
     await placementDriver.updateGcSafePoint(1_000_000n)
     await clock.advance(10_000)
@@ -72,8 +72,8 @@ describe('a node whose safe point moves', () => {
   })
 })
 
-describe('a node that moves its safe point by itself', () => {
-  it('ends what dead clients left, by what their transactions had come to, before it drops anything', async () => {
+describe('a node with built-in GC', () => {
+  it('resolves the locks of crashed clients by their transaction status before deleting anything', async () => {
     const { clock, placementDriver, engine, node } = await openNode()
     const { storage } = node
     const context = { kv: { regionId: node.regions[0]!.id } }
@@ -116,7 +116,7 @@ describe('a node that moves its safe point by itself', () => {
     clock.assertIdle()
   })
 
-  it('ends what dead clients left in any keyspace, and of TiDB', async () => {
+  it("resolves the locks of crashed clients in every keyspace and in TiDB's ranges", async () => {
     const { clock, placementDriver, engine, node } = await openNode({ 'storage.api-version': 2 })
     const ofShop = keyspaceKey('txn', 5, bytes('key'))
     const ofDefault = keyspaceKey('txn', 0, bytes('key'))
@@ -139,7 +139,7 @@ describe('a node that moves its safe point by itself', () => {
     await placementDriver.close()
   })
 
-  it('leaves versions to a snapshot that is registered, and drops them when it is not any more', async () => {
+  it('keeps the versions of a registered snapshot, and deletes them after it is released', async () => {
     const { clock, placementDriver, engine, node } = await openNode()
     await node.txn((txn) => txn.put('key', 'old'))
     const snapshot = await node.snapshot()
@@ -157,7 +157,7 @@ describe('a node that moves its safe point by itself', () => {
     clock.assertIdle()
   })
 
-  it('leaves it to others when it is told to', async () => {
+  it('does not advance the safe point when GC is disabled', async () => {
     const { clock, placementDriver, node } = await openNode({ 'gc.enable': false })
     for (let minutes = 0; minutes < 25; minutes++) await clock.advance(60_000)
     expect(await placementDriver.gcSafePoint()).toBe(0n)

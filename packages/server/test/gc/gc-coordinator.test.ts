@@ -52,16 +52,16 @@ afterEach(async () => {
   clock.assertIdle()
 })
 
-/** The safe point that a run at `ms` after the start aims at. */
+/** The target safe point of a run `ms` after the start. */
 const aimAt = (ms: number) => composeTimestamp(startMs + ms - 10 * minute, 0)
 
-/** One run, with the time it takes. */
+/** Runs GC once, advancing the clock as needed. */
 async function run() {
   return clock.settle(coordinator.run(), clientCacheMs)
 }
 
 describe('a run', () => {
-  it('resolves locks, tells the clients, waits until they know, and lets the stores collect', async () => {
+  it('resolves locks, publishes the safe point to clients, waits for their caches, and then publishes it to stores', async () => {
     const running = coordinator.run()
     await settled()
     const target = aimAt(0)
@@ -74,13 +74,13 @@ describe('a run', () => {
     expect(pd.gc.gcSafePoint).toBe(target)
   })
 
-  it('moves nothing when locks could not be resolved', async () => {
-    resolve = () => Promise.reject(new Error('a region does not answer'))
-    await expect(coordinator.run()).rejects.toThrow('a region does not answer')
+  it('does not advance the safe point if locks could not be resolved', async () => {
+    resolve = () => Promise.reject(new Error('a region does not respond'))
+    await expect(coordinator.run()).rejects.toThrow('a region does not respond')
     expect([pd.gc.txnSafePoint, pd.gc.gcSafePoint]).toEqual([0n, 0n])
   })
 
-  it('stops below what a service holds, and goes on when it lets go', async () => {
+  it('stops below a service safe point, and continues once it is removed', async () => {
     const backup = aimAt(-5 * minute)
     await pd.gc.updateService('backup', backup, 3600n)
     expect(await run()).toMatchObject({ type: 'moved', safePoint: backup })
@@ -96,7 +96,7 @@ describe('a run', () => {
     expect(await run()).toEqual({ type: 'held', safePoint: oldest - 1n, heldBy: `transaction ${oldest}` })
   })
 
-  it('stands back when somebody else has moved the safe point since the last one', async () => {
+  it('yields when another process has advanced the safe point since the last run', async () => {
     await run()
     const theirs = aimAt(0) + 1n
     await pd.gc.updateService('gc_worker', theirs, neverExpires)
@@ -126,14 +126,14 @@ describe('a run', () => {
     expect(await clock.settle(running, clientCacheMs)).toEqual({ type: 'elsewhere', safePoint: theirs })
   })
 
-  it('never goes past the locks it resolved, however far the clients were told', async () => {
+  it("never advances past the resolved locks, even if the clients' safe point is higher", async () => {
     await pd.gc.advanceTxnSafePoint(aimAt(5 * minute))
     expect(await run()).toMatchObject({ type: 'moved', safePoint: aimAt(0) })
   })
 })
 
 describe('the schedule', () => {
-  it('runs a minute after the start, then once an interval, and says what it did', async () => {
+  it('runs a minute after the start, then at each interval, and logs the outcome', async () => {
     coordinator.start()
     await clock.advance(minute + clientCacheMs)
     expect([resolved.length, pd.gc.gcSafePoint]).toEqual([1, aimAt(minute)])
@@ -141,31 +141,31 @@ describe('the schedule', () => {
     expect(resolved).toHaveLength(1)
     await clock.advance(1 + clientCacheMs)
     expect(resolved).toHaveLength(2)
-    expect(lines).toEqual(['garbage collection moved the safe point', 'garbage collection moved the safe point'])
+    expect(lines).toEqual(['advanced the GC safe point', 'advanced the GC safe point'])
   })
 
-  it('is left to the store that is in charge, and taken over within a minute', async () => {
+  it('runs only on the GC leader, and a new leader takes over within a minute', async () => {
     isInCharge = false
     coordinator.start()
     await clock.advance(30 * minute)
     expect(resolved).toEqual([])
-    // What the other store has moved is no sign of a stranger.
+    // The previous leader's progress is not mistaken for external GC.
     await pd.updateGcSafePoint(aimAt(25 * minute), builtInGcCaller)
     isInCharge = true
     await clock.advance(minute + clientCacheMs)
     expect(resolved).toHaveLength(1)
-    expect(lines).toEqual(['garbage collection moved the safe point'])
+    expect(lines).toEqual(['advanced the GC safe point'])
   })
 
-  it('tries again a minute after a failure', async () => {
-    resolve = () => Promise.reject(new Error('a region does not answer'))
+  it('retries a minute after a failure', async () => {
+    resolve = () => Promise.reject(new Error('a region does not respond'))
     coordinator.start()
     await clock.advance(3 * minute)
     expect(resolved).toHaveLength(3)
-    expect(lines[0]).toBe('garbage collection could not move the safe point')
+    expect(lines[0]).toBe('failed to advance the GC safe point')
   })
 
-  it('ends at once when the node is closed in the middle of a run', async () => {
+  it('stops immediately when the node closes during a run', async () => {
     coordinator.start()
     await clock.advance(minute + 1000)
     expect(pd.gc.txnSafePoint).toBe(aimAt(minute))

@@ -59,7 +59,7 @@ describe('a store', () => {
   })
 
   it.each(['prewrite', 'commit'])(
-    'leaves the outcome open when GC overtakes the retry of a successful %s',
+    'reports an undetermined outcome when GC overtakes the retry of a successful %s',
     async (name) => {
       await using world = await simulatedNode()
       const { node, pd, clock, context, settle } = world

@@ -7,7 +7,7 @@ const second = 1000
 const minute = 60 * second
 const hour = 60 * minute
 
-it('remembers as many intervals as it has room for, and knows in which of them the node did not run', () => {
+it('keeps intervals up to its capacity, with gaps where the node was not running', () => {
   const ring = new FigureRing({ intervalMs: second, intervalCount: 4, maxNameCount: 2 })
   ring.set(start, new Map([['leaders', 1]]))
   ring.set(start + 2500, new Map([['leaders', 3]]))
@@ -18,18 +18,18 @@ it('remembers as many intervals as it has room for, and knows in which of them t
   ring.set(start + 4000, new Map([['regions', 9]]))
   expect(leaders(0, 4000)).toEqual([undefined, 3, undefined, undefined])
   expect(ring.read(start + 4000, start + 4000).figures).toEqual(new Map([['regions', [9]]]))
-  // The limit of names is reached.
+  // The series limit is reached.
   ring.set(start + 4000, new Map([['another', 9]]))
   expect(ring.read(start + 4000, start + 4000).figures).toEqual(new Map())
 })
 
-it('goes on when the clock on the wall is set back', () => {
+it('keeps working when the wall clock is set back', () => {
   const ring = new FigureRing({ intervalMs: second, intervalCount: 4, maxNameCount: 2 })
   for (const at of [10, 11, 8]) ring.set(start + at * second, new Map([['leaders', at]]))
   expect(ring.read(start + 8000, start + 11_000).figures.get('leaders')).toEqual([8, undefined, 10, 11])
 })
 
-it('has short intervals for 3 hours and long ones for 3 days, in which a slow moment can still be seen', () => {
+it('keeps 3 hours of short and 3 days of long intervals, preserving latency spikes', () => {
   const history = new FigureHistory()
   const now = start + 4 * hour
   for (let at = start; at < now; at += 10 * second) {

@@ -17,7 +17,7 @@ beforeEach(() => {
   clock = simulatedClock({ unixMs: start })
 })
 
-/** A node that has just been started, with what it remembers. */
+/** Simulates a node start, loading the saved history. */
 async function begin(fs: FileSystem = disk, logger: Logger = silentLogger()) {
   const figures = new FigureHistory()
   return { figures, keeper: await HistoryKeeper.open({ fs, clock, logger }, path, figures) }
@@ -26,7 +26,7 @@ async function begin(fs: FileSystem = disk, logger: Logger = silentLogger()) {
 const leadersOf = (figures: FigureHistory, minutes: number) =>
   figures.read(start, start + minutes * minute - 1, start + 4 * 60 * minute).figures.get('leaders')
 
-it('a node remembers after a restart what was before it, also in the interval in which it was restarted', async () => {
+it('the history survives a restart, including the interval of the restart', async () => {
   const first = await begin()
   first.figures.add(start, new Map([['leaders', 8]]))
   first.figures.add(start + 5 * minute, new Map([['leaders', 10]]))
@@ -38,7 +38,7 @@ it('a node remembers after a restart what was before it, also in the interval in
   clock.assertIdle()
 })
 
-it('a power cut costs the last 2 minutes at most', async () => {
+it('a power failure loses at most the last 2 minutes', async () => {
   const { figures } = await begin()
   figures.add(start, new Map([['leaders', 8]]))
   await clock.advance(2 * minute)
@@ -46,7 +46,7 @@ it('a power cut costs the last 2 minutes at most', async () => {
   await expect.poll(afterPowerCut).toEqual([8])
 })
 
-it('a damaged file costs the history only', async () => {
+it('a corrupted file loses only the history', async () => {
   const first = await begin()
   first.figures.add(start, new Map([['leaders', 8]]))
   await first.keeper.close()
@@ -60,7 +60,7 @@ it('a damaged file costs the history only', async () => {
   expect(leadersOf((await begin()).figures, 5)).toEqual([9])
 })
 
-it('a full disk costs the history only, and the log tells so once', async () => {
+it('a full disk loses only the history, and is logged once', async () => {
   const full = faultyFileSystem(disk, {
     random: seededRandom(2),
     rules: [{ on: 'append', fault: { type: 'error', errno: 'ENOSPC' } }],
@@ -69,5 +69,5 @@ it('a full disk costs the history only, and the log tells so once', async () => 
   const { keeper } = await begin(full, { ...silentLogger(), warn: (message) => warnings.push(message) })
   for (let round = 0; round < 3; round++) await clock.advance(2 * minute)
   await keeper.close()
-  expect(warnings).toEqual(['the key figures of the node cannot be saved, and are lost at a restart'])
+  expect(warnings).toEqual(['failed to save the metric history; it will be lost at restart'])
 })

@@ -13,11 +13,11 @@ it('finds a quantile within its bucket', () => {
   expect(quantile(0.5, bounds, [0, 10, 0, 0])).toBe(1.5)
   expect(quantile(0.99, bounds, [98, 0, 2, 0])).toBe(3)
   expect(quantile(1, bounds, [5, 0, 0, 0])).toBe(1)
-  // Nobody knows how far above the highest bound they were.
+  // Observations above the highest bound count as that bound.
   expect(quantile(0.99, bounds, [1, 0, 0, 99])).toBe(4)
 })
 
-it('tells what commands did between two readings, and leaves out streams', () => {
+it('computes command metrics between two readings, excluding streams', () => {
   const bounds = [0.001, 0.002]
   const durations = (...all: [string, number[]][]) =>
     new Map(all.map(([kind, counts]) => [kind, { bounds, counts: Float64Array.from(counts) }]))
@@ -34,7 +34,7 @@ it('tells what commands did between two readings, and leaves out streams', () =>
   })
 })
 
-it('keeps figures in intervals that are the same on all nodes, and serves them', async () => {
+it('records metrics in aligned intervals, and serves them', async () => {
   const clock = simulatedClock({ unixMs: Date.UTC(2026, 11, 23, 3, 12, 4) })
   const telemetry = prometheusTelemetry({ clock }, { processMetrics: false })
   const durations = telemetry.histogram({ name: 'tikv_grpc_msg_duration_seconds', help: '-', labels: ['type'] })

@@ -21,7 +21,7 @@ it('shows what commands have waited for, and for how long', () => {
   expect(collapsedStacks(stackTree(profile, 'contentions'))).toBe('prewrite;latches 2\npessimistic locks 1\n')
 })
 
-it('counts what keeps the process running', () => {
+it('counts active resources', () => {
   const profile = resourceProfile(['Timeout', 'TCPSocketWrap', 'Timeout'], 1000)
   expect(collapsedStacks(stackTree(profile, 'resources'))).toBe('Timeout 2\nTCPSocketWrap 1\n')
 })

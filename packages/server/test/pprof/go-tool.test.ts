@@ -24,7 +24,7 @@ it('go tool pprof reads the profiles of a running node', { tags: 'long' }, async
     expect(await top(`${status}/debug/pprof/heap`)).toMatch(/^Type: inuse_space\n/)
     expect(await top(`${status}/debug/pprof/goroutine`)).toMatch(/^Type: resources\n[\s\S]*TCPSocketWrap/)
     expect(await top(`${status}/debug/pprof/mutex`)).toMatch(/^Type: delay\n/)
-    await expect(top(`${status}/debug/pprof/profile?seconds=0`)).rejects.toThrow('seconds takes a whole number')
+    await expect(top(`${status}/debug/pprof/profile?seconds=0`)).rejects.toThrow('seconds must be a positive integer')
   } finally {
     isDone = true
     await working

@@ -21,13 +21,13 @@ describe('a node', () => {
   const ask = (path: string, init?: RequestInit) => fetch(`http://${served.endpoints.status}/debug/pprof${path}`, init)
   const profileIn = async (answer: Response) => decodeProfile(new Uint8Array(await answer.arrayBuffer()))
 
-  it('records the processor for several clients at once, each in its form', async () => {
+  it('profiles the CPU for several clients concurrently, each in its format', async () => {
     const [image, message] = await Promise.all([
       ask('/profile?seconds=1&frequency=99'),
       ask('/profile?seconds=1', { headers: { 'content-type': 'application/protobuf' } }),
     ])
     expect(image.headers.get('content-type')).toBe('image/svg+xml')
-    expect(await image.text()).toMatch(/^<svg [\s\S]*Processor time within 1 s[\s\S]*<\/svg>\n$/)
+    expect(await image.text()).toMatch(/^<svg [\s\S]*CPU time over 1 s[\s\S]*<\/svg>\n$/)
     expect(message.headers.get('content-type')).toBe('application/octet-stream')
     const bytes = new Uint8Array(await message.arrayBuffer())
     // Without gzip, whose first byte is 0x1f.
@@ -35,12 +35,12 @@ describe('a node', () => {
     expect(timesOf(await decodeProfile(bytes)).durationMs).toBe(1000)
   })
 
-  it('records for 10 clients at most, so that its own profiles go on', async () => {
+  it('allows at most 10 concurrent captures, so that continuous profiling keeps running', async () => {
     const answers = await Promise.all(Array.from({ length: 11 }, () => ask('/profile?seconds=1')))
     expect(answers.map(({ status }) => status).sort()).toEqual([...Array(10).fill(200), 503])
   })
 
-  it('gives its other profiles at once', async () => {
+  it('returns its other profiles immediately', async () => {
     const typesOf = async (path: string) => {
       const { sampleType, stringTable } = await profileIn(await ask(path))
       return sampleType.map(({ type }) => stringTable.strings[Number(type)])
@@ -51,12 +51,12 @@ describe('a node', () => {
     expect(await typesOf('/block')).toEqual(['contentions', 'delay'])
     expect(await typesOf('/goroutine')).toEqual(['resources'])
     for (const debug of [1, 2]) {
-      expect(await (await ask(`/goroutine?debug=${debug}`)).text()).toContain('transactions that wait for a lock 0')
+      expect(await (await ask(`/goroutine?debug=${debug}`)).text()).toContain('transactions waiting for a lock 0')
     }
     expect(await (await ask('/cmdline')).text()).toContain(process.argv[0]!)
   })
 
-  it('answers the paths with which TiKV switches heap profiles on', async () => {
+  it("serves TiKV's heap_activate and heap_deactivate paths", async () => {
     for (const path of ['/heap_activate?interval=60', '/heap_list', '/heap_deactivate']) {
       expect((await ask(path)).status, path).toBe(200)
     }
@@ -64,7 +64,7 @@ describe('a node', () => {
     expect((await ask('/heap?name=../../../etc/passwd')).status).toBe(400)
   })
 
-  it('names all of them, and refuses what makes no sense', async () => {
+  it('lists all profiles, and rejects invalid requests', async () => {
     const list = await (await ask('')).text()
     const names = Array.from(list.matchAll(/href="(\w+)"/g), ([, name]) => name)
     expect(names).toEqual(expect.arrayContaining(['profile', 'heap', 'goroutine', 'mutex']))
@@ -79,7 +79,7 @@ describe('a node', () => {
     expect((await ask('/heap', { method: 'POST' })).status).toBe(405)
   })
 
-  it('has them at the port of the placement driver too, at both of its places', async () => {
+  it("serves profiles on the PD port too, at both of PD's paths", async () => {
     for (const place of ['/debug/pprof', '/pd/api/v1/debug/pprof']) {
       const answer = await fetch(`http://${served.endpoints.pd}${place}/profile?seconds=1`)
       expect(timesOf(await profileIn(answer)).durationMs, place).toBe(1000)
@@ -87,7 +87,7 @@ describe('a node', () => {
   })
 })
 
-it('a client that goes away ends its profile, and makes room for others', async () => {
+it('a client disconnect aborts its capture and frees its slot', async () => {
   const clock = simulatedClock()
   const random = seededRandom(1)
   const deps = { fileSystem: createMemoryDisk({ random }), clock, random }
@@ -100,14 +100,14 @@ it('a client that goes away ends its profile, and makes room for others', async 
   const ask = async () => handle({ method: 'GET', path: '/debug/pprof/profile', query, body: '', signal: gone.signal })
   const answers = Array.from({ length: 10 }, ask)
   expect(await ask()).toMatchObject({ status: 503, body: expect.stringContaining('try again when one has ended') })
-  gone.abort(new Error('the client has gone'))
-  for (const answer of answers) await expect(answer).rejects.toThrow('the client has gone')
-  await expect(ask()).rejects.toThrow('the client has gone')
+  gone.abort(new Error('the client disconnected'))
+  for (const answer of answers) await expect(answer).rejects.toThrow('the client disconnected')
+  await expect(ask()).rejects.toThrow('the client disconnected')
   await running.close()
   clock.assertIdle()
 })
 
-it('a placement driver without a store has its own, also after a restart', async () => {
+it('a standalone PD serves its own profiles, also after a restart', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-pd-'))
   for (const start of ['first', 'second']) {
     await using pd = await PlacementDriverNode.open({ directory, config: anyPorts, profiling: true })
@@ -117,8 +117,8 @@ it('a placement driver without a store has its own, also after a restart', async
   await rm(directory, { recursive: true })
 })
 
-it('a node in another program says that it has no profiles', async () => {
+it('an embedded node reports that profiling is not enabled', async () => {
   await using served = await serveTestNode()
   const answer = await fetch(`http://${served.endpoints.status}/debug/pprof/heap`)
-  expect([answer.status, await answer.text()]).toEqual([501, expect.stringContaining('does not profile its process')])
+  expect([answer.status, await answer.text()]).toEqual([501, expect.stringContaining('profiling is not enabled')])
 })

@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest'
 import { profileForm } from '../../src/pprof/profile-form.ts'
 
-it('gives each client the form that it reads', () => {
+it('selects the format that each client can read', () => {
   const browser = 'text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8'
   const clients: [string, Parameters<typeof profileForm>[0], string][] = [
     ['go tool pprof and Pyroscope', { 'user-agent': 'Go-http-client/1.1', 'accept-encoding': 'gzip' }, 'pprof'],
     ['NgMonitoring and TiDB Dashboard', { 'content-type': 'application/protobuf' }, 'unzipped'],
     ['a browser', { accept: browser }, 'image'],
     ['an image in a page', { accept: 'image/avif,image/webp,*/*;q=0.8' }, 'image'],
-    ['a program that wants bytes', { accept: 'application/octet-stream' }, 'pprof'],
+    ['a client that wants raw bytes', { accept: 'application/octet-stream' }, 'pprof'],
   ]
   for (const [client, headers, form] of clients) {
     expect([client, profileForm(headers, 'image'), profileForm(headers, 'pprof')]).toEqual([client, form, form])

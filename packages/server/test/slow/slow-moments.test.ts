@@ -15,7 +15,7 @@ function write(startedAt: number, durationMs: number, regionId = 1): SlowWrite {
 }
 
 describe('withWaits', () => {
-  it('gives each command the write that ran within it', () => {
+  it('joins each command with the write that ran within it', () => {
     const commands = [
       { name: 'raw_put', regionId: 1, startedAt: 0, durationMs: 300 },
       { name: 'raw_put', regionId: 2, startedAt: 1, durationMs: 300 },
@@ -25,7 +25,7 @@ describe('withWaits', () => {
     expect(found.map((command) => command.waits?.logMs)).toEqual([200, 250, undefined])
   })
 
-  it('lists a write of this process, which no client has sent', () => {
+  it('lists a write of the embedded client on its own', () => {
     expect(withWaits([], [write(7, 200)])).toEqual([write(7, 200)])
   })
 })
@@ -40,10 +40,10 @@ describe('SlowCommands', () => {
 })
 
 describe('LoopStalls', () => {
-  it('remembers a timer that came late, and nothing else', async () => {
+  it('records only timers that fire late', async () => {
     const clock = simulatedClock()
     let lateMs = 0
-    // What the event loop does to a timer while other code runs.
+    // Simulates a timer delayed by a blocked event loop.
     const held = {
       ...clock,
       now: () => clock.now() + lateMs,
@@ -63,7 +63,7 @@ describe('LoopStalls', () => {
 })
 
 describe('GET /slow', () => {
-  it('tells where a command of a client has spent its time', async () => {
+  it("reports where a client's command spent its time", async () => {
     await using served = await serveTestNode({ 'dashboard.slow-command-threshold': 0 })
     await rawPut(served.store, served.route, 'k', 'v')
     const answer = await fetch(`http://${served.endpoints.status}/slow`)

@@ -2,7 +2,7 @@ import type { EmbeddedPlacementDriver } from '@stratakv/pd-scheduler'
 import { pdHttp } from '@stratakv/pd-scheduler/edge'
 import { PdHttp } from '@stratakv/server'
 
-/** Calls the HTTP paths of a placement driver in this process, without a socket. `isAway`: true while nothing answers. */
+/** Calls an in-process PD's HTTP API without a socket. While `isDown` returns true, requests fail. */
 export function inProcessPd(pd: EmbeddedPlacementDriver, isAway = () => false): PdHttp {
   const handle = pdHttp(pd)
   return new PdHttp({ endpoints: ['pd:2379'] }, async ({ method, path, body }) => {

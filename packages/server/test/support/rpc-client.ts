@@ -8,7 +8,7 @@ import {
   type BatchCommandsResponse_Response,
 } from '@stratakv/proto/tikvpb'
 
-/** How a call ended that did not end with OK. */
+/** The status of a failed call. */
 export interface FailedCall {
   readonly code: number
   readonly details: string
@@ -24,7 +24,7 @@ export class RpcClient implements Disposable {
     this.#client = new Client(address, credentials.createInsecure(), {
       'grpc.max_send_message_length': -1,
       'grpc.max_receive_message_length': -1,
-      // Each client its own connection: grpc-js would share those to one address, and tests close servers.
+      // Each client needs its own connection: grpc-js would share connections per address, and tests close servers.
       'grpc.use_local_subchannel_pool': 1,
     })
   }
@@ -49,24 +49,24 @@ export class RpcClient implements Disposable {
     })
   }
 
-  /** How a unary call fails. @throws when it does not */
+  /** Returns the status of a unary call that is expected to fail. @throws if it succeeds */
   async failure<Req, Res>(method: MethodDefinition<Req, Res>, request: Uint8Array): Promise<FailedCall> {
     const outcome = await this.send(method, request).catch((error: ServiceError) => error)
     if (!(outcome instanceof Error)) throw new Error(`${method.path} succeeded`)
     return { code: outcome.code, details: outcome.details }
   }
 
-  /** A bidirectional stream, with any bytes as messages of the client. */
+  /** Opens a bidirectional stream that sends raw bytes. */
   stream<Req, Res>(method: MethodDefinition<Req, Res>): ClientDuplexStream<Uint8Array, Res> {
     const call = this.#client.makeBidiStreamRequest(method.path, bufferOf, (bytes: Buffer) =>
       method.response.decode(bytes),
     )
-    // Every test looks at the status instead; without a listener an error would end the process.
+    // Tests check the status instead. Without a listener, an error would crash the process.
     call.on('error', () => {})
     return call
   }
 
-  /** Sends the messages on one stream, half-closes, and gives all answers and the status. */
+  /** Sends the messages on one stream, half-closes it, and returns all responses and the status. */
   async converse<Req, Res>(
     method: MethodDefinition<Req, Res>,
     messages: readonly Uint8Array[],
@@ -81,7 +81,7 @@ export class RpcClient implements Disposable {
     return { answers, status: { code, details } }
   }
 
-  /** One BatchCommands message, its answers in the order of the requests. */
+  /** Sends one BatchCommands message and returns the responses in request order. */
   async batch(requests: readonly BatchCommandsRequest_Request[]): Promise<BatchCommandsResponse_Response[]> {
     const requestIds = requests.map((_, index) => index * 3 + 7)
     const message = BatchCommandsRequest.encode(BatchCommandsRequest.create({ requests: [...requests], requestIds }))
@@ -99,12 +99,12 @@ export class RpcClient implements Disposable {
   }
 }
 
-/** The same bytes as grpc-js wants to see them. */
+/** Wraps the bytes in a Buffer, as grpc-js requires. */
 function bufferOf(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
-/** Bytes that are no message of any type: a field with wire type 7. */
+/** Bytes that are invalid for every message type: a field with wire type 7. */
 export const malformed: Uint8Array = Uint8Array.of(0x0f, 0xff)
 
 export { pdMethods, tikvMethods }

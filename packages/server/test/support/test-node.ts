@@ -11,7 +11,7 @@ export const anyPorts = {
   'embedded-pd.addr': '127.0.0.1:0',
 } as const satisfies Partial<Record<ConfigKeyName, string>>
 
-/** Facts that a client learns from the placement driver before it calls the store. */
+/** The routing information that a client gets from PD before it calls the store. */
 export interface Route {
   readonly clusterId: bigint
   readonly storeId: number
@@ -19,7 +19,7 @@ export interface Route {
   readonly context: kvrpcpb.Context
 }
 
-/** A node that serves, with a client to its store and one to its placement driver. */
+/** A serving node, with clients for its store and its PD. */
 export interface ServedTestNode extends AsyncDisposable {
   readonly node: StorageNode
   readonly endpoints: Endpoints
@@ -52,7 +52,7 @@ export async function serveTestNode(
   }
 }
 
-/** Asks as a client does that knows nothing but the placement driver's address. */
+/** Discovers the route as a client would, starting from PD's address. */
 export async function findRoute(pd: RpcClient): Promise<Route> {
   const { header } = await pd.call(pdMethods.getMembers, GetMembersRequest.create())
   const clusterId = header!.clusterId
@@ -74,14 +74,14 @@ export function bytes(text: string): Uint8Array {
   return new TextEncoder().encode(text)
 }
 
-/** Puts one pair and fails the test when the answer is not an empty one. */
+/** Puts one pair, and throws if the response has an error. */
 export async function rawPut(store: RpcClient, { context }: Route, key: string, value: string): Promise<void> {
   const request = kvrpcpb.RawPutRequest.create({ context, key: bytes(key), value: bytes(value) })
   const { error, regionError } = await store.call(tikvMethods.rawPut, request)
   if (error !== '' || regionError !== undefined) throw new Error(error || regionError!.message)
 }
 
-/** `undefined`: not found. */
+/** Returns `undefined` if the key is not found. */
 export async function rawGet(store: RpcClient, { context }: Route, key: string): Promise<string | undefined> {
   const request = kvrpcpb.RawGetRequest.create({ context, key: bytes(key) })
   const { value, notFound, error, regionError } = await store.call(tikvMethods.rawGet, request)

@@ -1,17 +1,18 @@
 import { type Clock, type Instant, sleep } from '@stratakv/core'
 
-/** A command does not run for longer than this in one go. TiKV has threads for commands instead. */
+/** Maximum time a command runs without yielding. TiKV runs commands on worker threads instead. */
 const sliceMs = 5
-/** Reading the clock costs as much as a part of a key's work. */
+/** Reading the clock is not free compared with processing a key, so it is done only this often. */
 const keysPerLook = 32
 
 /**
- * Gives a command with many keys pauses, in which everything else on the event loop goes on. The command keeps its latches and its snapshot
- * meanwhile. So a pause changes no more than a read for which a command has to wait.
+ * Makes a command with many keys yield to the event loop periodically. The command keeps its latches and its
+ * snapshot meanwhile, so yielding is no different from waiting for an asynchronous read.
  *
  * @example for (const key of keys) {
+ * @example for (const key of keys) {
  *   yield* commitKey(reader, txn, key, commitTs)
- *   if (pace.isPauseDue()) yield pace.pause()
+ *   if (yielder.isPauseDue()) yield yielder.pause()
  * }
  */
 export class CommandPace {
@@ -23,7 +24,7 @@ export class CommandPace {
     this.#clock = clock
   }
 
-  /** To be asked after each key. */
+  /** Call after each key. */
   isPauseDue(): boolean {
     if (++this.#keyCount % keysPerLook !== 0) return false
     const now = this.#clock.now()

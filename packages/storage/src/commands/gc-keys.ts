@@ -9,8 +9,8 @@ export interface GcKeysRequest extends GarbageRemoval {
 }
 
 /**
- * Removes old versions of some keys, as many as fit in one small write. The latches keep other commands away. Otherwise
- * a rollback could rewrite a record (see `withOverlappedRollback`) just after it was removed, and so bring it back.
+ * Removes old versions of some keys, as many as fit in one small write. The latches exclude other commands. Without
+ * them, a rollback could rewrite a record (see `withOverlappedRollback`) just after it was removed and so resurrect it.
  */
 export function gcKeysCommand(request: GcKeysRequest): WriteCommand<GarbageRemovalResponse> {
   const { keys, safePoint, maxWriteBytes, sliceMs } = request

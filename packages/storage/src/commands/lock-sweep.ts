@@ -22,7 +22,10 @@ import { done } from './txn-command.ts'
 
 /** Number of locks that are found, latched and resolved together. */
 export const resolveBatchLockCount = 256
-/** Size at which a write is full; the lock that reaches it is still included. Between two small writes, other commands can run. */
+/**
+ * Soft size limit of a write: the lock that reaches it is still included. Small writes let other commands run in
+ * between.
+ */
 export const maxResolveWriteBytes = KiB(32)
 
 export interface FoundLock {
@@ -41,15 +44,16 @@ export interface LockSweep {
   accepts(lock: Lock): boolean
   /** Adds the changes for one lock to `txn`. The lock may have changed since it was found. */
   resolve(reader: MvccReader, txn: MvccTxn, lock: FoundLock): Steps<unknown>
-  /** Commit timestamp for those who wait for the lock; 0 if its transaction did not commit. */
+  /** Commit timestamp reported to the lock's waiters; 0 if its transaction did not commit. */
   commitTsOf(startTs: Timestamp): Timestamp
 }
 
 const noKeys: readonly Uint8Array[] = []
 
 /**
- * Removes locks wherever they are in the region. A round without latches finds the next `resolveBatchLockCount` locks. The rounds after
- * it latch these keys, read them again and resolve the locks. After an error, locks that were resolved in earlier rounds stay resolved.
+ * Removes locks anywhere in the region. A round without latches finds the next `resolveBatchLockCount` locks. The
+ * following rounds latch these keys, read them again and resolve the locks. After an error, locks resolved in earlier
+ * rounds stay resolved.
  */
 export function lockSweepCommand(sweep: LockSweep): WriteCommand<void> {
   return new LockSweepCommand(sweep)

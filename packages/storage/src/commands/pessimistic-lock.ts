@@ -23,13 +23,13 @@ import { type RequestContext, requestContextCheck } from '../request.ts'
 import { CommandPace } from './command-pace.ts'
 import { done, txnCommand } from './txn-command.ts'
 
-/** Where the locks are kept, and when the client gets its answer. TiKV 6.1's defaults are `true`, `true` and 1,000. */
+/** Where locks are stored and when the client gets its response. TiKV 6.1's defaults are `true`, `true` and 1,000. */
 export interface PessimisticLockOptions {
-  /** `pessimistic-txn.pipelined`: the client gets its answer before its locks are applied. They may be lost then. */
+  /** `pessimistic-txn.pipelined`: respond before the locks are applied, at the risk of losing them. */
   readonly pipelined: boolean
-  /** `pessimistic-txn.in-memory`: locks are not written at all, as long as there is room for them. Has an effect only with `pipelined`. */
+  /** `pessimistic-txn.in-memory`: keep locks only in memory while there is capacity. Requires `pipelined`. */
   readonly inMemory: boolean
-  /** `pessimistic-txn.wait-for-lock-timeout`: longest wait for another transaction's lock. */
+  /** `pessimistic-txn.wait-for-lock-timeout`: maximum wait for another transaction's lock. */
   readonly maxWaitMs: number
 }
 
@@ -47,28 +47,34 @@ export interface PessimisticLockRequest {
   readonly primary: Uint8Array
   readonly startTs: Timestamp
   readonly lockTtlMs: number
-  /** The transaction has seen everything that was committed up to here. */
+  /** The transaction has seen all commits up to this timestamp. */
   readonly forUpdateTs: Timestamp
   readonly minCommitTs?: Timestamp
   /** Absent: `nothing`. */
   readonly question?: LockQuestion
-  /** Keys without a value are not locked. Needs `question` `value`, by which the client learns which these are. Absent: false. */
+  /**
+   * Locks only keys that have a value. Requires `returns: 'value'`, which tells the client which keys these are.
+   * Default: false.
+   */
   readonly locksOnlyIfExists?: boolean
   /** The transaction has no other lock yet. */
   readonly isFirstLock?: boolean
-  /** Longest wait for another transaction's lock. 0 or absent: as long as the options allow. Negative: do not wait. */
+  /** Maximum wait for another transaction's lock. 0 or omitted: `maxWaitMs` of the options. Negative: do not wait. */
   readonly waitTimeoutMs?: number
-  /** Context.resource_group_tag, for reports about waits. */
+  /** Context.resource_group_tag, for lock wait diagnostics. */
   readonly tag?: Uint8Array
 }
 
-/** What a key had when it was locked. */
+/** The state of a key when it was locked. */
 export type LockedKeyAnswer = Pick<PessimisticLockOutcome, 'exists' | 'value'>
 
 export type PessimisticLockResult =
-  /** All keys are locked. The answers are in the order of the request. */
+  /** All keys are locked. The results are in request order. */
   | { readonly type: 'locked'; readonly answers: readonly LockedKeyAnswer[] }
-  /** Another transaction has locked one of the keys, and none is locked for this one. `wait` ends when it is worth another try. */
+  /**
+   * Another transaction holds a lock on one of the keys, so no lock was acquired. `wait` resolves when a retry may
+   * succeed.
+   */
   | { readonly type: 'waiting'; readonly blocker: KeyIsLockedError; readonly wait: Promise<LockWaitEnd> }
 
 /**
@@ -106,13 +112,13 @@ export function pessimisticLockCommand(
         if (pace.isPauseDue()) yield pace.pause()
       }
       const result = done(txn.changes, locked)
-      // As in TiKV, a lock that was refused in memory is answered only when it is applied.
+      // As in TiKV, a lock that could not be kept in memory is acknowledged only when it is applied.
       return options.pipelined && !triesMemory ? { ...result, respondAt: 'proposed' } : result
     },
   })
 }
 
-/** The error for a client whose wait has ended. In each case its locks are not taken, and the client decides whether it tries again. */
+/** The error for a client whose lock wait has ended. No locks were acquired; the client decides whether to retry. */
 export function errorAfterWait(
   { startTs, primary }: PessimisticLockRequest,
   blocker: KeyIsLockedError,
@@ -134,11 +140,11 @@ function checkRequest(
   keys: readonly Uint8Array[],
   env: CommandEnv,
 ): void {
-  if (startTs === 0n) throw new InvalidTxnRequestError('a pessimistic lock needs a start version')
-  // Without a primary nobody could ever find out what became of the transaction.
-  if (primary.length === 0) throw new InvalidTxnRequestError('a pessimistic lock needs a primary key')
+  if (startTs === 0n) throw new InvalidTxnRequestError('a pessimistic lock requires a start version')
+  // Without a primary key, the transaction's status could never be determined.
+  if (primary.length === 0) throw new InvalidTxnRequestError('a pessimistic lock requires a primary key')
   if (locksOnlyIfExists && question !== 'value') {
-    throw new InvalidTxnRequestError('LockIfExistsFailed: lock_only_if_exists needs return_values')
+    throw new InvalidTxnRequestError('LockIfExistsFailed: lock_only_if_exists requires return_values')
   }
   for (const key of keys) if (key.length > env.maxKeyBytes) throw new KeyTooLargeError(key.length, env.maxKeyBytes)
 }
@@ -177,14 +183,17 @@ function* lockAll(
   return { locks: distinct(locks), answers }
 }
 
-/** A client may name a key twice. Both locks are the same then, and one is enough. */
+/** A request may list a key twice. Both locks are then identical, so one is kept. */
 function distinct(locks: readonly LockedInMemory[]): readonly LockedInMemory[] {
   if (locks.length < 2) return locks
   const sorted = [...locks].sort((left, right) => compareBytes(left.key, right.key))
   return sorted.filter(({ key }, at) => at === 0 || compareBytes(key, sorted[at - 1]!.key) !== 0)
 }
 
-/** Begins the wait while the latches are held. Afterwards the lock could be gone before the wait has begun. */
+/**
+ * Registers the waiter while the latches are held. Any later, the lock could be released before the waiter is
+ * registered.
+ */
 function beginWait(
   request: PessimisticLockRequest,
   options: PessimisticLockOptions,
@@ -193,7 +202,7 @@ function beginWait(
 ): PessimisticLockResult {
   const { waitTimeoutMs = 0, context } = request
   if (waitTimeoutMs < 0) throw blocker
-  // 0 stands for no limit of the client's own, in both numbers.
+  // For both values, 0 means that the client set no limit.
   const waitMs = Math.min(
     waitTimeoutMs || options.maxWaitMs,
     context.maxExecutionDurationMs || options.maxWaitMs,

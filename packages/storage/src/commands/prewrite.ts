@@ -51,13 +51,17 @@ export interface Mutation {
   /** Absent: `none`. */
   readonly assertion?: MutationAssertion
   /**
-   * True when the transaction has a pessimistic lock on the key. Absent: false. In the protocol these flags are a list of their own.
-   * If that is too short, TiKV 6.1 drops the mutations without a flag; here they are prewritten as keys without a pessimistic lock.
+   * True if the transaction holds a pessimistic lock on the key. Default: false. The protocol sends these flags as a
+   * separate list. If that list is too short, TiKV 6.1 drops the mutations without a flag; here they are prewritten as
+   * keys without a pessimistic lock.
    */
   readonly isPessimisticLock?: boolean
   /** In a pessimistic transaction: the key is not locked, and is checked as in an optimistic one (DO_CONSTRAINT_CHECK). Absent: false. */
   readonly checksConstraints?: boolean | undefined
-  /** A pessimistic lock with another for_update_ts counts as lost (PrewriteRequest.for_update_ts_constraints). Absent: not checked. */
+  /**
+   * A pessimistic lock with a different for_update_ts is treated as lost (PrewriteRequest.for_update_ts_constraints).
+   * Default: not checked.
+   */
   readonly expectedForUpdateTs?: Timestamp | undefined
 }
 
@@ -68,7 +72,7 @@ export interface PrewriteRequest {
   readonly primary: Uint8Array
   readonly startTs: Timestamp
   readonly lockTtlMs: number
-  /** Number of keys in the whole transaction; 0 or absent is unknown. */
+  /** Number of keys in the whole transaction; 0 or omitted if unknown. */
   readonly txnSize?: number
   /** Smallest timestamp at which the client will commit; 0 or absent: no limit. */
   readonly minCommitTs?: Timestamp
@@ -80,19 +84,19 @@ export interface PrewriteRequest {
   /** Absent: `off`. */
   readonly assertionLevel?: AssertionLevel
   /**
-   * Present when the client offers async commit. The raw keys of the secondaries are stored in the primary's
-   * lock; the list is empty in requests without the primary. Absent: `minCommitTs` of the response is 0, and
-   * the client commits in two phases. An edge may leave the list out to decline the offer.
+   * Set if the client requests async commit. The raw keys of the secondaries are stored in the primary lock; the list
+   * is empty in requests without the primary. If omitted, the response's `minCommitTs` is 0 and the client uses
+   * two-phase commit. A service may omit the list to disable async commit.
    */
   readonly asyncCommitSecondaries?: readonly Uint8Array[]
-  /** The client offers a one-phase commit. An edge may leave this out too. */
+  /** The client requests one-phase commit. A service may omit this too. */
   readonly tryOnePhase?: boolean
-  /** Limit of a calculated commit timestamp; 0 or absent is none. */
+  /** Upper limit for a calculated commit timestamp; 0 or omitted: no limit. */
   readonly maxCommitTs?: Timestamp
 }
 
 export interface PrewriteResponse {
-  /** The locks of other transactions that were in the way. If there are any, nothing was written. */
+  /** Conflicting locks of other transactions. If there are any, nothing was written. */
   readonly locked: readonly KeyIsLockedError[]
   /** Smallest timestamp at which an async commit can take place. 0: there is no async commit. */
   readonly minCommitTs: Timestamp
@@ -101,8 +105,9 @@ export interface PrewriteResponse {
 }
 
 /**
- * A request with at least this many mutations first looks for any record between its smallest and its largest key. If
- * there is none, as in a bulk load into a new range, the keys need no checks of their own. (TiKV `commands/prewrite.rs`)
+ * A request with at least this many mutations first checks for any write record between its smallest and largest key.
+ * If there is none, as in a bulk load into a new range, the per-key constraint checks are skipped (TiKV
+ * `commands/prewrite.rs`).
  */
 export const minBulkCheckMutationCount = 13
 
@@ -135,8 +140,8 @@ const prewriteRequestCheck = is.object<PrewriteRequest>({
 /**
  * Command of KvPrewrite, for optimistic and pessimistic transactions. Locks of other transactions are part of the
  * response; every other failure is thrown: WriteConflictError, AlreadyExistError, PessimisticLockNotFoundError,
- * LockTypeNotMatchError, AssertionFailedError, KeyTooLargeError, InvalidTxnRequestError. If the client offers
- * async or one-phase commit and `max_ts` cannot be relied on, throws MaxTimestampNotSyncedError.
+ * LockTypeNotMatchError, AssertionFailedError, KeyTooLargeError, InvalidTxnRequestError. If the client requests async
+ * or one-phase commit and `max_ts` is not synced, throws MaxTimestampNotSyncedError.
  */
 export function prewriteCommand(request: PrewriteRequest): WriteCommand<PrewriteResponse> {
   checkArgument('request', request, prewriteRequestCheck)
@@ -178,7 +183,7 @@ function ownCommitTs({ startTs, forUpdateTs = 0n, minCommitTs = 0n }: PrewriteRe
   return later(later(startTs, forUpdateTs) + 1n, minCommitTs)
 }
 
-/** The timestamp of the read that has pushed the commit to `commitTs`; 0 if none has. */
+/** The timestamp of the read that pushed the commit to `commitTs`; 0 if none did. */
 function commitWaitTs(request: PrewriteRequest, commitTs: Timestamp): Timestamp {
   return commitTs > ownCommitTs(request) ? commitTs - 1n : 0n
 }
@@ -196,7 +201,7 @@ class Prewriter implements CommitTimestamps {
   private readonly env: CommandEnv
   private readonly txn: MvccTxn
   private readonly guards: KeyGuard[] = []
-  /** Hashes of the keys of `guards`. A search of the list for every key would take quadratic time. */
+  /** Hashes of the keys in `guards`, to avoid a quadratic search of the list. */
   private readonly guardHashes = new Set<number>()
   private secondaries: readonly Uint8Array[] | undefined
   private triesOnePhase: boolean
@@ -249,7 +254,7 @@ class Prewriter implements CommitTimestamps {
   }
 
   guard(key: Uint8Array, lock: Parameters<KeyGuard['setLock']>[0]): void {
-    // A request may name a key twice. The second time, its guard is there already.
+    // A request may list a key twice, in which case its guard already exists.
     const hash = hashKey(key)
     let guard = this.guardHashes.has(hash) ? this.guards.find((candidate) => equalBytes(candidate.key, key)) : undefined
     if (guard === undefined) {
@@ -272,7 +277,7 @@ class Prewriter implements CommitTimestamps {
       } catch (error) {
         if (needsFateCheck(error, this.request.startTs)) {
           const record = yield* reader.commitRecordSteps(mutation.key, this.request.startTs)
-          // This prewrite came late: its transaction is committed, and the conflict is with something newer.
+          // This prewrite is stale: its transaction is already committed, and the conflict is with a later write.
           if (record.type === 'record' && record.write.kind !== 'rollback') return this.committed(record.commitTs)
         }
         if (error instanceof KeyIsLockedError) {
@@ -308,7 +313,7 @@ class Prewriter implements CommitTimestamps {
     const stored = this.secondaries === undefined || equalBytes(rawKey, this.request.primary) ? this.secondaries : []
     const minCommitTs = yield* prewriteKey(reader, this.txn, properties, this, mutation, stored)
     if (properties.commitKind.type === 'two-phase') return
-    // 0: an earlier try has left a lock that needs a second phase. The whole request then falls back to two phases.
+    // 0: an earlier attempt left a two-phase lock, so the whole request falls back to two-phase commit.
     if (minCommitTs === 0n) this.fallBack()
     else if (minCommitTs > this.minCommitTs) this.minCommitTs = minCommitTs
   }
@@ -319,7 +324,7 @@ class Prewriter implements CommitTimestamps {
     if (!this.env.concurrency.isMaxTsSynced(regionId)) throw new MaxTimestampNotSyncedError(regionId)
   }
 
-  /** Gives up async and one-phase commit. The locks are ordinary ones from here on, and the client commits them in a second phase. */
+  /** Falls back from async or one-phase commit to two-phase commit. All further locks are ordinary ones. */
   private fallBack(): void {
     this.minCommitTsBeforeFallback ||= this.minCommitTs
     this.minCommitTs = 0n

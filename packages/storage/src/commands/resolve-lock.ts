@@ -43,7 +43,7 @@ export function resolveLockLiteCommand(request: ResolveLockLiteRequest): WriteCo
     keys,
     isHighPriority: true,
     *decide(reader, { clock }) {
-      if (startTs === 0n) throw new InvalidTxnRequestError('resolve lock needs a start version')
+      if (startTs === 0n) throw new InvalidTxnRequestError('resolve lock requires a start version')
       if (commitTs !== 0n && commitTs <= startTs) throw new InvalidTxnTsoError(startTs, commitTs)
       const txn = new MvccTxn(startTs)
       const pace = new CommandPace(clock)
@@ -90,7 +90,7 @@ export function resolveLockCommand(request: ResolveLockRequest): WriteCommand<vo
       try {
         yield* commitKey(reader, txn, key, commitTs)
       } catch (error) {
-        // A statement that was tried again can leave a pessimistic lock behind. Its transaction then committed without this key.
+        // A retried statement can leave a pessimistic lock on a key that its transaction then committed without.
         if (!(error instanceof TxnLockNotFoundError && kind === 'pessimistic')) throw error
       }
     },

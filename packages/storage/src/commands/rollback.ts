@@ -31,7 +31,10 @@ const pessimisticRollbackRequestCheck = is.object<PessimisticRollbackRequest>({
   forUpdateTs: is.uint64,
 })
 
-/** Command of KvBatchRollback: the client gives up its own transaction. Throws CommittedError, and then nothing is written. */
+/**
+ * Implements KvBatchRollback: the client aborts its own transaction. Throws CommittedError, in which case nothing is
+ * written.
+ */
 export function batchRollbackCommand(request: BatchRollbackRequest): WriteCommand<void> {
   checkArgument('request', request, batchRollbackRequestCheck)
   const keys = request.keys.map(encodeKey)
@@ -54,10 +57,10 @@ export function batchRollbackCommand(request: BatchRollbackRequest): WriteComman
 
 export interface CleanupRequest {
   readonly context: RequestContext
-  /** Raw keys. */
+  /** Raw key. */
   readonly key: Uint8Array
   readonly startTs: Timestamp
-  /** Current time: a lock whose time to live is not over stays. 0: roll back in any case. */
+  /** Current time: a lock whose TTL has not expired is kept. 0: roll back unconditionally. */
   readonly currentTs: Timestamp
 }
 
@@ -67,8 +70,8 @@ export interface CleanupResponse {
 }
 
 /**
- * Command of KvCleanup: the client of another transaction has met a lock and wants it removed. Throws
- * KeyIsLockedError while the lock's time to live is not over.
+ * Implements KvCleanup: another transaction's client encountered a lock and wants it removed. Throws KeyIsLockedError
+ * until the lock's TTL expires.
  */
 export function cleanupCommand(request: CleanupRequest): WriteCommand<CleanupResponse> {
   checkArgument('request', request, cleanupRequestCheck)
@@ -96,14 +99,16 @@ export function cleanupCommand(request: CleanupRequest): WriteCommand<CleanupRes
 
 export interface PessimisticRollbackRequest {
   readonly context: RequestContext
-  /** Raw keys. Empty: all keys of the region, which is what newer clients mean when another transaction is dead. */
+  /** Raw keys. Empty means all keys of the region, which newer clients use to clean up after a dead transaction. */
   readonly keys: readonly Uint8Array[]
   readonly startTs: Timestamp
-  /** Locks that were taken later than this stay. */
+  /** Locks with a later for_update_ts are kept. */
   readonly forUpdateTs: Timestamp
 }
 
-/** Command of KVPessimisticRollback: removes pessimistic locks of the transaction. Anything else that it finds on the keys is no error. */
+/**
+ * Implements KVPessimisticRollback: removes the transaction's pessimistic locks. Other locks on the keys are ignored.
+ */
 export function pessimisticRollbackCommand(request: PessimisticRollbackRequest): WriteCommand<void> {
   checkArgument('request', request, pessimisticRollbackRequestCheck)
   if (request.keys.length === 0) return regionPessimisticRollback(request)

@@ -15,11 +15,11 @@ export interface TxnCommandParts<R> {
   readonly purpose: WritePurpose
   /** Absent: false. */
   readonly isHighPriority?: boolean
-  /** Decides what to write. `locks` are the region's locks in memory, which `reader` sees too. */
+  /** Decides what to write. `locks` are the region's in-memory pessimistic locks, which `reader` sees too. */
   readonly decide: (reader: MvccReader, env: CommandEnv, locks: MemoryLocks) => Steps<WriteResult<R>>
 }
 
-/** Makes a command that latches its keys, reads them, and ends after one round. */
+/** Creates a single-round command that latches and reads its keys. */
 export function txnCommand<R>(parts: TxnCommandParts<R>): WriteCommand<R> {
   return {
     name: parts.name,
@@ -40,7 +40,7 @@ export function done<R>(changes: readonly KeyChange[], response: R): WriteResult
   return { changes, response }
 }
 
-/** Same as {@link done}, and tells those who wait for a lock that `txn` removes. `commitTs` 0: the transaction is rolled back. */
+/** Like {@link done}, but also wakes the waiters of the locks that `txn` removes. `commitTs` is 0 for a rollback. */
 export function releasing<R>({ startTs, changes }: MvccTxn, commitTs: Timestamp, response: R): WriteResult<R> {
   return { changes, response, released: [{ startTs, commitTs, changes }] }
 }

@@ -18,13 +18,11 @@ import { done, releasing, txnCommand } from './txn-command.ts'
 
 export interface CheckTxnStatusRequest {
   readonly context: RequestContext
-  /** Raw keys. */
+  /** Raw key. */
   readonly primary: Uint8Array
-  /** Start timestamp of the transaction in question. */
+  /** Start timestamp of the transaction to check. */
   readonly lockTs: Timestamp
-  /**
-   * Timestamp at which the caller reads. `maxTimestamp`: it reads the newest version. 0: it does not ask for `minCommitTs` to be pushed.
-   */
+  /** The caller's read timestamp. `maxTimestamp`: it reads the latest version. 0: do not push `minCommitTs`. */
   readonly callerStartTs: Timestamp
   readonly currentTs: Timestamp
   readonly rollbackIfNotExist: boolean
@@ -69,7 +67,8 @@ export function checkTxnStatusCommand(request: CheckTxnStatusRequest): WriteComm
     keys: [key],
     extraWriteBytes: request.primary.length,
     *decide(reader, env) {
-      // The answer counts as a read at each of these timestamps, so no commit timestamp that is calculated later may be below them.
+      // The response counts as a read at each of these timestamps, so later calculated commit timestamps must be above
+      // them.
       for (const timestamp of [lockTs, callerStartTs, currentTs]) env.concurrency.updateMaxTs(timestamp)
       const { bound } = env.concurrency
       const isAhead = () => [callerStartTs, currentTs].some((ts) => ts !== maxTimestamp && ts > bound.limit)
@@ -129,14 +128,14 @@ export function checkSecondaryLocksCommand(
 
 export interface TxnHeartbeatRequest {
   readonly context: RequestContext
-  /** Raw keys. */
+  /** Raw key. */
   readonly primary: Uint8Array
   readonly startTs: Timestamp
   readonly adviseLockTtlMs: number
 }
 
 export interface TxnHeartbeatResponse {
-  /** The lock's time to live from now on. */
+  /** The lock's new TTL. */
   readonly lockTtlMs: number
 }
 

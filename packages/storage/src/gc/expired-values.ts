@@ -14,8 +14,8 @@ import { unixSeconds } from '../unix-seconds.ts'
 import type { GarbageKind, GarbageRange, GarbageRemoval, GarbageRemovalResponse } from './garbage-kind.ts'
 
 /**
- * Raw values that have expired, in an API version whose keys have one value each and no versions. They are deleted under the latches of their
- * keys, so puts have to take these latches as well. Otherwise a new value could arrive between the last look at the old one and its deletion.
+ * Expired raw values, for API versions without raw MVCC. They are deleted under their keys' latches, so puts must
+ * acquire these latches too. Otherwise a new value could be written between the expiry check and the deletion.
  */
 export function expiredValues(apiVersion: ApiVersion, clock: Clock, cf: Exclude<ColumnFamily, 'raft'>): GarbageKind {
   const isExpired = (value: Uint8Array) => apiVersion.decodeRawValue(value, unixSeconds(clock)) === undefined

@@ -21,16 +21,19 @@ export interface GarbageCollectorDeps {
   readonly kv: Kv
   readonly clock: Clock
   readonly telemetry: Telemetry
-  /** The regions that this store leads at the moment, in any order. */
+  /** The regions that this store currently leads, in any order. */
   ledRegions(): readonly Region[]
 }
 
 export interface GarbageCollectorOptions {
   /** Keys with garbage that are latched at a time. */
   readonly batchKeyCount: number
-  /** Size at which a write is full; the record that reaches it is still included. Between two small writes, other commands can run. */
+  /**
+   * Soft size limit of a write: the record that reaches it is still included. Small writes let other commands run in
+   * between.
+   */
   readonly maxWriteBytes: number
-  /** How long the collector may run on the event loop before it pauses for others. */
+  /** How long the collector may run before it yields to the event loop. */
   readonly sliceMs: number
 }
 
@@ -59,7 +62,7 @@ export class GarbageCollector {
   readonly #slice: TimeSlice
   readonly #versions: Counter
 
-  /** `signal` ends a step that is running: it rejects then. */
+  /** Aborting `signal` makes a running step reject. */
   constructor(deps: GarbageCollectorDeps, options: GarbageCollectorOptions, signal: AbortSignal) {
     this.#deps = deps
     this.#options = options
@@ -67,7 +70,7 @@ export class GarbageCollector {
     this.#slice = startTimeSlice('gc', { signal }, { clock: deps.clock }, options.sliceMs)
     this.#versions = deps.telemetry.counter({
       name: 'tikv_gcworker_gc_keys',
-      help: 'Versions that passes looked at, and those that they removed',
+      help: 'Number of versions scanned and deleted by GC',
       labels: ['cf', 'tag'],
     })
   }
@@ -88,7 +91,7 @@ export class GarbageCollector {
     }
   }
 
-  /** Finds the next batch of keys with garbage, and the key where the search for the one after it starts. */
+  /** Finds the next batch of keys with garbage, and the key at which to resume the scan. */
   async #find(kind: GarbageKind, region: Region, start: Uint8Array, end: Uint8Array): Promise<GarbagePage> {
     const keys: Uint8Array[] = []
     let next: Uint8Array | undefined = start
@@ -121,7 +124,7 @@ export class GarbageCollector {
   }
 }
 
-/** Where to go on after everything below `done` was collected; `undefined` when that is the end of the range. */
+/** The key at which to resume once everything below `done` is collected; `undefined` at the end of the range. */
 function restBehind(done: Uint8Array, end: Uint8Array): Uint8Array | undefined {
   return done.length === 0 || !isBefore(done, end) ? undefined : done
 }
@@ -136,7 +139,7 @@ function isElsewhere(error: unknown): boolean {
   return error instanceof NotLeaderError || error instanceof RegionNotFoundError || error instanceof StaleCommandError
 }
 
-/** The region with `start`, or else the next one. */
+/** The region that contains `start`, or else the next one. */
 function firstRegionAfter(start: Uint8Array, regions: readonly Region[]): Region | undefined {
   let first: Region | undefined
   for (const region of regions) {

@@ -2,13 +2,13 @@ import type { EngineReader, MaybePromise, RegionId } from '@stratakv/core'
 import type { GarbagePage } from '@stratakv/mvcc'
 import type { WriteCommand } from '../command.ts'
 
-/** The keys among which to look for garbage. */
+/** The key range to scan for garbage. */
 export interface GarbageRange {
   /** Stored key, inclusive; empty is unbounded. */
   readonly start: Uint8Array
   /** Stored key, exclusive; empty is unbounded. */
   readonly end: Uint8Array
-  /** Greatest number of keys to look at, with or without garbage. It limits how long the search blocks the event loop. */
+  /** Maximum number of keys to scan, with or without garbage. Limits how long the scan blocks the event loop. */
   readonly maxKeyCount: number
 }
 
@@ -16,9 +16,9 @@ export interface GarbageRemoval {
   readonly regionId: RegionId
   /** Stored keys that have garbage, without timestamps. At least one. */
   readonly keys: readonly Uint8Array[]
-  /** Size at which the write is full. The record that reaches it is still included. */
+  /** Soft size limit of the write: the record that reaches it is still included. */
   readonly maxWriteBytes: number
-  /** The command takes no further key after this time, and writes what it has. */
+  /** After this long, the command stops processing keys and writes the changes it has. */
   readonly sliceMs: number
 }
 
@@ -34,6 +34,6 @@ export interface GarbageKind {
   /** Label `cf` of the metrics. */
   readonly name: 'write' | 'default' | 'lock'
   find(source: EngineReader, range: GarbageRange): MaybePromise<GarbagePage>
-  /** Looks at the keys again, because they may have changed since they were found, and removes what is garbage now. */
+  /** Rechecks the keys, which may have changed since the scan, and removes what is still garbage. */
   remove(removal: GarbageRemoval): WriteCommand<GarbageRemovalResponse>
 }

@@ -26,26 +26,26 @@ export interface GcWorkerDeps extends GarbageCollectorDeps {
   readonly placementDriver: Pick<PlacementDriver, 'gcSafePoint'>
   /** Default: only the records of transactions have versions. */
   readonly apiVersion?: ApiVersion
-  /** For the log. Called synchronously; must not throw. */
+  /** Event callback for logging. Called synchronously; must not throw. */
   onEvent(event: GcEvent): void
 }
 
 export type GcEvent =
   | { readonly type: 'begun'; readonly safePoint: Timestamp }
   | { readonly type: 'finished'; readonly safePoint: Timestamp; readonly deletedCount: number; readonly tookMs: number }
-  /** The collection stopped at an error. It goes on at the next poll. */
+  /** GC stopped because of an error. It resumes at the next poll. */
   | { readonly type: 'interrupted'; readonly safePoint: Timestamp; readonly error: unknown }
   | { readonly type: 'safe-point-unknown'; readonly error: unknown }
 
 export interface GcWorkerOptions extends GarbageCollectorOptions {
   /**
-   * Time between two requests for the placement driver's safe point, at least {@link maxSafePointAgeMs}. The worker uses
-   * a safe point one interval after it first saw it, because clients may still rely on the older one for that long.
+   * Interval between requests for PD's safe point, at least {@link maxSafePointAgeMs}. The worker uses a safe point one
+   * interval after first seeing it, because clients may rely on the previous one for that long.
    */
   readonly pollIntervalMs: number
 }
 
-/** For how long clients may rely on a safe point that they have asked for (TiKV clients' refresh interval). */
+/** How long clients may rely on a cached safe point (the refresh interval of TiKV's clients). */
 export const maxSafePointAgeMs = 10_000
 
 export const defaultGcWorkerOptions: GcWorkerOptions = {
@@ -71,12 +71,12 @@ const gcWorkerOptionsCheck = is.object<GcWorkerOptions>({
 })
 
 /**
- * Removes old versions that nobody can read any more from the regions that this store leads. The placement
- * driver's safe point tells which versions these are; whoever moves it has to resolve all locks below it
- * first (TiKV `src/server/gc_worker/gc_manager.rs`, the scan of leaders).
+ * Removes obsolete versions, as determined by PD's safe point, from the regions that this store leads. The component
+ * that advances the safe point must first resolve all locks below it (TiKV `src/server/gc_worker/gc_manager.rs`, the
+ * scan of leaders).
  *
- * The safe point that is found at the start begins no collection; each growth does. After a crash, the next
- * collection starts from the first key. No harm is done, because a version that was garbage once stays garbage.
+ * The safe point found at startup does not trigger GC; every later advance does. After a crash, the next round restarts
+ * from the first key. That is safe because garbage stays garbage.
  */
 export class GcWorker {
   readonly #deps: GcWorkerDeps
@@ -85,7 +85,7 @@ export class GcWorker {
   readonly #state: Gauge
   readonly #stop = new AbortController()
   readonly #collector: GarbageCollector
-  /** Greatest safe point that the placement driver has returned. */
+  /** Highest safe point that PD has returned. */
   #seen: Timestamp | undefined
   /** Safe point to collect up to. It has been known for one interval. */
   #target: Timestamp | undefined
@@ -98,14 +98,14 @@ export class GcWorker {
     checkArgument('deps', deps, gcWorkerDepsCheck)
     checkArgument('options', options, gcWorkerOptionsCheck)
     assert(options.pollIntervalMs >= maxSafePointAgeMs, 'pollIntervalMs is shorter than maxSafePointAgeMs')
-    assert(options.batchKeyCount > 0 && options.maxWriteBytes > 0, 'batchKeyCount and maxWriteBytes have to be above 0')
+    assert(options.batchKeyCount > 0 && options.maxWriteBytes > 0, 'batchKeyCount and maxWriteBytes must be positive')
     this.#deps = deps
     this.#options = options
     const { telemetry } = deps
-    this.#safePoint = telemetry.gauge({ name: 'tikv_gcworker_autogc_safe_point', help: 'Safe point of the last pass' })
+    this.#safePoint = telemetry.gauge({ name: 'tikv_gcworker_autogc_safe_point', help: 'Safe point of the last GC round' })
     this.#state = telemetry.gauge({
       name: 'tikv_gcworker_autogc_status',
-      help: '1 for what the collector of garbage is doing',
+      help: '1 for the current state of the GC worker',
       labels: ['state'],
     })
     this.#collector = new GarbageCollector(deps, options, this.#stop.signal)
@@ -113,15 +113,15 @@ export class GcWorker {
 
   /** Starts to poll the safe point. Call this once. */
   start(): void {
-    assert(!this.#isStarted, 'a GC worker is started twice')
+    assert(!this.#isStarted, 'GC worker started twice')
     this.#isStarted = true
     this.#showState('idle')
     this.#poll()
   }
 
   /**
-   * Stops the worker, and resolves when its last write has ended. Does not wait for a placement driver that does not answer: a call to it can
-   * take many seconds to fail. Idempotent.
+   * Stops the worker and resolves when its last write has finished. Does not wait for an unresponsive PD, because such
+   * a call can take many seconds to fail. Idempotent.
    */
   async close(): Promise<void> {
     this.#stop.abort()
@@ -140,7 +140,7 @@ export class GcWorker {
     const known = this.#seen
     try {
       const safePoint = await this.#deps.placementDriver.gcSafePoint()
-      // A safe point that goes back is ignored. (TiKV ends its process.)
+      // Ignore a safe point that moves backwards. (TiKV panics.)
       if (known === undefined || safePoint > known) this.#seen = safePoint
     } catch (error) {
       if (!this.#stop.signal.aborted) this.#deps.onEvent({ type: 'safe-point-unknown', error })
@@ -153,8 +153,8 @@ export class GcWorker {
   /** @param safePoint a safe point that has been known for one interval */
   #begin(safePoint: Timestamp): void {
     if (this.#target !== undefined && safePoint <= this.#target) return
-    // The first safe point starts no collection: its garbage was collected before the store was started, or
-    // will be when the safe point grows.
+    // The first safe point does not trigger GC: its garbage was collected before the store started, or will be when
+    // the safe point advances.
     const isBaseline = this.#target === undefined
     this.#target = safePoint
     if (isBaseline) return
@@ -184,7 +184,10 @@ export class GcWorker {
     }
   }
 
-  /** Collects one batch of keys, or ends the leg if nothing is left in it. Returns the number of versions that were removed. */
+  /**
+   * Collects one batch of keys, or ends the pass if nothing is left in it. Returns the number of versions that were
+   * removed.
+   */
   async #step(sweep: GcSweep): Promise<number> {
     const { start, end } = sweep.rest
     const { kind, limit } = this.#garbageAt(start, sweep.safePoint)
@@ -196,7 +199,7 @@ export class GcWorker {
     return deletedCount
   }
 
-  /** The kind of garbage that keys from `start` on have, up to `limit`; an empty limit is none. */
+  /** The kind of garbage found in the keys from `start` up to `limit`; an empty limit is unbounded. */
   #garbageAt(start: Uint8Array, safePoint: Timestamp): { readonly kind: GarbageKind; readonly limit: Uint8Array } {
     const { apiVersion, clock } = this.#deps
     const range = apiVersion?.rawVersions?.range

@@ -7,9 +7,9 @@ import { unixSeconds } from '../unix-seconds.ts'
 import type { GarbageKind, GarbageRemoval, GarbageRemovalResponse } from './garbage-kind.ts'
 
 /**
- * Versions of raw keys that no reader at or above the safe point needs. Of the versions up to the safe point, the newest one stays, and the
- * older ones go. If the newest is a tombstone or has expired, it goes too, but last: until then it hides the older versions. (The compaction
- * filter of TiKV also drops versions that a read at the safe point would see.)
+ * Versions of raw keys that no reader at or above the safe point needs. Of the versions up to the safe point, only the
+ * newest is kept. If that is a tombstone or has expired, it is deleted too, but last, because it hides the older
+ * versions. (TiKV's compaction filter also drops versions that a read at the safe point would see.)
  */
 export function rawGarbage(apiVersion: ApiVersion, clock: Clock, safePoint: Timestamp): GarbageKind {
   const isLive = (record: Uint8Array) => apiVersion.decodeRawValue(record, unixSeconds(clock)) !== undefined
@@ -19,7 +19,7 @@ export function rawGarbage(apiVersion: ApiVersion, clock: Clock, safePoint: Time
     remove: (removal) => ({
       name: 'raw_gc',
       kv: { regionId: removal.regionId },
-      // Plain writes do not take latches. They add versions above the safe point, which are no concern of this command.
+      // Plain writes acquire no latches. They add versions above the safe point, which this command does not touch.
       latchKeys: removal.keys,
       writeBytes: removal.maxWriteBytes,
       purpose: 'normal',
@@ -59,7 +59,7 @@ function* removeVersions(
       if (isPromise(sought)) yield* settle(sought)
       let dead: Uint8Array | undefined
       for (let isNewest = true; cursor.valid && isVersionOf(cursor.key, key); isNewest = false) {
-        // The next command goes on with this key. It finds the newest version again, and fewer older ones.
+        // The next command resumes at this key. It finds the newest version again, and fewer older ones.
         if (writeBytes >= maxWriteBytes) return result()
         foundCount++
         if (!isNewest) remove(cursor.key)

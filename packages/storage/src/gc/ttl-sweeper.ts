@@ -12,18 +12,18 @@ import { expiredValues } from './expired-values.ts'
 import { defaultGarbageCollectorOptions, GarbageCollector, type GarbageCollectorDeps } from './garbage-collector.ts'
 
 export interface TtlSweeperDeps extends GarbageCollectorDeps {
-  /** Has a time to live, and no versions. */
+  /** Must support TTLs and not version raw keys. */
   readonly apiVersion: ApiVersion
-  /** For the log. Called synchronously; must not throw. */
+  /** Event callback for logging. Called synchronously; must not throw. */
   onEvent(event: TtlSweepEvent): void
 }
 
 export type TtlSweepEvent =
   | { readonly type: 'finished'; readonly deletedCount: number; readonly tookMs: number }
-  /** The sweep stopped at an error. The next one begins with the first key again. */
+  /** The sweep stopped because of an error. The next one restarts from the first key. */
   | { readonly type: 'interrupted'; readonly error: unknown }
 
-/** The first sweep comes this soon after the start, because a store may be started anew more often than it sweeps. */
+/** Maximum delay before the first sweep, because a store may restart more often than the sweep interval. */
 const maxFirstSweepMs = 10 * 60 * 1000
 
 const ttlSweeperDepsCheck = is.object<TtlSweeperDeps>({
@@ -37,8 +37,8 @@ const ttlSweeperDepsCheck = is.object<TtlSweeperDeps>({
 })
 
 /**
- * Deletes the raw values that have expired from the regions that this store leads. With versions of raw keys, {@link GcWorker} does this.
- * (TiKV `src/server/ttl/ttl_checker.rs` has the engine rewrite files with expired values instead.)
+ * Deletes expired raw values from the regions that this store leads. If raw keys are versioned, {@link GcWorker} does
+ * this instead. (TiKV's `src/server/ttl/ttl_checker.rs` compacts the files that contain expired values.)
  */
 export class TtlSweeper {
   readonly #deps: TtlSweeperDeps
@@ -55,12 +55,12 @@ export class TtlSweeper {
   constructor(deps: TtlSweeperDeps, intervalMs: number) {
     checkArgument('deps', deps, ttlSweeperDepsCheck)
     checkArgument('intervalMs', intervalMs, is.anyNumber)
-    assert(deps.apiVersion.hasTtl && deps.apiVersion.rawVersions === undefined, 'values expire and have no versions')
+    assert(deps.apiVersion.hasTtl && deps.apiVersion.rawVersions === undefined, 'the API version must support TTLs and not version raw keys')
     this.#deps = deps
     this.#intervalMs = intervalMs
     this.#expired = deps.telemetry.counter({
       name: 'tikv_ttl_expire_kv_count_total',
-      help: 'Values that were deleted because they had expired.',
+      help: 'Number of expired values deleted',
     })
     this.#collector = new GarbageCollector(deps, defaultGarbageCollectorOptions, this.#stop.signal)
   }
@@ -69,7 +69,7 @@ export class TtlSweeper {
     this.#wait(Math.min(maxFirstSweepMs, this.#intervalMs))
   }
 
-  /** Changes the interval. This counts for the sweep that is waited for, too. */
+  /** Changes the interval, including for the sweep that is already scheduled. */
   changeInterval(intervalMs: number): void {
     checkArgument('intervalMs', intervalMs, is.anyNumber)
     if (intervalMs === this.#intervalMs) return

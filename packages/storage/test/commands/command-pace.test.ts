@@ -42,7 +42,7 @@ const needLocks = new Set(['commit', 'resolve lock', 'check secondary locks'])
 
 it.each(Object.keys(commands))('a %s of many keys lets shorter commands run', async (name) => {
   const clock = simulatedClock()
-  // Each look at the clock takes a millisecond, so that time passes within a command.
+  // Each clock read advances time by a millisecond, so that time passes within a command.
   let lookCount = 0
   const slowClock = { ...clock, now: () => clock.now() + lookCount++, after: clock.after.bind(clock) }
   const { storage } = storageOn(undefined, {}, { clock: slowClock })

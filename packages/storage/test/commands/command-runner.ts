@@ -25,12 +25,12 @@ export const key = (name: string): Uint8Array => encodeKey(bytes(name))
 /** The first timestamp of this millisecond. */
 export const at = (ms: number): Timestamp => BigInt(ms) << 18n
 
-/** Runs one command at a time to its end: snapshot, decision and write, as often as it asks for another round. */
+/** Runs one command at a time to completion: snapshot, process and write, for as many rounds as it requests. */
 export class CommandRunner {
   readonly kv: MemoryKv
   readonly concurrency: ConcurrencyManager = createConcurrencyManager()
   maxKeyBytes = 8192
-  /** Of the last command: the keys latched in each round, and the bytes written. */
+  /** Per round of the last command: the keys latched and the bytes written. */
   rounds: { latched: number; writeBytes: number; guards: number }[] = []
 
   constructor(regions?: readonly Region[]) {

@@ -10,7 +10,7 @@ const commit = (runner: CommandRunner, startTs: bigint, commitTs: bigint, names:
   runner.run(commitCommand({ context, startTs, commitTs, keys: names.map(bytes) }))
 
 describe('commit', () => {
-  it('commits all keys, once and again', async () => {
+  it('commits all keys, idempotently', async () => {
     const runner = new CommandRunner()
     await runner.run(prewriteCommand(prewriteRequest(5n, [put('a', 'x'), put('b', 'y')])))
     for (let time = 0; time < 2; time++) {
@@ -34,13 +34,13 @@ describe('commit', () => {
     expect(await runner.history('a')).toEqual([])
   })
 
-  it('keeps the promise made to readers', async () => {
+  it('enforces min_commit_ts', async () => {
     const runner = new CommandRunner()
     await runner.placeLock('a', { startTs: 5n, minCommitTs: 10n })
     await expect(commit(runner, 5n, 9n, ['a'])).rejects.toBeInstanceOf(CommitTsExpiredError)
   })
 
-  it('refuses a timestamp that is not above the start', async () => {
+  it('rejects a commit timestamp that is not above the start timestamp', async () => {
     const runner = new CommandRunner()
     await expect(commit(runner, 5n, 5n, ['a'])).rejects.toBeInstanceOf(InvalidTxnTsoError)
   })

@@ -18,8 +18,8 @@ import { CommandRunner, context, prewriteRequest } from './command-runner.ts'
 const seeds = Array.from({ length: 20 }, (_, index) => 7000 + index)
 
 describe('transaction commands', () => {
-  // Runs random commands on random data, sensible or not: once with reads that return values, and once with reads that return promises.
-  it.each(seeds)('decide the same whether reads answer at once or later, seed %i', async (seed) => {
+  // Runs random commands, valid or not, on random data: once with synchronous reads and once with asynchronous ones.
+  it.each(seeds)('produce the same results with synchronous and asynchronous reads, seed %i', async (seed) => {
     const random = seededRandom(seed)
     const prompt = new CommandRunner()
     const late = new CommandRunner()
@@ -99,7 +99,7 @@ function pick<T>(random: SeededRandom, choices: readonly T[]): T {
   return choices[random.uint32() % choices.length]!
 }
 
-/** Few keys and few timestamps, so that commands of one transaction meet. */
+/** Few keys and few timestamps, so that commands of one transaction interact. */
 function randomCommand(random: SeededRandom): WriteCommand<unknown> {
   const names = ['a', 'b', 'c', 'd', 'e'].filter(() => random.uint32() % 2 === 0)
   if (names.length === 0) names.push('a')

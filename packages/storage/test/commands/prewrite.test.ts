@@ -21,7 +21,7 @@ const prewrite = (runner: CommandRunner, ...request: Parameters<typeof prewriteR
 const written = { locked: [], minCommitTs: 0n, onePhaseCommitTs: 0n }
 
 describe('prewrite', () => {
-  it('says what it touches', () => {
+  it('declares its keys and write size', () => {
     const command = prewriteCommand(prewriteRequest(5n, [put('a', 'xyz'), put('b')]))
     expect(command.name).toBe('prewrite')
     expect(command.kv).toBe(context.kv)
@@ -39,7 +39,7 @@ describe('prewrite', () => {
     expect(runner.lock('a')?.ttlMs).toBe(3000)
   })
 
-  it('names every foreign lock, and then writes nothing', async () => {
+  it('reports every conflicting lock and writes nothing', async () => {
     const runner = new CommandRunner()
     await prewrite(runner, 5n, [put('b'), put('d')])
     const response = await prewrite(
@@ -51,7 +51,7 @@ describe('prewrite', () => {
     expect(await runner.lockedNames()).toEqual(['b', 'd'])
   })
 
-  it('ends at any other failure', async () => {
+  it('stops at any other error', async () => {
     const runner = new CommandRunner()
     await prewrite(runner, 5n, [put('a')])
     await runner.placeWrite('b', 9n, createWrite('put', 8n, bytes('v')))
@@ -62,7 +62,7 @@ describe('prewrite', () => {
     expect(await runner.lockedNames()).toEqual(['a'])
   })
 
-  it('reports a wrong assertion only when nothing else is wrong', async () => {
+  it('reports a failed assertion only if there is no other error', async () => {
     const runner = new CommandRunner()
     const wrong = { ...put('a'), assertion: 'exist' } as const
     const strict = { assertionLevel: 'strict' } as const
@@ -91,10 +91,10 @@ describe('prewrite', () => {
   })
 })
 
-describe('a prewrite that comes after its commit', () => {
+describe('a prewrite that arrives after its commit', () => {
   const offers: Partial<PrewriteRequest>[] = [{}, { asyncCommitSecondaries: [] }, { tryOnePhase: true }]
 
-  it.each(offers)('answers what it would have, for a newer commit in its way (%o)', async (offer) => {
+  it.each(offers)('returns its original result despite a newer conflicting commit (%o)', async (offer) => {
     const runner = new CommandRunner()
     await runner.placeWrite('a', 9n, createWrite('put', 5n))
     await runner.placeWrite('a', 15n, createWrite('put', 12n))
@@ -106,7 +106,7 @@ describe('a prewrite that comes after its commit', () => {
     expect(await runner.lockedNames()).toEqual([])
   })
 
-  it('does so for a foreign lock and for a pessimistic lock that is gone', async () => {
+  it("does the same for another transaction's lock and for a missing pessimistic lock", async () => {
     const runner = new CommandRunner()
     await runner.placeWrite('a', 9n, createWrite('put', 5n))
     await runner.placeLock('a', { startTs: 12n })
@@ -131,7 +131,7 @@ describe('a large optimistic prewrite', () => {
     put(`k${String(index).padStart(2, '0')}`),
   )
 
-  it('looks once whether there is anything', async () => {
+  it('checks the whole range for records once', async () => {
     const runner = new CommandRunner()
     let cursors = 0
     const snapshotOf = runner.kv.snapshot.bind(runner.kv)
@@ -149,7 +149,7 @@ describe('a large optimistic prewrite', () => {
     expect((await runner.lockedNames()).length).toBe(many.length)
   })
 
-  it('checks each key when there is', async () => {
+  it('checks each key if the range has records', async () => {
     for (const name of ['k00', 'k12']) {
       const runner = new CommandRunner()
       await runner.placeWrite(name, 9n, createWrite('put', 8n))
@@ -182,7 +182,7 @@ describe('a pessimistic prewrite', () => {
     expect(await prewrite(runner, 5n, [put('b')], { forUpdateTs: 6n })).toEqual(written)
   })
 
-  it('fails for a lock that somebody else has taken meanwhile', async () => {
+  it('fails if another transaction has acquired the lock meanwhile', async () => {
     const runner = new CommandRunner()
     await runner.placeLock('a', { startTs: 7n })
     const attempt = prewrite(runner, 5n, [{ ...put('a'), isPessimisticLock: true }], { forUpdateTs: 6n })
@@ -192,7 +192,7 @@ describe('a pessimistic prewrite', () => {
     expect(locked[0]?.lockInfo.ttlMs).toBe(0)
   })
 
-  it('has no check-not-exists', async () => {
+  it('rejects check-not-exists', async () => {
     const runner = new CommandRunner()
     const attempt = prewrite(runner, 5n, [{ kind: 'check-not-exists', key: bytes('a') }], { forUpdateTs: 6n })
     await expect(attempt).rejects.toBeInstanceOf(InvalidTxnRequestError)
@@ -202,7 +202,7 @@ describe('a pessimistic prewrite', () => {
 describe('async commit', () => {
   const secondaries = { asyncCommitSecondaries: [bytes('b'), bytes('c')] }
 
-  it('stores the secondaries with the primary and answers the highest timestamp', async () => {
+  it('stores the secondaries with the primary and returns the highest min_commit_ts', async () => {
     const runner = new CommandRunner()
     runner.concurrency.updateMaxTs(20n)
     const response = await prewrite(runner, 5n, [put('b'), put('a')], { ...secondaries, primary: bytes('a') })
@@ -213,7 +213,7 @@ describe('async commit', () => {
     expect(runner.concurrency.lockedKeyCount()).toBe(0)
   })
 
-  it('shows readers the locks until the write is applied', async () => {
+  it('exposes its locks to readers until the write is applied', async () => {
     const runner = new CommandRunner()
     const command = prewriteCommand(prewriteRequest(5n, [put('a')], secondaries))
     const snapshot = await runner.kv.snapshot(context.kv)
@@ -231,7 +231,7 @@ describe('async commit', () => {
     snapshot.release()
   })
 
-  it('lets go of its guards when it fails, and of those it did not need', async () => {
+  it('releases its guards on failure, and those it did not need', async () => {
     const runner = new CommandRunner()
     await runner.placeWrite('b', 9n, createWrite('put', 8n))
     await expect(prewrite(runner, 5n, [put('a'), put('b')], secondaries)).rejects.toBeInstanceOf(WriteConflictError)
@@ -241,13 +241,13 @@ describe('async commit', () => {
     expect(runner.concurrency.lockedKeyCount()).toBe(0)
   })
 
-  it('takes a key that is named twice', async () => {
+  it('accepts a duplicate key', async () => {
     const runner = new CommandRunner()
     expect(await prewrite(runner, 5n, [put('a', '1'), put('a', '2')], secondaries)).toMatchObject({ minCommitTs: 6n })
     expect(runner.concurrency.lockedKeyCount()).toBe(0)
   })
 
-  it('falls back when a read came too late for the limit', async () => {
+  it('falls back if a read has pushed max_ts past the limit', async () => {
     const runner = new CommandRunner()
     runner.concurrency.updateMaxTs(20n)
     const response = await prewrite(runner, 5n, [put('a'), put('b')], { ...secondaries, maxCommitTs: 20n })
@@ -256,7 +256,7 @@ describe('async commit', () => {
     expect(runner.lock('b')).toMatchObject({ useAsyncCommit: false })
   })
 
-  it('falls back when a key has an ordinary lock from an earlier try', async () => {
+  it('falls back if a key has an ordinary lock from an earlier attempt', async () => {
     const runner = new CommandRunner()
     await prewrite(runner, 5n, [put('b')])
     expect(await prewrite(runner, 5n, [put('a'), put('b'), put('c')], secondaries)).toEqual(written)
@@ -264,14 +264,14 @@ describe('async commit', () => {
     expect(runner.lock('c')?.useAsyncCommit).toBe(false)
   })
 
-  it('answers the same when it is repeated', async () => {
+  it('returns the same response on a retry', async () => {
     const runner = new CommandRunner()
     await prewrite(runner, 5n, [put('a'), put('b')], secondaries)
     runner.concurrency.updateMaxTs(50n)
     expect(await prewrite(runner, 5n, [put('a'), put('b')], secondaries)).toEqual({ ...written, minCommitTs: 6n })
   })
 
-  it('that is not offered leaves ordinary locks', async () => {
+  it('is not used unless requested', async () => {
     const runner = new CommandRunner()
     expect(await prewrite(runner, 5n, [put('a')])).toEqual(written)
     expect(runner.lock('a')?.useAsyncCommit).toBe(false)
@@ -280,7 +280,7 @@ describe('async commit', () => {
 })
 
 describe('a one-phase commit', () => {
-  it('is done when it answers', async () => {
+  it('is committed when it responds', async () => {
     const runner = new CommandRunner()
     await runner.placeLock('b', { startTs: 5n, kind: 'pessimistic', forUpdateTs: 8n, shortValue: undefined })
     const mutations = [put('a', 'x'.repeat(400)), { ...put('b'), isPessimisticLock: true }]
@@ -292,7 +292,7 @@ describe('a one-phase commit', () => {
     expect(await runner.read('a', 8n)).toBeUndefined()
   })
 
-  it('with async commit too answers both', async () => {
+  it('combined with async commit returns both timestamps', async () => {
     const runner = new CommandRunner()
     const response = await prewrite(runner, 5n, [put('a')], { tryOnePhase: true, asyncCommitSecondaries: [] })
     expect(response).toEqual({ locked: [], minCommitTs: 6n, onePhaseCommitTs: 6n })

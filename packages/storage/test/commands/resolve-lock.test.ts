@@ -22,7 +22,7 @@ describe('resolve lock lite', () => {
   const lite = (runner: CommandRunner, startTs: bigint, commitTs: bigint, names: string[]) =>
     runner.run(resolveLockLiteCommand({ context, keys: names.map(bytes), startTs, commitTs }))
 
-  it('commits or rolls back the keys named', async () => {
+  it('commits or rolls back the given keys', async () => {
     const runner = new CommandRunner()
     for (const name of ['a', 'b', 'c']) await runner.placeLock(name, { startTs: 5n })
     await lite(runner, 5n, 9n, ['a'])
@@ -31,12 +31,12 @@ describe('resolve lock lite', () => {
     expect([await runner.history('a'), await runner.history('b')]).toEqual([['put@9<5'], ['rollback@5<5 protected']])
   })
 
-  it('passes a busy scheduler', () => {
+  it('is admitted by a busy scheduler', () => {
     const command = resolveLockLiteCommand({ context, keys: [bytes('a')], startTs: 5n, commitTs: 0n })
     expect(command).toMatchObject({ name: 'resolve_lock_lite', purpose: 'release', isHighPriority: true })
   })
 
-  it('needs a start, and fails as commit and rollback do', async () => {
+  it('requires a start timestamp, and fails like commit and rollback', async () => {
     const runner = new CommandRunner()
     await expect(lite(runner, 0n, 9n, ['a'])).rejects.toBeInstanceOf(InvalidTxnRequestError)
     await expect(lite(runner, 5n, 9n, ['a'])).rejects.toBeInstanceOf(TxnLockNotFoundError)
@@ -46,7 +46,7 @@ describe('resolve lock lite', () => {
 })
 
 describe('resolve lock', () => {
-  it('ends the locks of the transactions named and no other', async () => {
+  it('resolves only the locks of the given transactions', async () => {
     const runner = new CommandRunner()
     for (const [name, startTs] of [
       ['a', 5n],
@@ -64,7 +64,7 @@ describe('resolve lock', () => {
     expect([await runner.history('a'), await runner.history('b')]).toEqual([['put@9<5'], ['rollback@6<6 protected']])
   })
 
-  it('searches without latches and resolves under those of the batch', async () => {
+  it('scans without latches and resolves under the latches of the batch', async () => {
     const runner = new CommandRunner()
     const lockCount = resolveBatchLockCount + 44
     for (let index = 0; index < lockCount; index++) await runner.placeLock(nameOf(index), { startTs: 5n })
@@ -73,7 +73,7 @@ describe('resolve lock', () => {
     expect(await runner.lockedNames()).toEqual([])
   })
 
-  it('cuts its writes', async () => {
+  it('splits large writes', async () => {
     const runner = new CommandRunner()
     for (let index = 0; index < 200; index++) {
       await runner.placeLock(nameOf(index), { startTs: 5n, shortValue: new Uint8Array(250) })
@@ -89,7 +89,7 @@ describe('resolve lock', () => {
     expect(await runner.history(nameOf(199))).toEqual(['put@9<5'])
   })
 
-  it('passes over a pessimistic lock that went away between finding and latching, and over no other', async () => {
+  it('skips only a pessimistic lock that vanished between scan and latch', async () => {
     for (const kind of ['pessimistic', 'put'] as const) {
       const runner = new CommandRunner()
       await runner.placeLock('a', { startTs: 5n, kind, shortValue: undefined })
@@ -114,12 +114,12 @@ describe('resolve lock', () => {
     }
   })
 
-  it('refuses a commit that is not above its start before it looks at anything', async () => {
+  it('rejects a commit timestamp that is not above the start timestamp before reading', async () => {
     const runner = new CommandRunner()
     await expect(resolve(runner, [[5n, 5n]])).rejects.toBeInstanceOf(InvalidTxnTsoError)
   })
 
-  it('with nothing to do ends after one look', async () => {
+  it('finishes after one scan if there are no locks', async () => {
     const runner = new CommandRunner()
     await runner.placeLock('a', { startTs: 5n })
     await resolve(runner, [[6n, 0n]])
@@ -133,7 +133,7 @@ describe('resolve lock', () => {
     expect(await runner.lockedNames()).toEqual(['a', 'd'])
   })
 
-  it('goes through a region on the scheduler', async () => {
+  it('resolves a whole region through the scheduler', async () => {
     const runner = new CommandRunner()
     for (let index = 0; index < 600; index++) await runner.placeLock(nameOf(index), { startTs: 5n + BigInt(index % 2) })
     const scheduler = new CommandScheduler(

@@ -8,7 +8,7 @@ describe('batch rollback', () => {
   const rollback = (runner: CommandRunner, startTs: bigint, names: string[]) =>
     runner.run(batchRollbackCommand({ context, startTs, keys: names.map(bytes) }))
 
-  it('ends locks and bars keys that were never locked', async () => {
+  it('removes locks and writes rollback records for keys that were never locked', async () => {
     const runner = new CommandRunner()
     await runner.placeLock('a', { startTs: 5n })
     await runner.placeLock('b', { startTs: 6n })
@@ -41,7 +41,7 @@ describe('cleanup', () => {
   const cleanup = (runner: CommandRunner, startTs: bigint, currentTs: bigint) =>
     runner.run(cleanupCommand({ context, key: bytes('a'), startTs, currentTs }))
 
-  it('rolls back for good, and raises max_ts', async () => {
+  it('rolls back permanently and raises max_ts', async () => {
     const runner = new CommandRunner()
     await runner.placeLock('a', { startTs: at(100), ttlMs: 10 })
     await expect(cleanup(runner, at(100), at(110))).rejects.toBeInstanceOf(KeyIsLockedError)
@@ -51,7 +51,7 @@ describe('cleanup', () => {
     expect(await cleanup(runner, at(100), 0n)).toEqual({ commitTs: 0n })
   })
 
-  it('tells the commit timestamp of a transaction that made it', async () => {
+  it('returns the commit timestamp of a committed transaction', async () => {
     const runner = new CommandRunner()
     await runner.placeWrite('a', 9n, createWrite('put', 5n))
     expect(await cleanup(runner, 5n, 0n)).toEqual({ commitTs: 9n })
@@ -60,7 +60,7 @@ describe('cleanup', () => {
 })
 
 describe('pessimistic rollback', () => {
-  it('unlocks what it may, and says nothing of the rest', async () => {
+  it('removes matching locks and ignores the rest', async () => {
     const runner = new CommandRunner()
     const pessimistic = { kind: 'pessimistic', shortValue: undefined } as const
     await runner.placeLock('a', { ...pessimistic, startTs: 5n, forUpdateTs: 7n })

@@ -141,13 +141,13 @@ describe('check txn status, row by row', () => {
     expect(await check(runner)).toEqual({ type: 'rolled-back' })
   })
 
-  it('nothing, and nobody asked for a rollback', async () => {
+  it('not found, without rollbackIfNotExist', async () => {
     const runner = new CommandRunner()
     await expect(check(runner)).rejects.toBeInstanceOf(TxnNotFoundError)
     await expect(check(runner)).rejects.toMatchObject({ startTs, key: bytes('p') })
   })
 
-  it('raises max_ts to all it was told, but for the newest', async () => {
+  it('raises max_ts to every timestamp in the request except maxTimestamp', async () => {
     const runner = new CommandRunner()
     await runner.placeLock('p', { startTs })
     await check(runner, { callerStartTs: at(130), currentTs: at(120) })
@@ -156,7 +156,7 @@ describe('check txn status, row by row', () => {
     expect(runner.concurrency.maxTs()).toBe(at(140))
   })
 
-  it('writes the push down', async () => {
+  it('persists the pushed min_commit_ts', async () => {
     const runner = new CommandRunner()
     await runner.placeLock('p', { startTs, minCommitTs: at(100) + 1n })
     await check(runner, { callerStartTs: at(104) })
@@ -168,7 +168,7 @@ describe('check secondary locks', () => {
   const checkSecondaries = (runner: CommandRunner, names: string[]) =>
     runner.run(checkSecondaryLocksCommand({ context, keys: names.map(bytes), startTs }))
 
-  it('gives all locks while all are there', async () => {
+  it('returns all locks if every key is locked', async () => {
     const runner = new CommandRunner()
     for (const name of ['a', 'b']) await runner.placeLock(name, { startTs, useAsyncCommit: true, minCommitTs: 9n })
     const response = await checkSecondaries(runner, ['a', 'b'])
@@ -179,7 +179,7 @@ describe('check secondary locks', () => {
     expect(runner.concurrency.maxTs()).toBe(startTs)
   })
 
-  it('stops at the first key that says more', async () => {
+  it('stops at the first key that determines the status', async () => {
     const runner = new CommandRunner()
     await runner.placeLock('a', { startTs, useAsyncCommit: true })
     await runner.placeWrite('b', at(105), createWrite('put', startTs))
@@ -196,7 +196,7 @@ describe('txn heartbeat', () => {
   const beat = (runner: CommandRunner, adviseLockTtlMs: number) =>
     runner.run(txnHeartbeatCommand({ context, primary: bytes('p'), startTs, adviseLockTtlMs }))
 
-  it('answers the time to live in force', async () => {
+  it('returns the effective TTL', async () => {
     const runner = new CommandRunner()
     await runner.placeLock('p', { startTs, ttlMs: 10 })
     expect(await beat(runner, 5)).toEqual({ lockTtlMs: 10 })

@@ -5,7 +5,7 @@ import type { GarbageKind } from '../../src/gc/garbage-kind.ts'
 import { bytes, text, wholeRegion } from '../memory-kv.ts'
 import { rawFixture, rawModes } from '../raw-modes.ts'
 
-it('looks for garbage in every region, in whatever order a store names them', async () => {
+it('scans every region for garbage, in whatever order the store lists them', async () => {
   const { storage, kv, clock } = await rawFixture(rawModes[0]!)
   const [left, right] = [
     { ...wholeRegion, endKey: bytes('m') },
@@ -22,7 +22,7 @@ it('looks for garbage in every region, in whatever order a store names them', as
       throw new Error('there is no garbage')
     },
   }
-  // A region that was split keeps its number and the right half, so a store often has the last region first.
+  // A region that was split keeps its ID and the right half, so a store often has the last region first.
   const deps = { storage, kv, clock, telemetry: noTelemetry(), ledRegions: () => [right, left] }
   const collector = new GarbageCollector(deps, defaultGarbageCollectorOptions, new AbortController().signal)
   let next: Uint8Array | undefined = emptyBytes

@@ -6,7 +6,7 @@ import { GcSweep } from '../../src/gc/gc-sweep.ts'
 const seeds = Array.from({ length: 100 }, (_, index) => 40 + index)
 
 describe('a pass over all keys', () => {
-  it.each(seeds)('deals with each key at the highest safe point, whenever that moves, seed %i', (seed) => {
+  it.each(seeds)('visits each key at the highest safe point, whenever that advances, seed %i', (seed) => {
     const random = seededRandom(seed)
     const keys = Array.from({ length: 1 + below(random, 12) }, (_, index) => Uint8Array.of(index + 1))
     const sweep = new GcSweep(1n)

@@ -6,7 +6,7 @@ import { memoryKv, wholeRegion } from '../memory-kv.ts'
 import { storageOn } from '../storage-fixture.ts'
 
 // Found by the simulator: a store that was cut off from the placement driver took six seconds to close.
-it('closes while the placement driver does not answer', async () => {
+it('closes while PD is unresponsive', async () => {
   const clock = simulatedClock()
   const events: GcEvent[] = []
   const kv = memoryKv()

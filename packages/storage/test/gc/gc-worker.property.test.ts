@@ -40,7 +40,7 @@ class CollectingStore {
     this.#worker.start()
   }
 
-  /** Resolves when the worker has dealt with `safePoint`, or met an error. */
+  /** Resolves when the worker has finished GC for `safePoint`, or failed. */
   async collect(safePoint: Timestamp): Promise<void> {
     this.#safePoint = safePoint
     const before = this.events.length
@@ -55,7 +55,7 @@ class CollectingStore {
   }
 }
 
-/** A Kv that stops answering after some writes. The last of them takes place or not. */
+/** A Kv that crashes after some writes. The last write may or may not be applied. */
 function dyingKv(kv: Kv, writeCount: number, lastIsDone: boolean): Kv {
   let left = writeCount
   return {
@@ -63,7 +63,7 @@ function dyingKv(kv: Kv, writeCount: number, lastIsDone: boolean): Kv {
     async write(asked, changes) {
       if (--left < 0) {
         if (left === -1 && lastIsDone) await kv.write(asked, changes)
-        throw new Error('the power is gone')
+        throw new Error('simulated power loss')
       }
       await kv.write(asked, changes)
     },
@@ -81,14 +81,14 @@ async function run(client: PercolatorClient, random: SeededRandom, count: number
   return traces
 }
 
-/** Random transactions from several clients, some of which die. */
+/** Random transactions from several clients, some of which crash. */
 async function fill(storage: Storage, oracle: TestOracle, random: SeededRandom): Promise<TxnTrace[]> {
   const dice = Array.from({ length: 5 }, (_, index) => random.fork(`client ${index}`))
   const traces = await Promise.all(dice.map((each) => run(new PercolatorClient(storage, oracle, each), each, 8)))
   return traces.flat()
 }
 
-/** Whoever moves the safe point has to do this first. */
+/** Must be done before the safe point is advanced. */
 async function resolveLocksBefore(storage: Storage, oracle: TestOracle, random: SeededRandom): Promise<Timestamp> {
   oracle.skip(1000)
   const safePoint = oracle.next()
@@ -169,7 +169,7 @@ describe('garbage collection', () => {
     await store.close()
   })
 
-  it.each(seeds)('beside running transactions is seen by none of them, seed %i', async (seed) => {
+  it.each(seeds)('does not affect concurrent transactions, seed %i', async (seed) => {
     const random = seededRandom(seed)
     const oracle = new TestOracle()
     const kv = memoryKv()
@@ -188,7 +188,7 @@ describe('garbage collection', () => {
     await store.close()
   })
 
-  it.each(seeds)('loses nothing when it dies at any of its writes, and ends what was begun, seed %i', async (seed) => {
+  it.each(seeds)('loses nothing if it crashes at any write, and finishes after a restart, seed %i', async (seed) => {
     const random = seededRandom(seed)
     const oracle = new TestOracle()
     const kv = memoryKv()

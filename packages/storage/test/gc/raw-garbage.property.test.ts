@@ -59,7 +59,7 @@ async function writeSome({ storage, clock, context, key, at }: RawFixture, rando
 }
 
 describe('garbage of raw versions', () => {
-  it.each(seeds)('goes, and reads at and above the safe point find what they found, seed %i', async (seed) => {
+  it.each(seeds)('is removed without affecting reads at or above the safe point, seed %i', async (seed) => {
     const random = seededRandom(seed)
     const timestamps = countedTimestamps()
     const fixture = await rawFixture(v2, {}, { placementDriver: timestamps })
@@ -111,7 +111,7 @@ function kept({ writes }: MemoryKv, { storage, clock }: RawFixture): StoredVersi
 }
 
 describe('expired values without versions', () => {
-  it.each(seeds)('are deleted, and nothing else is, beside running writes, seed %i', async (seed) => {
+  it.each(seeds)('are the only values deleted, despite concurrent writes, seed %i', async (seed) => {
     const random = seededRandom(seed)
     const fixture = await rawFixture(v1Ttl)
     const { storage, kv, clock, context, key } = fixture
@@ -155,13 +155,13 @@ describe('expired values without versions', () => {
     await sweeper.close()
   })
 
-  it('do not take a new value with them', async () => {
+  it('are deleted without deleting a newer value', async () => {
     const { storage, kv, clock, at } = await rawFixture(v1Ttl)
     await storage.raw.put({ ...at('k'), value: bytes('old'), ttlSeconds: 1 })
     await clock.advance(1000)
     const { write } = kv
     let put: Promise<void> | undefined
-    // The put comes when the sweep has decided to delete the key, and before it does.
+    // The put arrives after the sweep has selected the key and before it deletes it.
     kv.write = (asked, changes, onStage) => {
       put ??= storage.raw.put({ ...at('k'), value: bytes('new') })
       return write(asked, changes, onStage)

@@ -17,7 +17,7 @@ import {
 } from '@stratakv/api-v2'
 import { type Clock, type ClusterRecords, type PlacementDriver, type StoreId, StrataError, sleep } from '@stratakv/core'
 
-/** The move cannot do what is asked of it now. */
+/** The requested migration operation is not allowed in the current state. */
 export class MigrationRefusedError extends StrataError {
   readonly code = 'MIGRATION_REFUSED'
   readonly reasons: readonly string[]
@@ -31,17 +31,17 @@ export interface ApiMigrationDeps {
   readonly clock: Clock
   readonly records: ClusterRecords
   readonly placementDriver: Pick<PlacementDriver, 'stores'>
-  /** Keeps regions from reaching over the borders of the copies, or no longer does. */
+  /** Enables or disables the rule that keeps regions from spanning the boundaries of the API V2 key ranges. */
   readonly keepBorders: (isKept: boolean) => Promise<void>
   readonly onProgress: (text: string) => void
 }
 
-/** How often the state is read while the command waits. */
+/** How often the migration state is polled while waiting. */
 const pollMs = 300
 
 /**
- * Tells a cluster to move from API V1 to API V2, and watches it. The stores do all the work, so this may end at any moment and be started
- * again.
+ * Drives and monitors a cluster's migration from API V1 to API V2. The stores do all the work, so the command can be
+ * interrupted and restarted at any time.
  */
 export class ApiMigration {
   readonly #deps: ApiMigrationDeps
@@ -64,7 +64,7 @@ export class ApiMigration {
     return { state, storeIds, reports }
   }
 
-  /** Begins to copy, or goes on with a move that has begun. Resolves when both kinds of clients are served. @throws MigrationRefusedError */
+  /** Starts or resumes the migration. Resolves once both V1 and V2 clients are served. @throws MigrationRefusedError */
   async begin(signal?: AbortSignal): Promise<void> {
     const { state } = await this.view()
     if (state.phase === 'none') {
@@ -76,11 +76,11 @@ export class ApiMigration {
       await this.#deps.keepBorders(false)
       throw new MigrationRefusedError('the migration did not start', [reached.note ?? 'it was rolled back'])
     }
-    // A store that has not heard of it yet would refuse clients of API V2.
+    // A store that has not seen the new phase yet would reject API V2 clients.
     while (lateStores(await this.view()).length > 0) await this.#wait(signal)
   }
 
-  /** Resolves when every key has its copy. */
+  /** Resolves when every key has been copied. */
   async awaitCopied(signal?: AbortSignal): Promise<void> {
     for (;;) {
       const view = await this.view()
@@ -92,15 +92,15 @@ export class ApiMigration {
   }
 
   /**
-   * Makes the data of API V2 the truth. Resolves when this is so; the old data is removed afterwards.
-   * @throws MigrationRefusedError with the addresses of clients that still use API V1, and whatever else is in the way
+   * Makes the API V2 data authoritative. Resolves on commit; the old data is removed afterwards.
+   * @throws MigrationRefusedError listing the blockers, including the addresses of clients that still use API V1
    */
   async commit(signal?: AbortSignal): Promise<void> {
     let view = await this.view()
     while (view.state.phase === 'copying') {
-      // Copying can take hours, and these would still be there.
+      // Fail early on blockers that copying, which can take hours, will not resolve.
       refuseCommit(lastingObstacles(view))
-      // After a restart, a store compares its keys anew.
+      // A store that restarts verifies its keys again.
       await this.awaitCopied(signal)
       await this.#awaitReports(signal)
       view = await this.view()
@@ -113,7 +113,7 @@ export class ApiMigration {
     }
     const state = await this.#awaitPhase(['committed', 'finished', 'copying', 'returning', 'none'], signal)
     if (!isOver(state))
-      throw new MigrationRefusedError('the move is not committed', [state.note ?? 'it was taken back'])
+      throw new MigrationRefusedError('the migration was not committed', [state.note ?? 'it was rolled back'])
   }
 
   /** Resolves when the old data is removed. */
@@ -121,13 +121,13 @@ export class ApiMigration {
     await this.#awaitPhase(['finished'], signal)
   }
 
-  /** Takes the move back. Resolves when the copies are removed. @throws MigrationRefusedError after a commit */
+  /** Rolls the migration back. Resolves when the copies are removed. @throws MigrationRefusedError after a commit */
   async rollBack(signal?: AbortSignal): Promise<void> {
     const { state } = await this.view()
     if (isOver(state)) {
-      throw new MigrationRefusedError('the move cannot be taken back', ['it is committed'])
+      throw new MigrationRefusedError('cannot roll back the migration', ['it is already committed'])
     }
-    // Until the keys are checked there are no copies, and what lies in their place belongs to a client.
+    // No copies exist until the key check has passed, so any data in the target range belongs to a client.
     if (state.phase === 'preparing') await this.#change('preparing', 'none')
     else if (state.phase !== 'none' && state.phase !== 'returning') await this.#change(state.phase, 'returning')
     await this.#awaitPhase(['none'], signal)
@@ -135,8 +135,8 @@ export class ApiMigration {
   }
 
   /**
-   * Resolves when every store has reported since this call. The last report of a store that is away still says that its keys are copied. During a
-   * commit, raw requests would wait for that store in vain.
+   * Resolves when every store has sent a fresh report. The last report of an unreachable store still says that its keys
+   * are copied, and committing on that basis would leave raw requests blocked on that store.
    */
   async #awaitReports(signal: AbortSignal | undefined): Promise<void> {
     const { records } = this.#deps
@@ -152,7 +152,7 @@ export class ApiMigration {
     }
   }
 
-  /** @throws MigrationRefusedError when the move is at another phase, or somebody else changes it now */
+  /** @throws MigrationRefusedError if the migration is in a different phase or is changed concurrently */
   async #change(from: MovePhase, to: MovePhase): Promise<void> {
     const { records } = this.#deps
     const found = (await records.read(moveStateName)).find(({ name }) => name === moveStateName)
@@ -160,9 +160,9 @@ export class ApiMigration {
     const isChanged =
       state.phase === from &&
       (await records.replace(moveStateName, found?.revision ?? 0, JSON.stringify(enter(state, to))))
-    // An answer may have been lost, and the change made all the same.
+    // The update may have been applied even though its response was lost.
     if (!isChanged && (await this.view()).state.phase !== to) {
-      throw new MigrationRefusedError('the move has gone on meanwhile', ['start the command again'])
+      throw new MigrationRefusedError('the migration state changed concurrently', ['run the command again'])
     }
   }
 
@@ -194,9 +194,9 @@ export class ApiMigration {
   }
 }
 
-/** @throws MigrationRefusedError when there are obstacles */
+/** @throws MigrationRefusedError if there are blockers */
 function refuseCommit(obstacles: readonly string[]): void {
-  if (obstacles.length > 0) throw new MigrationRefusedError('the move cannot be committed now', obstacles)
+  if (obstacles.length > 0) throw new MigrationRefusedError('cannot commit the migration yet', obstacles)
 }
 
 function isOver({ phase }: MoveState): boolean {

@@ -3,17 +3,17 @@ import { toHex } from '@stratakv/core'
 import { type PdHttp, PdHttpRefusedError } from '@stratakv/server'
 import { encodeBytes } from '@stratakv/wasm'
 
-/** PD's name for the rule of a keyspace. */
+/** The ID that PD gives to a keyspace's region label rule. */
 const ruleId = 'keyspaces/0'
 
 /**
- * Lets the placement driver cut regions at the borders of keyspace `DEFAULT`, as PD does for keyspaces. Otherwise it would merge the regions
- * with copies and their neighbours, and clients of API V2 would not understand the borders.
+ * Makes PD split regions at the boundaries of keyspace `DEFAULT`, as it does for any keyspace. Otherwise it would merge
+ * the regions that hold the copies with their neighbors, and API V2 clients could not decode the region boundaries.
  */
 export async function keepKeyspaceBorders(pd: PdHttp, isKept: boolean): Promise<void> {
   if (!isKept) {
     await pd.change('DELETE', `/config/region-label/rule/${encodeURIComponent(ruleId)}`).catch((error) => {
-      // There is no such rule any more.
+      // The rule has already been deleted.
       if (!(error instanceof PdHttpRefusedError)) throw error
     })
     return

@@ -3,31 +3,31 @@ import type { RawClient } from '@stratakv/client'
 import { type ColumnFamily, toHex } from '@stratakv/core'
 import { txnRecordKindOf } from '@stratakv/server'
 
-/** A stored key that keeps the cluster from moving to API V2. */
+/** A stored key that blocks the migration to API V2. */
 export interface KeyInTheWay {
   /** Upper-case hex. */
   readonly key: string
   readonly columnFamily: ColumnFamily
-  /** For people. */
+  /** Human-readable explanation. */
   readonly reason: string
 }
 
 export interface KeyCheck {
-  /** Raw keys that would move. */
+  /** Number of raw keys that would be migrated. */
   readonly rawKeyCount: number
-  /** Stored versions and locks of TiDB, which stay as they are. */
+  /** Number of TiDB versions and locks, which are left unchanged. */
   readonly tidbKeyCount: number
   readonly inTheWay: readonly KeyInTheWay[]
-  /** Number of all keys in the way, also of those that are not listed. */
+  /** Total number of blocking keys, including those that are not listed. */
   readonly inTheWayCount: number
 }
 
 const maxListedCount = 20
 const pageSize = 4096
 
-const notTidb = 'it belongs to a transaction that is not of TiDB, or to a raw client that uses this column family'
+const notTidb = 'it was written by a non-TiDB transaction, or by a raw client that uses this column family'
 
-/** Reads all keys of a cluster with API V1, and changes nothing. */
+/** Scans all keys of an API V1 cluster for migration blockers. Read-only. */
 export async function checkKeys(
   raw: RawClient,
   onProgress: (keyCount: number) => void,
@@ -47,7 +47,7 @@ export async function checkKeys(
       const kind = keyOnly ? v1KeyKindOf(key) : txnRecordKindOf(columnFamily, { key, value })
       if (kind === 'raw') rawKeyCount++
       else if (kind === 'tidb') tidbKeyCount++
-      else if (kind === 'reserved') refuse(key, columnFamily, 'API V2 keeps its own keys there')
+      else if (kind === 'reserved') refuse(key, columnFamily, 'it is in a range reserved by API V2')
       else if (kind === 'obstacle') refuse(key, columnFamily, notTidb)
       onProgress(rawKeyCount + tidbKeyCount + inTheWayCount)
     }

@@ -4,18 +4,17 @@ export type BackupPhase = 'backing up' | 'verifying' | 'restoring' | 'comparing'
 
 export interface BackupProgress {
   readonly phase: BackupPhase
-  /** Number of pairs so far, with those of earlier runs of the same backup. */
+  /** Number of pairs processed so far, including those from earlier runs of the same backup. */
   readonly count: number
   /** Size of the keys and values of these pairs. */
   readonly bytes: number
-  /** Size of all keys and values, when it is known before. */
+  /** Total size of all keys and values, if known in advance. */
   readonly bytesTotal: number | undefined
   readonly isDone: boolean
 }
 
 export type ProgressListener = (progress: BackupProgress) => void
 
-/** Time between two reports. */
 const reportIntervalMs = 1000
 
 /** Counts pairs and bytes. Reports them at most once a second, and always at the end. */

@@ -10,22 +10,22 @@ export interface ClientClusterDeps {
   readonly placementDriver: PlacementDriver
   /** Name of the client's keyspace. */
   readonly keyspace?: string | undefined
-  /** Tells whether raw values can expire; asked at most once. Absent: they can if the client has a keyspace. */
+  /** Reports whether the cluster has TTL enabled. Called at most once. Default: true if the client has a keyspace. */
   readonly hasTtl?: (() => Promise<boolean>) | undefined
 }
 
-/** Number of pairs that a scan requests at once. */
+/** Number of pairs per scan request. */
 const scanPageSize = 1024
-/** A batch of a scan ends when it has this many bytes, so that large values do not fill the memory. */
+/** Size limit of a scan batch, which bounds memory use when values are large. */
 const maxBatchBytes = MiB(4)
-/** Size of a request that writes raw pairs. The client's default of 16 KiB is meant for many small callers. */
+/** Size limit of a raw write request. The client's default of 16 KiB is tuned for many small writers. */
 export const maxRawBatchBytes: number = KiB(512)
-/** Number of tries for a write whose outcome is unknown. Writing the same pairs again is harmless. */
+/** Maximum attempts for a write whose outcome is undetermined. Rewriting the same pairs is idempotent. */
 const maxUndeterminedTries = 5
 
 /**
- * A {@link Cluster} that is reached through a client: any TiKV, over gRPC or in this process. The caller closes client and placement
- * driver.
+ * A {@link Cluster} backed by a client of any TiKV-compatible cluster, over gRPC or in process. The caller closes the
+ * client and the PD connection.
  */
 export class ClientCluster implements Cluster {
   readonly clusterId: ClusterId
@@ -43,7 +43,7 @@ export class ClientCluster implements Cluster {
     this.#placementDriver = placementDriver
   }
 
-  /** Asks the placement driver for the cluster id. @throws errors of the placement driver when it cannot be reached */
+  /** Fetches the cluster ID from PD. @throws the PD client's error if PD is unreachable */
   static async open(deps: ClientClusterDeps): Promise<ClientCluster> {
     return new ClientCluster(deps, await deps.placementDriver.clusterId())
   }
@@ -59,7 +59,7 @@ export class ClientCluster implements Cluster {
 
   async protect(name: string, ts: Timestamp, ttlSeconds: number): Promise<Timestamp> {
     const { safePoint } = await this.#placementDriver.updateServiceSafePoint(name, ts, ttlSeconds)
-    // Some clusters collect garbage without regard to services. There only this safe point shows how far collection has come.
+    // Some clusters ignore service safe points. For those, only the GC safe point shows how far GC has advanced.
     const collected = await this.#placementDriver.gcSafePoint()
     if (collected > safePoint) return collected
     return safePoint
@@ -98,7 +98,7 @@ export class ClientCluster implements Cluster {
     }
   }
 
-  /** The pairs that have not expired, with the time that each has left. */
+  /** Returns the pairs that have not expired, each with its remaining TTL. */
   async #lasting(pairs: readonly Pair[]): Promise<readonly RawPair[]> {
     const nowSeconds = pairs.some(({ expiresAt = 0 }) => expiresAt > 0) ? unixSeconds(await this.timestamp()) : 0
     return pairs.flatMap(({ key, value, expiresAt = 0 }) => {

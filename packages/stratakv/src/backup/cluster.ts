@@ -6,31 +6,32 @@ import type { Pair } from './pair-sum.ts'
 export interface ScanRequest {
   readonly mode: BackupMode
   readonly range: KeyRange
-  /** Timestamp of a transactional scan: it reads the cluster as it was then. Not used for raw keys. */
+  /** Snapshot timestamp of a transactional scan. Ignored for raw keys. */
   readonly ts: Timestamp
-  /** False: the caller does not need the times at which raw values expire, which take a call for each key. */
+  /** If false, skips the expiry times of raw values, which cost one request per key. */
   readonly withExpiry?: boolean
 }
 
 /**
- * The parts of a cluster that backup and restore use. The client repeats failed calls, and its errors are thrown when that does not help.
+ * The cluster operations that backup and restore need. The client retries failed requests and throws once its retries
+ * are exhausted.
  */
 export interface Cluster {
   readonly clusterId: ClusterId
-  /** Name of the keyspace whose keys these are. Absent: the cluster is used with API V1. */
+  /** Name of the keyspace that holds the keys. Omitted for API V1. */
   readonly keyspace?: string | undefined
-  /** True when raw values can expire there. */
+  /** Whether the cluster has TTL enabled for raw values. */
   hasTtl(): Promise<boolean>
-  /** Asks for a new timestamp. It is greater than all before it. */
+  /** Returns a new timestamp, greater than all earlier ones. */
   timestamp(): Promise<Timestamp>
   /**
-   * Keeps garbage collection from dropping versions that a read at `ts` needs, for `ttlSeconds`. `name` is unique to the backup. With 0
-   * seconds the protection ends. Resolves to the cluster's safe point. If it is greater than `ts`, the call came too late, and versions may
-   * be missing.
+   * Sets a service safe point for `ttlSeconds`, so that GC keeps the versions that a read at `ts` needs. `name` is
+   * unique to the backup, and a TTL of 0 removes the safe point. Resolves to the cluster's safe point: if that is
+   * greater than `ts`, versions may already have been collected.
    */
   protect(name: string, ts: Timestamp, ttlSeconds: number): Promise<Timestamp>
-  /** Reads pairs in ascending order of their keys. They come in batches of any size. The caller may keep the buffers. */
+  /** Reads pairs in ascending key order, in batches of any size. The caller may retain the buffers. */
   scan(request: ScanRequest): AsyncIterable<readonly Pair[]>
-  /** Writes all pairs, except for those that have expired. They are durable when it resolves. Writing the same pairs again must be harmless. */
+  /** Durably writes all pairs that have not expired. Must be idempotent. */
   write(mode: BackupMode, pairs: readonly Pair[]): Promise<void>
 }

@@ -16,19 +16,19 @@ export const dataFormatVersion = 2
 export const fileHeaderBytes = 24
 export const blockHeaderBytes = 18
 const pairsBlock = 0x01
-/** As a block of pairs. Before its key, each pair has the time at which it expires. */
+/** Like `pairsBlock`, but each pair has an expiry time before its key. */
 const expiringPairsBlock = 0x02
 const endBlock = 0xff
 const codecNone = 0
 const codecDeflate = 1
 /**
- * Longest block. Blocks are normally much shorter, but a pair is never divided, and one pair can be large. Readers refuse longer blocks.
+ * Maximum block size; readers reject larger blocks. Blocks are normally much smaller, but a large pair is never split.
  */
 export const maxBlockBytes: number = MiB(128)
 
-/** How the pairs of a block are written. */
+/** How the pairs of a block are encoded. */
 interface PairsForm {
-  /** True: each pair has the time at which it expires. */
+  /** Whether each pair includes its expiry time. */
   readonly canExpire: boolean
 }
 
@@ -36,14 +36,14 @@ const plainPairs: PairsForm = { canExpire: false }
 
 const deflate = promisify(deflateRaw)
 const inflate = promisify(inflateRaw)
-/** The fastest level, because the cluster serves clients while it is backed up. */
+/** The fastest level, because the cluster keeps serving clients during a backup. */
 const deflateLevel = 1
 
-/** Unix seconds. */
+/** Size of an expiry time, which is in Unix seconds. */
 const expiryBytes = 8
 
 /**
- * @param fileNumber from 1, in the order of the keys
+ * @param fileNumber starts at 1, in key order
  * @param version 1, or 2 for a file whose pairs can expire
  */
 export function encodeFileHeader(checksum: Checksum, fileNumber: number, version = 1): Uint8Array {
@@ -60,19 +60,19 @@ export function encodeFileHeader(checksum: Checksum, fileNumber: number, version
 export function checkFileHeader(checksum: Checksum, path: string, header: Uint8Array, fileNumber: number): void {
   const view = new DataView(header.buffer, header.byteOffset, header.byteLength)
   if (header.length < fileHeaderBytes || compareBytes(header.subarray(0, magic.length), magic) !== 0) {
-    throw new BackupDamagedError(path, 0, 'it does not begin like a data file of a backup')
+    throw new BackupDamagedError(path, 0, 'not a backup data file (bad magic number)')
   }
   if (view.getUint32(20, true) !== checksum.crc32c(header.subarray(0, 20))) {
-    throw new BackupDamagedError(path, 0, 'its header does not match its checksum')
+    throw new BackupDamagedError(path, 0, 'header checksum mismatch')
   }
   const version = view.getUint16(8, true)
   if (version > dataFormatVersion) throw new BackupTooNewError(path, version, dataFormatVersion)
   if (view.getUint32(12, true) !== fileNumber) {
-    throw new BackupDamagedError(path, 0, `it says that it is file ${view.getUint32(12, true)}, not ${fileNumber}`)
+    throw new BackupDamagedError(path, 0, `header has file number ${view.getUint32(12, true)}, expected ${fileNumber}`)
   }
 }
 
-/** The bytes of a block's pairs before compression, in a new array. */
+/** Encodes the pairs of a block, uncompressed, into a new array. */
 export function encodePairs(pairs: readonly Pair[], { canExpire }: PairsForm = plainPairs): Uint8Array {
   let length = canExpire ? expiryBytes * pairs.length : 0
   for (const pair of pairs) length += pairBytes(pair)
@@ -93,7 +93,7 @@ export function encodePairs(pairs: readonly Pair[], { canExpire }: PairsForm = p
   return plain
 }
 
-/** Number of bytes that a pair takes in a block before compression, without the time at which it expires. */
+/** Uncompressed size of a pair in a block, excluding its expiry time. */
 export function pairBytes({ key, value }: Pair): number {
   return varintLength(key.length) + varintLength(value.length) + key.length + value.length
 }
@@ -116,7 +116,7 @@ export async function encodeBlock(
   })
 }
 
-/** The last block of a file. A file without it is incomplete. @param blockCount number of blocks before it */
+/** Encodes the end block. A file without one is incomplete. @param blockCount number of preceding blocks */
 export function encodeEnd(checksum: Checksum, blockCount: number): Uint8Array[] {
   return sealBlock(checksum, {
     type: endBlock,
@@ -146,16 +146,16 @@ function sealBlock(checksum: Checksum, block: BlockHeader & { readonly stored: U
   return [header, block.stored]
 }
 
-/** A block whose header was read. */
+/** A decoded block header. */
 export interface BlockFrame extends BlockHeader {
   readonly isEnd: boolean
   readonly storedBytes: number
   readonly crc: number
 }
 
-/** Reads the header of a block and checks that its lengths are possible. The checksum is not checked yet. @throws BackupDamagedError */
+/** Decodes a block header and validates its lengths. Does not verify the checksum. @throws BackupDamagedError */
 export function decodeBlockHeader(path: string, offset: number, header: Uint8Array): BlockFrame {
-  if (header.length < blockHeaderBytes) throw new BackupDamagedError(path, offset, 'it is cut off')
+  if (header.length < blockHeaderBytes) throw new BackupDamagedError(path, offset, 'truncated block header')
   const view = new DataView(header.buffer, header.byteOffset, header.byteLength)
   const frame = {
     type: header[0]!,
@@ -167,12 +167,12 @@ export function decodeBlockHeader(path: string, offset: number, header: Uint8Arr
     isEnd: header[0] === endBlock,
   }
   if (frame.storedBytes > maxBlockBytes || frame.plainBytes > maxBlockBytes) {
-    throw new BackupDamagedError(path, offset, `a block of ${Math.max(frame.storedBytes, frame.plainBytes)} bytes`)
+    throw new BackupDamagedError(path, offset, `block of ${Math.max(frame.storedBytes, frame.plainBytes)} bytes exceeds the size limit`)
   }
   return frame
 }
 
-/** Checks a block and returns its pairs. They share the memory of the block. @throws BackupDamagedError */
+/** Verifies a block and returns its pairs, which are views into the block's buffer. @throws BackupDamagedError */
 export async function decodeBlock(
   checksum: Checksum,
   at: { readonly path: string; readonly offset: number },
@@ -181,15 +181,15 @@ export async function decodeBlock(
 ): Promise<Pair[]> {
   const damaged = (reason: string, cause?: unknown) => new BackupDamagedError(at.path, at.offset, reason, { cause })
   const frame = decodeBlockHeader(at.path, at.offset, header)
-  if (stored.length < frame.storedBytes) throw damaged('it is cut off')
+  if (stored.length < frame.storedBytes) throw damaged('truncated block')
   if (frame.crc !== checksum.crc32c(stored, checksum.crc32c(header.subarray(0, 14)))) {
-    throw damaged('a block does not match its checksum')
+    throw damaged('block checksum mismatch')
   }
   if (frame.isEnd) return []
   if (frame.type !== pairsBlock && frame.type !== expiringPairsBlock)
-    throw damaged(`a block of unknown type ${frame.type}`)
+    throw damaged(`unknown block type ${frame.type}`)
   const plain = await unpack(frame, stored, damaged)
-  if (plain.length !== frame.plainBytes) throw damaged(`a block of ${plain.length} bytes, not ${frame.plainBytes}`)
+  if (plain.length !== frame.plainBytes) throw damaged(`block has ${plain.length} bytes, expected ${frame.plainBytes}`)
   return decodePairs(plain, frame.count, damaged, { canExpire: frame.type === expiringPairsBlock })
 }
 
@@ -199,15 +199,18 @@ async function unpack(
   damaged: (reason: string, cause?: unknown) => BackupDamagedError,
 ): Promise<Uint8Array> {
   if (frame.codec === codecNone) return stored
-  if (frame.codec !== codecDeflate) throw damaged(`a block of unknown codec ${frame.codec}`)
+  if (frame.codec !== codecDeflate) throw damaged(`unknown block codec ${frame.codec}`)
   try {
     return await inflate(stored, { maxOutputLength: Math.max(1, frame.plainBytes) })
   } catch (cause) {
-    throw damaged('a block cannot be unpacked', cause)
+    throw damaged('failed to decompress block', cause)
   }
 }
 
-/** Reads the pairs of an uncompressed block. They share its memory. @throws the error that `damaged` makes, also when `count` is wrong */
+/**
+ * Decodes the pairs of an uncompressed block as views into its buffer. @throws the error that `corrupted` creates, if
+ * the block is malformed or `count` is wrong
+ */
 export function decodePairs(
   plain: Uint8Array,
   count: number,
@@ -221,30 +224,30 @@ export function decodePairs(
     let value = 0
     for (let shift = 0; shift < 28; shift += 7) {
       const byte = plain[at++]
-      if (byte === undefined) throw damaged('a pair is cut off')
+      if (byte === undefined) throw damaged('truncated pair')
       value |= (byte & 0x7f) << shift
       if (byte < 0x80) return value
     }
-    throw damaged('a length passes 2^28')
+    throw damaged('key or value length exceeds 2^28')
   }
   while (at < plain.length) {
     const keyLength = length()
     const valueLength = length()
     let expiresAt = 0
     if (canExpire) {
-      if (at + expiryBytes > plain.length) throw damaged('a pair is cut off')
+      if (at + expiryBytes > plain.length) throw damaged('truncated pair')
       expiresAt = Number(view.getBigUint64(at, true))
-      if (!Number.isSafeInteger(expiresAt)) throw damaged('a pair expires too late')
+      if (!Number.isSafeInteger(expiresAt)) throw damaged('expiry time out of range')
       at += expiryBytes
     }
     const keyEnd = at + keyLength
     const valueEnd = keyEnd + valueLength
-    if (valueEnd > plain.length) throw damaged('a pair is cut off')
+    if (valueEnd > plain.length) throw damaged('truncated pair')
     const pair = { key: plain.subarray(at, keyEnd), value: plain.subarray(keyEnd, valueEnd) }
     pairs.push(expiresAt === 0 ? pair : { ...pair, expiresAt })
     at = valueEnd
   }
-  if (pairs.length !== count) throw damaged(`a block of ${pairs.length} pairs, not ${count}`)
+  if (pairs.length !== count) throw damaged(`block has ${pairs.length} pairs, expected ${count}`)
   return pairs
 }
 

@@ -15,7 +15,7 @@ import { BackupDamagedError, ScanOrderError } from './errors.ts'
 import { type DataFileEntry, dataFileName, isDataFileName } from './manifest.ts'
 import { equalSums, type Pair, PairSummer } from './pair-sum.ts'
 
-/** Size of a block before compression. A block is read as a whole, so it must be small; compression works better on large ones. */
+/** Target uncompressed block size. Blocks are read whole, so they must be small, but larger ones compress better. */
 const blockBytesTarget = KiB(256)
 
 export interface DataFileDeps {
@@ -46,7 +46,7 @@ export class DataFileWriter {
     this.#summer = new PairSummer(deps.checksum)
   }
 
-  /** Creates the next data file. Pairs that expire need format version 2. @param fileNumber from 1 */
+  /** Creates the next data file. Pairs that expire need format version 2. @param fileNumber starts at 1 */
   static async create(
     deps: DataFileDeps,
     directory: string,
@@ -60,12 +60,15 @@ export class DataFileWriter {
     return writer
   }
 
-  /** Size of the file, with the pairs that are not written yet. */
+  /** Size of the file, including buffered pairs. */
   get sizeBytes(): number {
     return this.#sizeBytes + this.#blockBytes
   }
 
-  /** Adds a pair. Keys must ascend. The caller must not change the pair's bytes before {@link finish}. @throws ScanOrderError */
+  /**
+   * Adds a pair. Keys must be in ascending order. The caller must not modify the pair's bytes before {@link finish}.
+   * @throws ScanOrderError
+   */
   async add(pair: Pair): Promise<void> {
     if (this.#lastKey !== undefined && compareBytes(pair.key, this.#lastKey) <= 0) {
       throw new ScanOrderError(this.#lastKey, pair.key)
@@ -78,7 +81,7 @@ export class DataFileWriter {
     if (this.#blockBytes >= blockBytesTarget) await this.#flush()
   }
 
-  /** Ends the file and syncs it. The caller has to sync the directory too, which makes the file's name durable. */
+  /** Writes the end block and syncs the file. The caller must also sync the directory to make the file name durable. */
   async finish(): Promise<DataFileEntry> {
     await this.#flush()
     await this.#append(encodeEnd(this.#deps.checksum, this.#blockCount))
@@ -94,7 +97,7 @@ export class DataFileWriter {
     }
   }
 
-  /** Gives up the file. It lacks its end, so readers recognise it as incomplete. */
+  /** Abandons the file. It has no end block, so readers treat it as incomplete. */
   close(): Promise<void> {
     return this.#file.close()
   }
@@ -117,8 +120,8 @@ export class DataFileWriter {
 }
 
 /**
- * Reads the pairs of one file, block by block. Each block is checked before its pairs are returned. The file as a whole (hash, sum, first
- * and last key) is checked after the last block, so damage may show only at the end.
+ * Reads the pairs of one file, block by block. Each block is verified before its pairs are returned. The whole file
+ * (hash, checksum, first and last key) is verified after the last block, so corruption may only be detected at the end.
  *
  * @throws BackupDamagedError, BackupTooNewError
  */
@@ -129,13 +132,13 @@ export async function* readDataFile(
   fileNumber: number,
 ): AsyncGenerator<readonly Pair[], void, void> {
   const path = `${directory}/${entry.name}`
-  if (!isDataFileName(entry.name)) throw new BackupDamagedError(path, 0, 'its name is not that of a data file')
-  if ((await fs.stat(path)) === undefined) throw new BackupDamagedError(path, 0, 'it is missing')
+  if (!isDataFileName(entry.name)) throw new BackupDamagedError(path, 0, 'invalid data file name')
+  if ((await fs.stat(path)) === undefined) throw new BackupDamagedError(path, 0, 'file is missing')
   const file = await fs.open(path, 'read')
   try {
     const sizeBytes = await file.sizeBytes()
     if (sizeBytes !== entry.sizeBytes) {
-      throw new BackupDamagedError(path, 0, `it has ${sizeBytes} bytes, not ${entry.sizeBytes}`)
+      throw new BackupDamagedError(path, 0, `file has ${sizeBytes} bytes, expected ${entry.sizeBytes}`)
     }
     const hash = createHash('sha256')
     const summer = new PairSummer(checksum)
@@ -161,7 +164,7 @@ export async function* readDataFile(
       }
       for (const pair of pairs) {
         if (lastKey !== undefined && compareBytes(pair.key, lastKey) <= 0) {
-          throw new BackupDamagedError(path, at.offset, 'its keys do not ascend')
+          throw new BackupDamagedError(path, at.offset, 'keys are out of order')
         }
         firstKey ??= pair.key
         lastKey = pair.key
@@ -169,13 +172,13 @@ export async function* readDataFile(
       }
       yield pairs
     }
-    if (offset !== sizeBytes) throw new BackupDamagedError(path, offset, 'there are more bytes after its end')
-    if (hash.digest('hex') !== entry.sha256) throw new BackupDamagedError(path, 0, 'it does not match its hash')
+    if (offset !== sizeBytes) throw new BackupDamagedError(path, offset, 'trailing bytes after the end block')
+    if (hash.digest('hex') !== entry.sha256) throw new BackupDamagedError(path, 0, 'SHA-256 mismatch')
     const isSame =
       equalSums(summer.sum, entry.sum) &&
       compareBytes(firstKey ?? emptyBytes, entry.firstKey) === 0 &&
       compareBytes(lastKey ?? emptyBytes, entry.lastKey) === 0
-    if (!isSame) throw new BackupDamagedError(path, 0, 'it holds other pairs than the list says')
+    if (!isSame) throw new BackupDamagedError(path, 0, 'contents do not match the manifest')
   } finally {
     await file.close()
   }

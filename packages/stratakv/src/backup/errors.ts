@@ -1,14 +1,14 @@
 import { StrataError, type Timestamp, toHex } from '@stratakv/core'
 
-/** A file of a backup has changed since it was written, or is missing. */
+/** A backup file is corrupted or missing. */
 export class BackupDamagedError extends StrataError {
   readonly code = 'BACKUP_DAMAGED'
   readonly path: string
-  /** Bytes from the start of the file; 0 when the file as a whole is wrong. */
+  /** Byte offset in the file, or 0 if the error concerns the whole file. */
   readonly offset: number
   readonly reason: string
   constructor(path: string, offset: number, reason: string, options?: ErrorOptions) {
-    super(`${path} is damaged${offset > 0 ? ` at byte ${offset}` : ''}: ${reason}`, options)
+    super(`${path} is corrupted${offset > 0 ? ` at byte ${offset}` : ''}: ${reason}`, options)
     this.path = path
     this.offset = offset
     this.reason = reason
@@ -22,19 +22,19 @@ export class BackupTooNewError extends StrataError {
   readonly found: number
   readonly supported: number
   constructor(path: string, found: number, supported: number) {
-    super(`${path} has format ${found}, this version reads up to ${supported}: use a newer version`)
+    super(`${path} has format version ${found}, but this release supports up to ${supported}: upgrade StrataKV`)
     this.path = path
     this.found = found
     this.supported = supported
   }
 }
 
-/** The directory for a new backup holds a complete backup or other files. Nothing was changed. */
+/** The target directory already contains a complete backup or unrelated files. Nothing was changed. */
 export class BackupDirectoryError extends StrataError {
   readonly code = 'BACKUP_FOLDER'
   readonly directory: string
   constructor(directory: string, detail: string) {
-    super(`${directory} cannot take a backup: ${detail}. Give an empty or new folder`)
+    super(`cannot back up to ${directory}: ${detail}. Use a new or empty directory`)
     this.directory = directory
   }
 }
@@ -46,56 +46,56 @@ export class BackupMissingError extends StrataError {
   constructor(directory: string, isBegun: boolean) {
     super(
       isBegun
-        ? `${directory} holds a backup that was cut off: run the same \`stratakv backup\` again to finish it`
-        : `${directory} holds no backup`,
+        ? `${directory} contains an interrupted backup: run the same \`stratakv backup\` command again to finish it`
+        : `no backup found in ${directory}`,
     )
     this.directory = directory
   }
 }
 
-/** The directory holds an interrupted backup that was begun with other options. */
+/** The directory contains an interrupted backup that was started with different options. */
 export class BackupResumeError extends StrataError {
   readonly code = 'BACKUP_RESUME'
   readonly directory: string
   constructor(directory: string, what: string, begun: string, asked: string) {
     super(
-      `${directory} holds a backup that was cut off, of ${what} ${begun}, and ${asked} is asked for: ask for the same, or give an empty folder`,
+      `cannot resume the interrupted backup in ${directory}: it has ${what} ${begun}, but ${asked} was requested. Use the same options or an empty directory`,
     )
     this.directory = directory
   }
 }
 
-/** Garbage collection has passed the timestamp, so old versions that belong to the backup may be gone. */
+/** The GC safe point has passed the backup timestamp, so versions that the backup needs may have been collected. */
 export class SnapshotLostError extends StrataError {
   readonly code = 'BACKUP_SNAPSHOT_LOST'
   readonly ts: Timestamp
   readonly safePoint: Timestamp
   constructor(ts: Timestamp, safePoint: Timestamp) {
     super(
-      `the cluster as it was at ${ts} is gone: garbage collection may remove what is older than ${safePoint}. Take a new backup in an empty folder`,
+      `backup timestamp ${ts} is older than the GC safe point ${safePoint}: take a new backup in an empty directory`,
     )
     this.ts = ts
     this.safePoint = safePoint
   }
 }
 
-/** The requested timestamp is in the future. Later writes could still belong to such a backup. */
+/** The requested timestamp is in the future, so later writes could still change the snapshot. */
 export class FutureTimestampError extends StrataError {
   readonly code = 'BACKUP_FUTURE_TIMESTAMP'
   readonly ts: Timestamp
   readonly now: Timestamp
   constructor(ts: Timestamp, now: Timestamp) {
-    super(`the cluster cannot be backed up as of ${ts}: it is only ${now} there`)
+    super(`backup timestamp ${ts} is in the future: the current cluster timestamp is ${now}`)
     this.ts = ts
     this.now = now
   }
 }
 
-/** The cluster returned keys out of order. This is a bug of the cluster, not a damaged disk. */
+/** The cluster returned keys out of order. This is a bug in the cluster, not disk corruption. */
 export class ScanOrderError extends StrataError {
   readonly code = 'BACKUP_SCAN_ORDER'
   constructor(previous: Uint8Array, key: Uint8Array) {
-    super(`the scan gave key ${toHex(key)} behind ${toHex(previous)}`)
+    super(`scan returned keys out of order: ${toHex(key)} after ${toHex(previous)}`)
   }
 }
 
@@ -105,46 +105,47 @@ export class TargetNotEmptyError extends StrataError {
   readonly key: Uint8Array
   constructor(key: Uint8Array) {
     super(
-      `the cluster holds data in the range of the backup, such as key ${toHex(key)}: restore into an empty range, or say --overwrite, ` +
-        'which writes over keys of the backup and leaves other keys as they are',
+      `the target range is not empty (found key ${toHex(key)}): restore into an empty range, or pass --overwrite, ` +
+        'which overwrites keys that are in the backup and leaves other keys unchanged',
     )
     this.key = key
   }
 }
 
-/** The cluster's API version cannot hold what the backup has. Nothing was written. */
+/** The backup is incompatible with the cluster's API version. Nothing was written. */
 export class RestoreVersionError extends StrataError {
   readonly code = 'RESTORE_VERSION'
   /** API version of the backup. */
   readonly apiVersion: string
   constructor(apiVersion: string, detail: string) {
-    super(`the backup cannot be restored like this: ${detail}`)
+    super(`cannot restore the backup into this cluster: ${detail}`)
     this.apiVersion = apiVersion
   }
 }
 
-/** Whether the raw values of the cluster can expire is not known. */
+/** It could not be determined whether the cluster has TTL enabled. */
 export class TtlUnknownError extends StrataError {
   readonly code = 'BACKUP_TTL_UNKNOWN'
   constructor(options?: ErrorOptions) {
     super(
-      'no store has told whether raw values can expire there (storage.enable-ttl, read from the status port): say --ttl if they can. A backup also takes --no-ttl',
+      'cannot read storage.enable-ttl from the status port of any store: pass --ttl if TTL is enabled (backup also accepts --no-ttl)',
       options,
     )
   }
 }
 
 /**
- * After the restore the data in the cluster differs from the backup. Either somebody else wrote to the range meanwhile, or there is a bug.
+ * The restored data differs from the backup. Either another client wrote to the range during the restore, or there is a
+ * bug.
  */
 export class RestoreMismatchError extends StrataError {
   readonly code = 'RESTORE_MISMATCH'
   readonly key: Uint8Array
   readonly what: 'missing' | 'different' | 'extra'
   constructor(key: Uint8Array, what: 'missing' | 'different' | 'extra') {
-    const says = { missing: 'is missing', different: 'has another value', extra: 'is not in the backup' }[what]
+    const says = { missing: 'is missing', different: 'has a different value', extra: 'is not in the backup' }[what]
     super(
-      `after the restore key ${toHex(key)} ${says}: did anybody write to the range meanwhile? With --overwrite it is all written anew`,
+      `restore verification failed: key ${toHex(key)} ${says}. Check that no client writes to the range, then restore again with --overwrite`,
     )
     this.key = key
     this.what = what

@@ -16,12 +16,15 @@ const product = 'stratakv-backup'
 /** Format 1 has no API versions. It is still written for backups of API V1, so that older versions can read them. */
 export const manifestFormat = 2
 
-/** `txn`: transactional keys, all as they were at one timestamp. `raw`: raw keys, each as it was when it was read. */
+/**
+ * `txn`: a snapshot of transactional keys at one timestamp. `raw`: raw keys, each with its value at the time it was
+ * read.
+ */
 export type BackupMode = 'txn' | 'raw'
 
 /**
- * The API version that the keys and values come from. `v1ttl`: raw values can expire. `v2`: raw values can expire too, and all keys are of
- * one keyspace.
+ * The API version of the source cluster. `v1ttl`: raw values can expire. `v2`: raw values can expire, and all keys
+ * belong to one keyspace.
  */
 export type BackupApiVersion = 'v1' | 'v1ttl' | 'v2'
 
@@ -41,7 +44,7 @@ export interface DataFileEntry {
   readonly sum: PairSum
 }
 
-/** Describes a backup and lists its files. While the backup is being taken, it lists those that are finished. */
+/** Describes a backup and lists its files. While the backup is in progress, only finished files are listed. */
 export interface Manifest {
   /** Random hex digits. */
   readonly id: string
@@ -57,11 +60,11 @@ export interface Manifest {
   readonly createdBy: string
   /** Milliseconds since the Unix epoch. */
   readonly startedAtMs: number
-  /** Data files, in the order of their keys. */
+  /** Data files, in key order. */
   readonly files: readonly DataFileEntry[]
 }
 
-/** Format of the manifest and of the data files. */
+/** Returns the format version of the manifest and the data files. */
 export function formatOf(apiVersion: BackupApiVersion): number {
   return apiVersion === 'v1' ? 1 : 2
 }
@@ -103,24 +106,27 @@ export function writeManifest(fs: FileSystem, directory: string, name: string, m
   })
 }
 
-/** Reads a manifest. `undefined` when there is no file `name`. @throws BackupDamagedError, BackupTooNewError */
+/** Reads a manifest. Returns `undefined` if the file does not exist. @throws BackupDamagedError, BackupTooNewError */
 export async function readManifest(fs: FileSystem, directory: string, name: string): Promise<Manifest | undefined> {
   const path = `${directory}/${name}`
   const fields = await readSealed(fs, path)
   return fields === undefined ? undefined : decodeManifest(path, fields)
 }
 
-/** The manifest of a complete backup. @throws BackupMissingError, BackupDamagedError, BackupTooNewError */
+/** Reads the manifest of a complete backup. @throws BackupMissingError, BackupDamagedError, BackupTooNewError */
 export async function completeManifest(fs: FileSystem, directory: string): Promise<Manifest> {
   const manifest = await readManifest(fs, directory, manifestName)
   if (manifest !== undefined) return manifest
   throw new BackupMissingError(directory, (await fs.stat(`${directory}/${progressName}`)) !== undefined)
 }
 
-/** Checks the fields that {@link readSealed} has read. `path` is for errors. @throws BackupDamagedError, BackupTooNewError */
+/**
+ * Validates the fields returned by {@link readChecksummedJson}. `path` is used in error messages. @throws
+ * BackupDamagedError, BackupTooNewError
+ */
 export function decodeManifest(path: string, fields: Record<string, unknown>): Manifest {
   const read = new FieldReader(path, fields)
-  if (fields.product !== product) throw new BackupDamagedError(path, 0, 'it is not of a backup')
+  if (fields.product !== product) throw new BackupDamagedError(path, 0, 'not a backup manifest')
   const format = read.count('format')
   if (format > manifestFormat) throw new BackupTooNewError(path, format, manifestFormat)
   const mode = read.text('mode')
@@ -163,11 +169,11 @@ function sumJson({ count, bytes, crc64Xor }: PairSum): object {
 }
 
 function asObject(path: string, value: unknown): Record<string, unknown> {
-  if (typeof value !== 'object' || value === null) throw new BackupDamagedError(path, 0, 'a list entry is no object')
+  if (typeof value !== 'object' || value === null) throw new BackupDamagedError(path, 0, 'a file entry is not an object')
   return value as Record<string, unknown>
 }
 
-/** Reads typed fields from a JSON object. The object's checksum was right, so a wrong field was written that way. */
+/** Reads typed fields from a JSON object. Its checksum has been verified, so an invalid field was written that way. */
 export class FieldReader {
   readonly #path: string
   readonly fields: Record<string, unknown>
@@ -204,6 +210,6 @@ export class FieldReader {
   }
 
   unusable(name: string): BackupDamagedError {
-    return new BackupDamagedError(this.#path, 0, `its field ${name} makes no sense`)
+    return new BackupDamagedError(this.#path, 0, `invalid field ${name}`)
   }
 }

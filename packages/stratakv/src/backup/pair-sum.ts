@@ -1,14 +1,17 @@
 import type { Checksum } from '@stratakv/core'
 
-/** A key with its value. Code that receives a pair does not change its bytes. */
+/** A key-value pair. Receivers must not modify its bytes. */
 export interface Pair {
   readonly key: Uint8Array
   readonly value: Uint8Array
-  /** When a raw value expires, in Unix seconds. Absent or 0: never. Sums do not cover it. */
+  /** Expiry time of a raw value in Unix seconds. If omitted or 0, it never expires. Not covered by checksums. */
   readonly expiresAt?: number
 }
 
-/** Count, size and checksum of many pairs, in any order. TiKV's `RawChecksum` and TiDB's `ADMIN CHECKSUM` give the same figures. */
+/**
+ * Order-independent count, size and checksum of a set of pairs. Matches TiKV's `RawChecksum` and TiDB's
+ * `ADMIN CHECKSUM`.
+ */
 export interface PairSum {
   readonly count: number
   /** Size of all keys and values. */

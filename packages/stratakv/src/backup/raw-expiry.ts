@@ -7,16 +7,18 @@ export interface ExpiryClient {
   timestamp(): Promise<Timestamp>
 }
 
-/** Calls for the time to live that run at the same time. */
+/** Maximum number of concurrent TTL requests. */
 const maxCallsInFlight = 64
-/** Number of rounds for a key that is written again and again. After that its last value is taken with the last time to live. */
+/**
+ * Maximum number of rounds for a key that keeps changing. After that, its last value is paired with the last TTL read.
+ */
 const maxRounds = 4
 
 /**
- * Adds the time at which each value expires. The protocol tells it only by key, so this takes a call for each.
+ * Adds the expiry time to each pair. The protocol only returns TTLs per key, so this costs one request per pair.
  *
- * Value and time to live come in two answers, and a write between them could mix the old value with the new time. So the values are read once
- * more, and the pairs that have changed are read anew. Pairs that have expired or were deleted are left out.
+ * The value and the TTL come from separate requests, and a write between them could pair the old value with the new
+ * TTL. The values are therefore read again, and changed pairs are retried. Expired or deleted pairs are omitted.
  */
 export async function withExpiry({ raw, timestamp }: ExpiryClient, pairs: readonly Pair[]): Promise<Pair[]> {
   const found: (Pair | undefined)[] = [...pairs]

@@ -30,21 +30,21 @@ export interface RestoreDeps {
 export interface RestoreOptions {
   /** Directory of the backup. */
   readonly directory: string
-  /** Directory for the journal, which records the progress of the restore. Take another than the backup's directory if that is read-only. */
+  /** Directory for the journal, which records restore progress. Must differ from `directory` if that is read-only. */
   readonly journalDirectory: string
-  /** Restores into a range that holds data already. Keys of the backup get their values from it, other keys stay. */
+  /** Allows restoring into a non-empty range. Keys in the backup are overwritten; other keys are kept. */
   readonly overwrite: boolean
   /** Reads everything back at the end and compares it with the backup. */
   readonly compare: boolean
-  /** Size of the keys and values of one write. */
+  /** Maximum size of the keys and values in one write. */
   readonly maxBatchBytes: number
-  /** Number of pairs of one write. */
+  /** Maximum number of pairs in one write. */
   readonly maxBatchCount: number
-  /** Number of writes that run at the same time. */
+  /** Maximum number of concurrent writes. */
   readonly concurrency: number
-  /** Bytes between two entries of the journal. After an interruption at most this much is written twice. */
+  /** Bytes written between journal checkpoints. After an interruption, at most this much is written twice. */
   readonly journalBytes: number
-  /** Limit of the speed; Infinity for none. */
+  /** Rate limit, or Infinity for none. */
   readonly maxBytesPerSecond: number
   readonly signal?: AbortSignal
 }
@@ -60,11 +60,11 @@ export const defaultRestoreOptions = {
 } as const satisfies Partial<RestoreOptions>
 
 /**
- * Writes a backup into a cluster, which need not be the one that it was taken from. The whole backup is checked before the first write.
- * After an interruption, call this again with the same options: the restore continues near the point where it stopped.
+ * Restores a backup into any cluster, not necessarily its source. The whole backup is verified before the first write.
+ * After an interruption, call this again with the same options to resume from the last checkpoint.
  *
- * @throws BackupMissingError, BackupDamagedError, BackupTooNewError, RestoreVersionError, TargetNotEmptyError, RestoreMismatchError, FileLockedError,
- * and what the cluster throws
+ * @throws BackupMissingError, BackupDamagedError, BackupTooNewError, RestoreVersionError, TargetNotEmptyError,
+ * RestoreMismatchError, FileLockedError, and any error from the cluster
  */
 export async function restoreBackup(deps: RestoreDeps, options: RestoreOptions): Promise<Manifest> {
   const manifest = await verifyBackup(deps, options.directory, options.signal)
@@ -79,7 +79,7 @@ export async function restoreBackup(deps: RestoreDeps, options: RestoreOptions):
   return manifest
 }
 
-/** A pair that expires within this time may be gone already. */
+/** A pair that expires within this time may already have expired on the store. */
 const maxClockDriftSeconds = 60
 
 class RestoreRun {
@@ -110,7 +110,7 @@ class RestoreRun {
     try {
       if (this.#options.compare) await this.#compare()
     } catch (error) {
-      // The cluster lacks data that the journal counts as written, so the next restore must begin from the start.
+      // The cluster lacks data that the journal records as written, so the next restore must start over.
       if (error instanceof RestoreMismatchError) await this.#journal.remove()
       throw error
     }
@@ -123,7 +123,7 @@ class RestoreRun {
     }
   }
 
-  /** Writes all pairs of the backup after the key `from`. Those up to it are in the cluster already. */
+  /** Writes all pairs of the backup after the key `from`. Earlier pairs have already been restored. */
   async #writeAll(from: Uint8Array): Promise<void> {
     const { directory } = this.#options
     const meter = new ProgressMeter(this.#deps, 'restoring', sumOf(this.#manifest).bytes)
@@ -144,7 +144,7 @@ class RestoreRun {
         batch = []
         batchBytes = 0
         if (unjournaledBytes < this.#options.journalBytes) continue
-        // Writes overlap, and the journal may name a key only when all writes up to it have ended.
+        // Writes are concurrent, so a key can only be checkpointed once all writes up to it have completed.
         await this.#drain()
         await this.#journal.write(lastKey)
         unjournaledBytes = 0
@@ -160,7 +160,7 @@ class RestoreRun {
     meter.finish()
   }
 
-  /** Starts a write, after waiting for the rate limit and for a free place among the running writes. */
+  /** Starts a write once the rate limit and the concurrency limit allow it. */
   async #submit(batch: readonly Pair[], bytes: number): Promise<void> {
     const { clock, cluster } = this.#deps
     const waitMs = this.#rate.take(bytes, clock.now())
@@ -186,7 +186,7 @@ class RestoreRun {
     if (this.#failure !== undefined) throw this.#failure.error
   }
 
-  /** Reads the backup and the cluster side by side. @throws RestoreMismatchError at the first difference */
+  /** Compares the cluster's data with the backup. @throws RestoreMismatchError at the first difference */
   async #compare(): Promise<void> {
     const meter = new ProgressMeter(this.#deps, 'comparing', sumOf(this.#manifest).bytes)
     const actual = pairsOf(this.#scanTarget())
@@ -236,7 +236,7 @@ async function* pairsOf(batches: AsyncIterable<readonly Pair[]>): AsyncGenerator
   for await (const batch of batches) yield* batch
 }
 
-/** A file that records how far the restore of one backup into one cluster, or one keyspace of it, has come. */
+/** A file that records the progress of restoring one backup into one cluster or keyspace. */
 class RestoreJournal {
   readonly #fs: FileSystem
   readonly #directory: string
@@ -253,7 +253,7 @@ class RestoreJournal {
     this.#backupId = manifest.id
   }
 
-  /** The key up to which everything has been written. `undefined` when no restore was begun. @throws BackupDamagedError */
+  /** Returns the last checkpointed key, or `undefined` if no restore was started. @throws BackupDamagedError */
   async read(): Promise<Uint8Array | undefined> {
     const fields = await readSealed(this.#fs, this.#path)
     if (fields === undefined) return undefined

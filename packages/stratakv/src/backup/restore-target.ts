@@ -3,23 +3,24 @@ import { RestoreVersionError } from './errors.ts'
 import type { Manifest } from './manifest.ts'
 
 /**
- * Checks that the cluster can hold what the backup has. As with TiKV's own tools, data moves from API V1 to V2, and not back.
+ * Checks that the backup is compatible with the cluster. As with TiKV's tools, API V1 data can be restored into V2, but
+ * not the reverse.
  *
  * @throws RestoreVersionError
  */
 export async function checkTarget({ mode, apiVersion, keyspace }: Manifest, cluster: Cluster): Promise<void> {
-  // API V2 holds everything that the others do.
+  // API V2 accepts backups of every API version.
   if (cluster.keyspace !== undefined) return
   if (apiVersion === 'v2') {
     throw new RestoreVersionError(
       apiVersion,
-      `it has the keys of keyspace "${keyspace}" of API V2, which cannot go back to API V1. Say --keyspace and the name of a keyspace`,
+      `it contains API V2 keyspace "${keyspace}", which cannot be restored into API V1. Pass --keyspace with the target keyspace`,
     )
   }
   if (mode === 'raw' && apiVersion === 'v1ttl' && !(await cluster.hasTtl())) {
     throw new RestoreVersionError(
       apiVersion,
-      'its values can expire, and those of the cluster cannot. Restore into a cluster with storage.enable-ttl, or with API V2 and --keyspace',
+      'it contains values with TTLs, but the cluster has TTL disabled. Restore into a cluster with storage.enable-ttl, or with API V2 and --keyspace',
     )
   }
 }

@@ -2,38 +2,38 @@ import { createHash } from 'node:crypto'
 import type { FileSystem } from '@stratakv/core'
 import { BackupDamagedError } from './errors.ts'
 
-/** Longer files are refused. The manifest of a backup of 10 TiB is shorter than this. */
+/** Larger files are rejected. The manifest of a 10 TiB backup is smaller than this. */
 const maxSealedBytes = 64 * 1024 * 1024
 const sealPattern = /,"sha256":"([0-9a-f]{64})"\}\n$/
 
-/** Writes a JSON object with a seal as its last field: the SHA-256 of all bytes before the comma in front of it. */
+/** Encodes a JSON object with a checksum as its last field: the SHA-256 of all bytes before the preceding comma. */
 export function encodeSealed(fields: object): string {
   const covered = JSON.stringify(fields).slice(0, -1)
   return `${covered},"sha256":"${sha256(new TextEncoder().encode(covered))}"}\n`
 }
 
-/** Checks the seal and returns the fields. Any changed byte is detected. @throws BackupDamagedError */
+/** Verifies the checksum and returns the fields. Detects any modified byte. @throws BackupDamagedError */
 export function decodeSealed(path: string, bytes: Uint8Array): Record<string, unknown> {
   const text = new TextDecoder().decode(bytes)
   const seal = sealPattern.exec(text)
-  if (seal === null) throw new BackupDamagedError(path, 0, 'its checksum is missing')
+  if (seal === null) throw new BackupDamagedError(path, 0, 'checksum is missing')
   if (sha256(bytes.subarray(0, bytes.length - seal[0].length)) !== seal[1]) {
-    throw new BackupDamagedError(path, 0, 'it does not match its checksum')
+    throw new BackupDamagedError(path, 0, 'checksum mismatch')
   }
   try {
     return JSON.parse(text)
   } catch (cause) {
-    throw new BackupDamagedError(path, 0, 'it is not JSON', { cause })
+    throw new BackupDamagedError(path, 0, 'invalid JSON', { cause })
   }
 }
 
-/** Reads a sealed file. `undefined` when there is no such file. @throws BackupDamagedError */
+/** Reads a checksummed JSON file. Returns `undefined` if it does not exist. @throws BackupDamagedError */
 export async function readSealed(fs: FileSystem, path: string): Promise<Record<string, unknown> | undefined> {
   if ((await fs.stat(path)) === undefined) return undefined
   const file = await fs.open(path, 'read')
   try {
     const sizeBytes = await file.sizeBytes()
-    if (sizeBytes > maxSealedBytes) throw new BackupDamagedError(path, 0, `it is ${sizeBytes} bytes long`)
+    if (sizeBytes > maxSealedBytes) throw new BackupDamagedError(path, 0, `file is too large (${sizeBytes} bytes)`)
     const bytes = new Uint8Array(sizeBytes)
     return decodeSealed(path, bytes.subarray(0, await file.readAt(bytes, 0)))
   } finally {
@@ -41,7 +41,7 @@ export async function readSealed(fs: FileSystem, path: string): Promise<Record<s
   }
 }
 
-/** Writes or replaces a sealed file. Durable on return. After a crash either the old or the new file is there, complete. */
+/** Atomically and durably writes or replaces a checksummed JSON file. */
 export async function writeSealed(fs: FileSystem, directory: string, name: string, fields: object): Promise<void> {
   const temporary = `${directory}/${name}.new`
   const file = await fs.open(temporary, 'create')

@@ -45,18 +45,21 @@ export interface BackupDeps {
 }
 
 export interface BackupOptions {
-  /** Directory of the backup: new, empty, or with the same backup after an interruption. */
+  /** The backup directory: new, empty, or containing the same backup after an interruption. */
   readonly directory: string
   readonly mode: BackupMode
   readonly range: KeyRange
-  /** Timestamp of a transactional backup. It must not be older than the cluster's safe point. Default: now. */
+  /** Timestamp of a transactional backup. Must not be older than the GC safe point. Default: now. */
   readonly at?: Timestamp
   /** Version of the software, for the manifest. */
   readonly version: string
   readonly compress: boolean
-  /** A data file ends after the pair that takes it to this size. An interrupted backup has to repeat at most one file. */
+  /** A data file is closed once it reaches this size. An interrupted backup repeats at most one file. */
   readonly maxFileBytes: number
-  /** Time that the timestamp stays protected from garbage collection without renewal. An interrupted backup must go on within this time. */
+  /**
+   * TTL of the service safe point that protects the timestamp from GC. An interrupted backup must resume within this
+   * time.
+   */
   readonly protectSeconds: number
   readonly signal?: AbortSignal
 }
@@ -67,18 +70,18 @@ export const defaultBackupOptions = {
   protectSeconds: 3600,
 } as const satisfies Partial<BackupOptions>
 
-/** Bounds of `maxFileBytes`. Larger files lose more work at an interruption; smaller ones would be too many. */
+/** Bounds of `maxFileBytes`. Larger files lose more work on interruption; smaller ones result in too many files. */
 export const fileBytesLimits = { min: MiB(1), max: GiB(4) } as const
 
 /**
- * Takes a backup. If the directory has an interrupted backup, finishes that one, at its own timestamp.
+ * Takes a backup. If the directory contains an interrupted backup, resumes it at its original timestamp.
  *
- * Files become durable in this order. The progress file with the timestamp comes first, before anything is read. Then comes each data file,
- * and after it the progress file that lists it. The manifest comes last, and only then the progress file is removed. So after a crash at
- * any point the directory shows how far the backup is, and lists only files that are durable.
+ * Files become durable in this order: the progress file with the timestamp, before anything is read; then each data
+ * file, followed by the progress file that lists it; finally the manifest, after which the progress file is removed.
+ * After a crash at any point, the directory therefore records the progress and lists only durable files.
  *
- * @throws BackupDirectoryError, BackupResumeError, FutureTimestampError, SnapshotLostError, ScanOrderError, BackupDamagedError,
- * FileLockedError, and what the cluster throws
+ * @throws BackupDirectoryError, BackupResumeError, FutureTimestampError, SnapshotLostError, ScanOrderError,
+ * BackupDamagedError, FileLockedError, and any error from the cluster
  */
 export async function takeBackup(deps: BackupDeps, options: BackupOptions): Promise<Manifest> {
   const { fs } = deps
@@ -94,17 +97,17 @@ export async function takeBackup(deps: BackupDeps, options: BackupOptions): Prom
   }
 }
 
-/** The interrupted backup in the directory, with its undamaged files. `undefined` when the directory is empty. */
+/** Returns the manifest of the interrupted backup with its intact files, or `undefined` if the directory is empty. */
 async function findBegun(deps: BackupDeps, options: BackupOptions): Promise<Manifest | undefined> {
   const { fs, cluster } = deps
   const { directory, mode, range, at } = options
   const names = (await fs.list(directory)).map(({ name }) => name)
-  if (names.includes(manifestName)) throw new BackupDirectoryError(directory, 'it holds a complete one')
+  if (names.includes(manifestName)) throw new BackupDirectoryError(directory, 'it already contains a complete backup')
   const begun = await readManifest(fs, directory, progressName)
   if (begun === undefined) {
     // An interruption can leave the first progress file under its temporary name.
     const other = names.find((name) => name !== lockName && name !== `${progressName}.new`)
-    if (other !== undefined) throw new BackupDirectoryError(directory, `it holds ${other}`)
+    if (other !== undefined) throw new BackupDirectoryError(directory, `it contains ${other}`)
     return undefined
   }
   const same = (what: string, found: string, asked: string) => {
@@ -120,7 +123,7 @@ async function findBegun(deps: BackupDeps, options: BackupOptions): Promise<Mani
   return { ...begun, files: await soundFiles(deps, directory, begun.files) }
 }
 
-/** The files before the first one that is missing or damaged. The backup reads everything after them again. */
+/** Returns the files before the first missing or corrupted one. Everything after them is backed up again. */
 async function soundFiles(
   deps: BackupDeps,
   directory: string,
@@ -141,7 +144,7 @@ async function soundFiles(
   return sound
 }
 
-/** The manifest of a new backup, without files. @throws FutureTimestampError */
+/** Creates the manifest of a new backup, without files. @throws FutureTimestampError */
 async function beginning({ cluster, clock, random }: BackupDeps, options: BackupOptions): Promise<Manifest> {
   const { mode, range, at, version } = options
   const now = mode === 'raw' ? 0n : await cluster.timestamp()
@@ -197,11 +200,11 @@ class BackupRun {
     const { fs } = this.#deps
     const { directory } = this.#options
     await this.#protect()
-    // A resumed backup writes this too: damaged files must be off the list before they are written again.
+    // A resumed backup writes this too: corrupted files must be unlisted before they are rewritten.
     await writeManifest(fs, directory, progressName, this.#manifest)
     if (isResumed) await this.#removeUnlisted()
     await this.#readAll()
-    // Checks once more that garbage collection has not passed the timestamp while data was read.
+    // Check again that the GC safe point did not pass the timestamp during the scan.
     await this.#protect()
     await writeManifest(fs, directory, manifestName, this.#manifest)
     await fs.remove(`${directory}/${progressName}`)
@@ -211,7 +214,7 @@ class BackupRun {
     return this.#manifest
   }
 
-  /** Removes data files that are not on the list. An interruption leaves them, half-written or complete. */
+  /** Removes unlisted data files, partial or complete, left behind by an interruption. */
   async #removeUnlisted(): Promise<void> {
     const { fs } = this.#deps
     const { directory } = this.#options
@@ -253,7 +256,7 @@ class BackupRun {
     }
   }
 
-  /** Adds a finished file to the list of the backup. Durable on return. */
+  /** Adds a finished file to the progress file. Durable on return. */
   async #list(entry: DataFileEntry): Promise<void> {
     const { fs } = this.#deps
     const { directory } = this.#options
@@ -262,14 +265,16 @@ class BackupRun {
     await writeManifest(fs, directory, progressName, this.#manifest)
   }
 
-  /** Renews the protection of the timestamp after a third of its time, so that it lasts even if two renewals are late. */
+  /** Renews the service safe point after a third of its TTL, so that it survives two late renewals. */
   async #protectInTime(): Promise<void> {
     const renewMs = (this.#options.protectSeconds * 1000) / 3
     if (this.#protectedAt !== undefined && this.#deps.clock.now() - this.#protectedAt < renewMs) return
     await this.#protect()
   }
 
-  /** Protects the timestamp from garbage collection. @throws SnapshotLostError when the call came too late */
+  /**
+   * Protects the timestamp from garbage collection. @throws SnapshotLostError if the safe point has already passed it
+   */
   async #protect(): Promise<void> {
     const { clock, cluster } = this.#deps
     const { mode, ts } = this.#manifest
@@ -286,7 +291,7 @@ class BackupRun {
     try {
       await this.#deps.cluster.protect(this.#protectionName, this.#manifest.ts, 0)
     } catch {
-      // The backup is complete, and the protection ends by itself.
+      // The backup is complete, and the service safe point expires on its own.
     }
   }
 

@@ -1,14 +1,14 @@
 import type { PlacementDriver } from '@stratakv/core'
 import { TtlUnknownError } from './errors.ts'
 
-/** Longest wait for one store. */
+/** Timeout per store. */
 const timeoutMs = 3000
 
 /**
- * Asks the stores, by their status ports, whether raw values can expire (`storage.enable-ttl`). There is no harmless command for this: TiKV
- * 6.1 crashes when it is asked for the time to live of a key and has none.
+ * Reads `storage.enable-ttl` from the status port of a store. Probing with a request is unsafe: TiKV 6.1 crashes on a
+ * TTL query when TTL is disabled.
  *
- * @throws TtlUnknownError when no store answers
+ * @throws TtlUnknownError if no store responds
  */
 export async function ttlSetting(placementDriver: Pick<PlacementDriver, 'stores'>): Promise<boolean> {
   let cause: unknown

@@ -14,9 +14,9 @@ export interface VerifyDeps {
 }
 
 /**
- * Reads a complete backup from its first byte to its last. Needs no cluster.
+ * Reads and verifies every byte of a complete backup. Does not need a cluster.
  *
- * @throws BackupMissingError, BackupTooNewError; BackupDamagedError naming the first file that is not as it was written
+ * @throws BackupMissingError, BackupTooNewError; BackupDamagedError naming the first corrupted file
  */
 export async function verifyBackup(deps: VerifyDeps, directory: string, signal?: AbortSignal): Promise<Manifest> {
   const manifest = await completeManifest(deps.fs, directory)
@@ -30,10 +30,11 @@ export async function verifyBackup(deps: VerifyDeps, directory: string, signal?:
 }
 
 /**
- * Reads all pairs of a backup in the order of their keys. Each block is checked before its pairs are returned, but some damage shows only
- * at the end of a file. Call {@link verifyBackup} first if pairs of a damaged backup must not be used.
+ * Reads all pairs of a backup in key order. Each block is verified before its pairs are returned, but some corruption
+ * is only detected at the end of a file. Call {@link verifyBackup} first if pairs from a corrupted backup must never be
+ * used.
  *
- * @param from files that end before this key are not read
+ * @param from files that end before this key are skipped
  * @throws BackupDamagedError, BackupTooNewError
  */
 export async function* readPairs(
@@ -44,12 +45,12 @@ export async function* readPairs(
 ): AsyncGenerator<readonly Pair[], void, void> {
   let previous: Uint8Array | undefined
   for (const [index, entry] of manifest.files.entries()) {
-    // The order of the files is checked by the manifest, which has a checksum. `readDataFile` checks that each file fits its entry there.
+    // File order is checked against the checksummed manifest. `readDataFile` checks that each file matches its entry.
     if (previous !== undefined && compareBytes(entry.firstKey, previous) <= 0) {
       throw new BackupDamagedError(
         `${directory}/${manifestName}`,
         0,
-        `${entry.name} begins before its predecessor ends`,
+        `${entry.name} overlaps the previous file`,
       )
     }
     previous = entry.lastKey

@@ -5,12 +5,12 @@ import { countOf, secondsOf, timestampOf } from '../backup-flags.ts'
 import type { KeyAccess } from './key-access.ts'
 import { type KeyText, keyText } from './key-text.ts'
 
-/** What the commands work with: that of one call of `stratakv`, or of a whole shell. */
+/** Dependencies of the data commands, for a single `stratakv` invocation or a whole shell session. */
 export interface DataDeps {
-  /** Calls `work` with access to the keys that the flags of `command` name. */
+  /** Calls `work` with access to the keys selected by the flags of `command`. */
   run(command: Command, work: (keys: KeyAccess) => Promise<void>): Promise<void>
   print(line: string): void
-  /** For what is not a result. */
+  /** Prints a message that is not part of the result. */
   remark(line: string): void
 }
 
@@ -28,19 +28,19 @@ interface ScanFlags extends FormFlags {
   readonly at?: string
 }
 
-/** The key is not there. The exit code tells scripts. */
+/** The key does not exist. Scripts can detect this from the exit code. */
 class KeyNotFoundError extends StrataError {
   readonly code = 'STRATAKV_KEY_NOT_FOUND'
   constructor(key: string, mode: KeyAccess['mode']) {
     super(
       mode === 'raw'
-        ? `there is no raw key ${key}`
-        : `there is no transactional key ${key}, but there may be a raw one`,
+        ? `raw key ${key} not found`
+        : `transactional key ${key} not found (it may exist as a raw key)`,
     )
   }
 }
 
-/** The command was given two things of which one is possible. */
+/** Mutually exclusive options were given. */
 class FlagConflictError extends StrataError {
   readonly code = 'STRATAKV_FLAG_CONFLICT'
 }
@@ -54,11 +54,11 @@ export function dataCommands(deps: DataDeps): Command[] {
     new Command(name)
       .description(description)
       .option('--hex', 'keys and values are hexadecimal')
-      .option('--json', 'print JSON, one object in each line')
+      .option('--json', 'print JSON, one object per line')
   return [
     formed('get', 'Print the value of a key.')
       .argument('<key>', keyHelp)
-      .option('--at <time>', 'transactional keys as they were at this time or timestamp')
+      .option('--at <time>', 'read at this time or TSO timestamp (transactional keys only)')
       .action((key: string, flags: FormFlags & { at?: string }, command: Command) =>
         run(command, async (keys) => {
           const text = keyText(flags.hex ?? false)
@@ -71,40 +71,40 @@ export function dataCommands(deps: DataDeps): Command[] {
     formed('put', 'Write the value of a key.')
       .argument('<key>', keyHelp)
       .argument('<value>', 'the new value')
-      .option('--ttl <duration>', 'the value expires after this time, such as 1h; only for raw keys')
+      .option('--ttl <duration>', 'time to live, such as 1h (raw keys only)')
       .action((key: string, value: string, flags: FormFlags & { ttl?: string }, command: Command) =>
         run(command, async (keys) => {
           const text = keyText(flags.hex ?? false)
           if (flags.ttl !== undefined && keys.mode === 'txn')
-            throw new FlagConflictError('values of transactional keys do not expire: --ttl is for raw keys')
+            throw new FlagConflictError('--ttl is only supported for raw keys')
           const ttlSeconds = flags.ttl === undefined ? 0 : secondsOf('--ttl', flags.ttl)
           await keys.put(text.read(key), text.read(value), ttlSeconds)
         }),
       ),
-    formed('delete', 'Delete keys. It is no error if one is not there.')
+    formed('delete', 'Delete keys. Missing keys are ignored.')
       .argument('<key...>', keyHelp)
       .action((all: string[], flags: FormFlags, command: Command) =>
         run(command, async (keys) => {
-          // All are read first: a wrong one must not leave half of the work done.
+          // Parse all keys first, so that an invalid one does not leave the deletion half done.
           const wanted = all.map(keyText(flags.hex ?? false).read)
           for (const key of wanted) await keys.delete(key)
         }),
       ),
     formed('scan', 'Print keys and their values in order.')
-      .argument('[prefix]', 'only keys that begin with this')
-      .option('--start <key>', 'first key')
-      .option('--end <key>', 'first key that is left out')
-      .option('--limit <count>', 'most keys to print', '100')
-      .option('--reverse', 'from the last key to the first')
-      .option('--keys-only', 'leave out the values')
-      .option('--at <time>', 'transactional keys as they were at this time or timestamp')
+      .argument('[prefix]', 'key prefix')
+      .option('--start <key>', 'start key, inclusive')
+      .option('--end <key>', 'end key, exclusive')
+      .option('--limit <count>', 'maximum number of keys to print', '100')
+      .option('--reverse', 'scan in descending order')
+      .option('--keys-only', 'omit the values')
+      .option('--at <time>', 'read at this time or TSO timestamp (transactional keys only)')
       .action((prefix: string | undefined, flags: ScanFlags, command: Command) =>
         run(command, (keys) => scan(deps, keys, prefix, flags)),
       ),
   ]
 }
 
-const keyHelp = 'text, with \\x00 for bytes that are no text'
+const keyHelp = 'a string; escape binary bytes as \\x00'
 
 async function scan(
   { print, remark }: DataDeps,
@@ -122,7 +122,7 @@ async function scan(
     print(json ? JSON.stringify({ key: pair[0], value: pair[1] }) : pair.join('\t'))
     count++
   }
-  if (count === limit) remark(`these are the first ${count} keys; --limit shows more`)
+  if (count === limit) remark(`showing the first ${count} keys; raise --limit to see more`)
 }
 
 /** @throws FlagConflictError, InvalidEscapeError, FlagValueError */
@@ -134,12 +134,12 @@ function rangeOf(text: KeyText, prefix: string | undefined, { start, end }: Scan
     }
   }
   if (start !== undefined || end !== undefined)
-    throw new FlagConflictError('a prefix is a range already: leave out --start and --end')
+    throw new FlagConflictError('a prefix cannot be combined with --start or --end')
   return { prefix: text.read(prefix) }
 }
 
 function timestampAt(keys: KeyAccess, text: string): bigint {
   if (keys.mode === 'raw')
-    throw new FlagConflictError('raw keys have no older versions: --at is for transactional keys')
+    throw new FlagConflictError('--at is only supported for transactional keys')
   return timestampOf(text)
 }

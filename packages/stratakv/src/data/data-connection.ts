@@ -10,18 +10,18 @@ export interface DataFlags extends SecurityFlags {
   readonly raw?: boolean
 }
 
-/** Adds the flags that say which cluster and which of its keys are meant. */
+/** Adds the flags that select the cluster, the keyspace and the key mode. */
 export function withDataFlags(command: Command): Command {
   return command
     .option('--pd <host:port,...>', 'address of the placement driver: of StrataKV or PD', pdDefault)
-    .option('--raw', 'keys that were written without transactions')
-    .option('--keyspace <name>', 'keys of this keyspace, in a cluster with API V2')
+    .option('--raw', 'use raw (non-transactional) keys')
+    .option('--keyspace <name>', 'keyspace to use (API V2 only)')
     .option('--ca-path <file>', 'certificates of the authorities that have signed the certificates of the cluster')
     .option('--cert-path <file>', 'certificate of this client')
     .option('--key-path <file>', 'private key of this client')
 }
 
-/** @throws PdUnavailableError when none of the addresses answers, KeyspaceNotFoundError, KeyspaceNotEnabledError */
+/** @throws PdUnavailableError if no endpoint responds, KeyspaceNotFoundError, KeyspaceNotEnabledError */
 export function connectData(flags: DataFlags): Promise<TikvClient> {
   const security = securityOf(flags)
   return connect({

@@ -1,21 +1,18 @@
 import type { KeyRange, KeyValue, TikvClient } from '@stratakv/client'
 import type { Timestamp } from '@stratakv/core'
 
-/**
- * `txn` for keys that transactions have written, `raw` for those that were written without. A cluster can have both, and neither kind can be
- * read as the other.
- */
+/** `txn` for transactional keys, `raw` for raw keys. A cluster can have both, but neither can be read as the other. */
 export type KeyMode = 'txn' | 'raw'
 
 export interface ScanWish {
   readonly limit: number
   readonly reverse: boolean
   readonly keysOnly: boolean
-  /** Transactional keys are shown as they were at this timestamp. Absent: now. */
+  /** Snapshot timestamp for transactional keys. Default: now. */
   readonly at?: Timestamp | undefined
 }
 
-/** Reads and writes single keys of a cluster, for people. Each write is a transaction of its own. */
+/** Reads and writes individual keys for the CLI. Each write is a separate transaction. */
 export class KeyAccess {
   readonly #client: TikvClient
   readonly mode: KeyMode
@@ -25,13 +22,13 @@ export class KeyAccess {
     this.mode = mode
   }
 
-  /** `undefined`: there is no such key. */
+  /** Returns `undefined` if the key does not exist. */
   async get(key: Uint8Array, at?: Timestamp): Promise<Uint8Array | undefined> {
     if (this.mode === 'raw') return this.#client.raw.get(key)
     return (await this.#client.snapshot(at === undefined ? {} : { at })).get(key)
   }
 
-  /** @param ttlSeconds only for raw keys; 0: the value stays for ever */
+  /** @param ttlSeconds raw keys only; 0 means no expiry */
   async put(key: Uint8Array, value: Uint8Array, ttlSeconds: number): Promise<void> {
     if (this.mode === 'raw') await this.#client.raw.put(key, value, { ttlSeconds })
     else await this.#client.txn((txn) => txn.put(key, value))
@@ -42,7 +39,7 @@ export class KeyAccess {
     else await this.#client.txn((txn) => txn.delete(key))
   }
 
-  /** At most `limit` pairs. They are read while the caller takes them. */
+  /** Yields at most `limit` pairs, fetched lazily. */
   async *scan(range: KeyRange, { limit, reverse, keysOnly, at }: ScanWish): AsyncGenerator<KeyValue> {
     const source = this.mode === 'raw' ? this.#client.raw : await this.#client.snapshot(at === undefined ? {} : { at })
     const options = { keyOnly: keysOnly, pageSize: Math.min(limit, maxPageSize) }
@@ -55,5 +52,5 @@ export class KeyAccess {
   }
 }
 
-/** Pairs that are fetched at once. Values can be large. */
+/** Pairs per scan request. Kept small because values can be large. */
 const maxPageSize = 256

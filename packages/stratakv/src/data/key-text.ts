@@ -1,13 +1,13 @@
 import { fromEscapedText, fromHex, toEscapedText, toHex } from '@stratakv/core'
 import { FlagValueError } from '../flag-value.ts'
 
-/** How keys and values are typed and printed. */
+/** How keys and values are parsed and printed. */
 export interface KeyText {
   read(text: string): Uint8Array
   write(bytes: Uint8Array): string
 }
 
-/** Text as it is, and all other bytes as `\x00`. */
+/** Prints text unchanged and escapes all other bytes as `\x00`. */
 const escapedText: KeyText = { read: fromEscapedText, write: toEscapedText }
 
 const hexText: KeyText = {
@@ -15,7 +15,7 @@ const hexText: KeyText = {
     try {
       return fromHex(text)
     } catch {
-      throw new FlagValueError('with --hex a key or value', text, 'pairs of hexadecimal digits such as 7573657231')
+      throw new FlagValueError('--hex', text, 'pairs of hexadecimal digits such as 7573657231')
     }
   },
   write: toHex,

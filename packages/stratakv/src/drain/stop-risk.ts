@@ -1,10 +1,10 @@
 import type { PdRegion } from '@stratakv/server'
 
 /**
- * The regions that would have no majority if `storeId` was stopped now: too many of their other voters are away or lack data. A region whose
- * members are being changed counts too, because two majorities are needed then.
+ * Returns the regions that would lose quorum if `storeId` stopped now, because too many of their other voters are down
+ * or pending. Regions in a joint configuration are included, because they need two majorities.
  *
- * @param regions with a replica on the store
+ * @param regions the regions with a peer on the store
  * @param upStores the stores that are running
  */
 export function regionsAtRisk(
@@ -26,7 +26,7 @@ export function regionsAtRisk(
   })
 }
 
-/** The regions whose replica on `storeId` is away or lacks data. */
+/** Returns the regions whose peer on `storeId` is down or pending. */
 export function regionsBehind(regions: readonly PdRegion[], storeId: number): readonly PdRegion[] {
   const isHere = ({ store_id }: { readonly store_id: number }) => store_id === storeId
   return regions.filter(

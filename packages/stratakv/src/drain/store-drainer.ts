@@ -7,16 +7,16 @@ export class UnknownStoreError extends StrataError {
   readonly code = 'STRATAKV_UNKNOWN_STORE'
   constructor(named: string, stores: readonly PdStore[]) {
     const known = stores.map(({ store }) => `${store.id} (${store.address})`).join(', ')
-    super(`there is no store ${named}. The cluster has ${known || 'none'}`)
+    super(`store ${named} not found. Known stores: ${known || 'none'}`)
   }
 }
 
-/** The store cannot be drained as things are. Nothing was changed. */
+/** The store cannot be drained in the cluster's current state. Nothing was changed. */
 export class UndrainableStoreError extends StrataError {
   readonly code = 'STRATAKV_UNDRAINABLE_STORE'
 }
 
-/** What was waited for has not come. */
+/** Waiting for a drain timed out, or the drain ended early. */
 export class DrainWaitError extends StrataError {
   readonly code = 'STRATAKV_DRAIN_WAIT'
 }
@@ -24,15 +24,15 @@ export class DrainWaitError extends StrataError {
 export interface StoreDrainerDeps {
   readonly pd: PdHttp
   readonly clock: Clock
-  /** Gets a sentence on what is being waited for, several times a second. */
+  /** Receives a description of the pending condition, several times per second. */
   readonly onProgress: (text: string) => void
 }
 
 const lookMs = 250
-/** Fewer stores cannot hold a majority of three replicas while one is stopped. */
+/** With fewer other stores, a region with three replicas loses quorum while one store is stopped. */
 const minOtherStores = 2
 
-/** Takes leaders off a store before it is stopped, and sees it come back. */
+/** Evicts the leaders from a store before it is stopped, and waits for it to recover. */
 export class StoreDrainer {
   readonly #deps: StoreDrainerDeps
   readonly #drains: StoreDrains
@@ -42,7 +42,10 @@ export class StoreDrainer {
     this.#drains = new StoreDrains(deps.pd)
   }
 
-  /** @param named id or address of the store. @throws UnknownStoreError, and what `PdHttp` throws */
+  /**
+   * @param idOrAddress the store's ID or address
+   * @throws UnknownStoreError, and any `PdHttp` error
+   */
   async find(named: string): Promise<PdStore> {
     const stores = await this.#stores()
     const found = stores.find(({ store }) => String(store.id) === named || store.address === named)
@@ -51,9 +54,9 @@ export class StoreDrainer {
   }
 
   /**
-   * Lets the store have no more leaders, and has those that it has moved away. Returns `by-others` when somebody else keeps leaders off the
-   * store already. That stays as it is, and does not end by itself.
-   * @throws UndrainableStoreError, and what `PdHttp` throws
+   * Starts evicting the store's leaders. Returns `already-evicted` if an eviction that is not a drain already exists;
+   * that eviction is left unchanged and does not end by itself.
+   * @throws UndrainableStoreError, and any `PdHttp` error
    */
   async begin(target: PdStore, seconds: number): Promise<'drained' | 'by-others'> {
     const { id, state_name } = target.store
@@ -63,7 +66,7 @@ export class StoreDrainer {
     if (otherCount < minOtherStores) {
       const others = otherCount === 0 ? 'no other store is' : 'only one other store is'
       throw new UndrainableStoreError(
-        `${others} running: without store ${id} the regions would have no majority of their replicas. Start more stores first`,
+        `${others} running: regions would lose quorum without store ${id}. Start more stores first`,
       )
     }
     if (drainOf(target) === undefined && (await this.#drains.isEvicted(id))) return 'by-others'
@@ -71,7 +74,7 @@ export class StoreDrainer {
     return 'drained'
   }
 
-  /** Lets the store have leaders again. Returns false when it was not drained. */
+  /** Ends the drain. Returns false if the store was not drained. */
   async end({ store }: PdStore): Promise<boolean> {
     if (drainOf(await this.#store(store.id)) === undefined) return false
     await this.#drains.end(store.id)
@@ -79,14 +82,14 @@ export class StoreDrainer {
   }
 
   /**
-   * Resolves when the store leads no region, and every region has a majority without it.
-   * @throws DrainWaitError after `timeoutMs`, and when the drain has ended meanwhile
+   * Resolves when the store has no leaders and every region has a quorum without it.
+   * @throws DrainWaitError after `timeoutMs`, or if the drain has ended in the meantime
    */
   async awaitStoppable({ store: { id, start_timestamp } }: PdStore, timeoutMs: number): Promise<void> {
     await this.#until(`store ${id} cannot be stopped yet`, timeoutMs, async () => {
       const { store, status } = await this.#store(id)
       if (store.start_timestamp !== start_timestamp)
-        throw new DrainWaitError(`store ${id} was restarted meanwhile, so it is not drained any more`)
+        throw new DrainWaitError(`store ${id} restarted in the meantime, so it is no longer drained`)
       if (status.leader_count) return `${counted(status.leader_count, 'leader')} left`
       const upStores = (await this.#stores())
         .filter(({ store }) => store.state_name === 'Up')
@@ -94,12 +97,12 @@ export class StoreDrainer {
       const atRisk = regionsAtRisk(await this.#regionsOn(id), id, new Set(upStores))
       return atRisk.length === 0
         ? undefined
-        : `${counted(atRisk.length, 'region')} would have no majority without the store, such as region ${atRisk[0]!.id}`
+        : `${counted(atRisk.length, 'region')} would lose quorum without the store, including region ${atRisk[0]!.id}`
     })
   }
 
   /**
-   * Resolves when the store has been restarted since its drain, runs, and has what it missed. Its drain is over then.
+   * Resolves when the store has restarted since the drain, is up, and has caught up. This ends the drain.
    * @throws DrainWaitError after `timeoutMs`
    */
   async awaitBack({ store: { id } }: PdStore, timeoutMs: number): Promise<void> {
@@ -107,15 +110,15 @@ export class StoreDrainer {
       const found = await this.#store(id)
       const drain = drainOf(found)
       if (drain !== undefined) {
-        if (drain.startTimestamp === (found.store.start_timestamp ?? 0)) return 'it was not restarted yet'
-        // A StrataKV store does this itself. TiKV does not know of drains.
+        if (drain.startTimestamp === (found.store.start_timestamp ?? 0)) return 'it has not restarted yet'
+        // A StrataKV store ends its own drain, but TiKV does not support drains.
         await this.#drains.end(id)
       }
       if (found.store.state_name !== 'Up') return `it is ${found.store.state_name}`
       const behind = regionsBehind(await this.#regionsOn(id), id)
       return behind.length === 0
         ? undefined
-        : `${counted(behind.length, 'replica')} still ${behind.length === 1 ? 'lacks' : 'lack'} data`
+        : `${counted(behind.length, 'replica')} still catching up`
     })
   }
 
@@ -131,7 +134,7 @@ export class StoreDrainer {
     return (await this.#deps.pd.get<PdRegions>(`/regions/store/${id}`)).regions ?? []
   }
 
-  /** Repeats `look` until it finds nothing that is in the way. An answer that fails is passed over: the placement driver may change its leader. */
+  /** Polls `check` until it reports no blocker. Failed requests are retried, because PD may be changing its leader. */
   async #until(what: string, timeoutMs: number, look: () => Promise<string | undefined>): Promise<void> {
     const { clock, onProgress } = this.#deps
     const startedAt = clock.now()
@@ -145,7 +148,7 @@ export class StoreDrainer {
       const now = clock.now()
       if (now - startedAt >= timeoutMs) throw new DrainWaitError(`${what}: ${reason}`)
       onProgress(`${what}: ${reason}`)
-      // The regions of a large store are a large answer, so the next question comes later then.
+      // Listing the regions of a large store is expensive, so poll less often when the check is slow.
       await sleep(clock, Math.max(lookMs, 4 * (now - askedAt)))
     }
   }

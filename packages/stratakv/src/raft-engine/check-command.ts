@@ -5,11 +5,11 @@ import { counted, type LogFlags, logExitCodes, mebibytes, runOnLog, withLogFlags
 /** `stratakv raft-engine check PATH`. */
 export function checkCommand(): Command {
   return withLogFlags(new Command('check'))
-    .description('Read a whole log and print what is wrong with it. Changes nothing.')
-    .option('--json', 'one JSON object on standard output')
+    .description('Check a log for corruption. Read-only.')
+    .option('--json', 'print the result as one JSON object')
     .addHelpText(
       'after',
-      '\nExit code: 0 the log is undamaged (findings of the severity info are normal after crashes); 1 there are errors or warnings; 2 the log\ncould not be examined.\n',
+      '\nExit codes: 0 the log is intact (info findings are normal after a crash); 1 errors or warnings found; 2 the log could\nnot be checked.\n',
     )
     .action((path: string, flags: LogFlags) =>
       runOnLog(path, flags, async (deps, options) => {
@@ -21,7 +21,7 @@ export function checkCommand(): Command {
     )
 }
 
-/** The report as text for people. Ends in a newline. */
+/** Formats the report as human-readable text that ends in a newline. */
 export function checkText({
   fileCount,
   totalBytes,
@@ -38,8 +38,8 @@ export function checkText({
     ...findings.map(
       ({ severity, code, path, offset, detail }) => `${severity}: ${code} ${path} at ${offset}: ${detail}`,
     ),
-    ...holes.map(({ regionId, lastGoodIndex }) => `region ${regionId}: good up to ${lastGoodIndex}`),
-    errors + warnings === 0 ? 'whole' : `${counted(errors, 'error')}, ${counted(warnings, 'warning')}`,
+    ...holes.map(({ regionId, lastGoodIndex }) => `region ${regionId}: valid up to index ${lastGoodIndex}`),
+    errors + warnings === 0 ? 'ok' : `${counted(errors, 'error')}, ${counted(warnings, 'warning')}`,
   ]
   return `${lines.join('\n')}\n`
 }

@@ -9,28 +9,28 @@ interface ConvertFlags extends LogFlags {
 /** `stratakv raft-engine convert PATH TARGET`. */
 export function convertCommand(): Command {
   return withLogFlags(new Command('convert'))
-    .description('Copy a log into files of the other format version, then read both and compare them.')
-    .argument('<target>', 'the folder for the copy, which must not exist; until it is complete, its name ends in .part')
+    .description('Copy a log to another format version, then verify the copy against the original.')
+    .argument('<target>', 'target directory, which must not exist; it has a .part suffix until the copy is complete')
     .addOption(
-      new Option('--format-version <version>', '1 for TiKV up to 6.1, 2 for later ones and for this node')
+      new Option('--format-version <version>', '1 for TiKV up to 6.1, 2 for later TiKV versions and StrataKV')
         .choices(['1', '2'])
         .makeOptionMandatory(),
     )
-    .option('--json', 'one JSON object on standard output')
+    .option('--json', 'print the result as one JSON object')
     .addHelpText(
       'after',
-      '\nThe log itself is not changed. A damaged log must be repaired first. Exit code: 0 done; 2 failed.\n',
+      '\nThe source log is not modified. A corrupted log must be repaired first. Exit codes: 0 success; 2 failure.\n',
     )
     .action((path: string, target: string, flags: ConvertFlags) =>
       runOnLog(path, flags, async (deps, options) => {
         const version = flags.formatVersion === '1' ? 1 : 2
         const report = await convertLog(deps, { ...options, target, version })
         const { fileCount, batchCount, bytes, leftOutCount } = report
-        const leftOut = leftOutCount === 0 ? '' : `, ${leftOutCount} of incomplete groups left out`
+        const leftOut = leftOutCount === 0 ? '' : `, ${leftOutCount} in incomplete atomic groups skipped`
         process.stdout.write(
           flags.json
             ? `${JSON.stringify({ path, target, version, ...report })}\n`
-            : `${target}: version ${version}, ${counted(fileCount, 'file')}, ${mebibytes(bytes)}, ${counted(batchCount, 'batch', 'batches')}${leftOut}; compared with ${path}\n`,
+            : `${target}: version ${version}, ${counted(fileCount, 'file')}, ${mebibytes(bytes)}, ${counted(batchCount, 'batch', 'batches')}${leftOut}; verified against ${path}\n`,
         )
         return logExitCodes.fine
       }),

@@ -13,20 +13,20 @@ interface DumpFlags extends LogFlags {
 /** `stratakv raft-engine dump PATH`. */
 export function dumpCommand(): Command {
   return withLogFlags(new Command('dump'))
-    .description('Print every record of a log, in the order in which a start reads them. Changes nothing.')
-    .option('--regions <ids>', 'only of these regions, such as 1,2,3')
-    .option('--payloads', 'print the payloads of the entries too, in hex')
-    .option('--json', 'print one JSON object on each line, with bytes in hex')
+    .description('Print every record of a log in recovery order. Read-only.')
+    .option('--regions <ids>', 'only these regions, such as 1,2,3')
+    .option('--payloads', 'include entry payloads, in hex')
+    .option('--json', 'print one JSON object per line, with bytes in hex')
     .addHelpText(
       'after',
-      '\nExit code: 0 done; 1 a part of the log is not readable, and the output says which; 2 nothing could be printed.\n',
+      '\nExit codes: 0 success; 1 part of the log is unreadable (see the output); 2 nothing could be printed.\n',
     )
     .action((path: string, flags: DumpFlags) =>
       runOnLog(path, flags, async (deps, options) => {
         const output = new TextOutput(process.stdout)
         const regions = flags.regions === undefined ? undefined : regionsOf(flags.regions)
         let exitCode: number = logExitCodes.fine
-        // No progress is shown: the printed records themselves show that the command works.
+        // The printed records already show progress.
         const { onProgress: _, ...quiet } = options
         const dump = dumpLog(deps, {
           ...quiet,
@@ -47,7 +47,7 @@ export function dumpCommand(): Command {
 /** @throws FlagValueError */
 function regionsOf(text: string): RegionId[] {
   const ids = text.split(',').map((id) => (/^\d{1,16}$/.test(id) ? Number(id) : Number.NaN))
-  if (!ids.every(Number.isSafeInteger)) throw new FlagValueError('--regions', text, 'region ids such as 1,2,3')
+  if (!ids.every(Number.isSafeInteger)) throw new FlagValueError('--regions', text, 'region IDs such as 1,2,3')
   return ids
 }
 

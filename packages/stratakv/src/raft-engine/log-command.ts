@@ -10,18 +10,18 @@ export interface LogFlags {
   readonly json?: boolean
 }
 
-/** Exit codes. Programs rely on them, so they do not change. `findings`: something is wrong with the log, or remains to be done. */
+/** Exit codes. Scripts depend on them, so they must not change. `findings`: the log has problems or pending repairs. */
 export const logExitCodes = { fine: 0, findings: 1, failed: 2, interrupted: 130 } as const
 
 export function withLogFlags(command: Command): Command {
   return command
-    .argument('<path>', 'the folder of the log, or one of its files')
-    .option('--spill-dir <folder>', 'the second folder of the log, if it has one')
+    .argument('<path>', 'the log directory, or one of its files')
+    .option('--spill-dir <folder>', 'the spill directory of the log, if any')
 }
 
 /**
- * Runs a command on a log and sets the exit code that `work` returns. If `work` fails, prints the error and sets exit code 2. The first
- * Ctrl-C (or SIGTERM) aborts the signal in the options, and the command ends in order.
+ * Runs a command on a log and sets the exit code that `work` returns. If `work` fails, prints the error and sets exit
+ * code 2. The first Ctrl-C (or SIGTERM) aborts the signal in the options, so that the command stops gracefully.
  */
 export async function runOnLog(
   path: string,

@@ -19,23 +19,23 @@ interface RepairFlags extends LogFlags {
 /** `stratakv raft-engine repair PATH`. */
 export function repairCommand(): Command {
   return withLogFlags(new Command('repair'))
-    .description('Print what to change in a damaged log so that it can be opened. With --apply, make the changes.')
+    .description('Print a plan to repair a corrupted log so that it can be opened. Use --apply to execute it.')
     .option(
       '--rule <rule>',
-      "what to do in one case, such as 'hole:drop-incoming queue=append regions=1,2'; repeatable, the first rule that fits is used",
+      "a repair rule, such as 'hole:drop-incoming queue=append regions=1,2'; repeatable, the first matching rule wins",
       (rule, rules: readonly string[]) => [...rules, rule],
       [],
     )
     .addOption(
       new Option(
         '--damage <way>',
-        'what to do with undamaged batches after a damaged one: cut them off too, or skip only the damaged one',
+        'how to handle a corrupted batch: cut truncates the file there, skip drops only that batch',
       )
         .choices(['cut', 'skip'])
         .default('cut'),
     )
-    .option('--apply', 'make the changes; the old version of each changed file is kept, with .bak after its name')
-    .option('--json', 'one JSON object on standard output')
+    .option('--apply', 'apply the repairs; the original of each modified file is kept with a .bak suffix')
+    .option('--json', 'print the result as one JSON object')
     .addHelpText(
       'after',
       `
@@ -61,15 +61,15 @@ Exit code: 0 nothing to do, or done; 1 there are repairs to make or to decide ab
     )
 }
 
-/** The plan, and what was done of it, as text for people. Ends in a newline. */
+/** Formats the plan and its result as human-readable text that ends in a newline. */
 export function repairText({ files, setAside, unresolved }: RepairPlan, report: RepairReport | undefined): string {
   const lines = [
     ...files.flatMap(({ file, actions }) =>
       actions.map((action) => `${file.path} at ${action.offset}: ${actionText(action)}`),
     ),
-    ...setAside.map(({ path }) => `${path}: rename it (the next file is missing, or its number exists twice)`),
+    ...setAside.map(({ path }) => `${path}: rename the file (the next file is missing, or its sequence number is duplicated)`),
     ...unresolved.map(holeText),
-    ...(report?.changed ?? []).map(({ path, backup }) => `changed ${path}, as it was: ${backup}`),
+    ...(report?.changed ?? []).map(({ path, backup }) => `modified ${path}, original saved as ${backup}`),
     summaryOf(files.length + setAside.length, unresolved.length, report !== undefined),
   ]
   return `${lines.join('\n')}\n`
@@ -77,11 +77,11 @@ export function repairText({ files, setAside, unresolved }: RepairPlan, report: 
 
 const actionWords = {
   empty: 'empty the file',
-  cut: 'cut off',
-  skip: 'leave out',
-  'drop-batch': 'leave out the batch of',
-  'drop-item': 'leave out',
-  'drop-existing': 'drop what was there before',
+  cut: 'truncate',
+  skip: 'skip',
+  'drop-batch': 'drop the batch of',
+  'drop-item': 'drop',
+  'drop-existing': 'drop the existing entries',
 } as const
 
 function actionText(action: RepairAction): string {
@@ -90,11 +90,11 @@ function actionText(action: RepairAction): string {
 }
 
 function holeText({ regionId, lastGoodIndex, nextIndex, path, offset }: LogHole): string {
-  return `${path} at ${offset}: region ${regionId} goes on at ${nextIndex} behind ${lastGoodIndex}: give a rule, such as --rule 'hole:drop-incoming regions=${regionId}'`
+  return `${path} at ${offset}: region ${regionId} has a hole between indexes ${lastGoodIndex} and ${nextIndex}: add a rule, such as --rule 'hole:drop-incoming regions=${regionId}'`
 }
 
 function summaryOf(fileCount: number, unresolvedCount: number, isApplied: boolean): string {
-  if (unresolvedCount > 0) return `${unresolvedCount} to decide; nothing was changed`
+  if (unresolvedCount > 0) return `${unresolvedCount} unresolved; nothing was changed`
   if (fileCount === 0) return 'nothing to do'
-  return isApplied ? 'done' : `${fileCount} to change; --apply does it`
+  return isApplied ? 'done' : `${fileCount} to change; run again with --apply`
 }

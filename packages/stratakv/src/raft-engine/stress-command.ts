@@ -17,61 +17,61 @@ import { counted, mebibytes } from './log-command.ts'
 
 type StressFlags = Readonly<Record<string, string | boolean | undefined>>
 
-/** The directory holds a log already, and `--reuse-data` was not given. */
+/** The directory already contains a log, and `--reuse-data` was not given. */
 export class LogInTheWayError extends StrataError {
   readonly code = 'STRATAKV_LOG_IN_THE_WAY'
   readonly directory: string
   constructor(directory: string) {
-    super(`${directory} holds a log: take another folder, or --reuse-data to write to it`)
+    super(`${directory} already contains a log: use another directory, or pass --reuse-data to append to it`)
     this.directory = directory
   }
 }
 
-/** `stratakv raft-engine stress FOLDER`. */
+/** `stratakv raft-engine stress <dir>`. */
 export function stressCommand(): Command {
   return new Command('stress')
-    .description('Measure how fast a disk is for a Raft log: write to a log and read from it as fast as possible.')
-    .argument('<folder>', 'an empty or new folder; the log stays there')
-    .option('--time <duration>', 'how long', '60s')
-    .option('--batches <count>', 'end earlier, after this many batches')
+    .description('Benchmark a disk with a Raft log read and write workload.')
+    .argument('<folder>', 'a new or empty directory; the log is kept afterwards')
+    .option('--time <duration>', 'test duration', '60s')
+    .option('--batches <count>', 'stop after this many batches')
     .option('--regions <count>', 'number of regions', '5')
     .option(
       '--write-threads <count>',
       'number of writers; each has its own regions and writes one batch at a time',
       '1',
     )
-    .option('--write-ops-per-thread <count>', 'batches a second of each writer; 0: as many as possible', '0')
+    .option('--write-ops-per-thread <count>', 'batches per second per writer; 0 for unlimited', '0')
     .option('--read-threads <count>', 'number of readers; each reads the newest entry of random regions', '0')
-    .option('--read-ops-per-thread <count>', 'reads a second of each reader; 0: as many as possible', '0')
+    .option('--read-ops-per-thread <count>', 'reads per second per reader; 0 for unlimited', '0')
     .option('--entry-size <size>', 'size of an entry', '1KiB')
-    .option('--write-entry-count <count>', 'entries of each region in a batch', '10')
-    .option('--write-region-count <count>', 'regions in a batch', '5')
-    .option('--write-without-sync', 'do not wait for the disk')
+    .option('--write-entry-count <count>', 'entries per region in a batch', '10')
+    .option('--write-region-count <count>', 'regions per batch', '5')
+    .option('--write-without-sync', 'do not fsync writes')
     .addOption(
       new Option(
         '--payloads <kind>',
-        'unique: all entries differ and cannot be compressed; repeated: the same random entries again and again',
+        'unique: distinct, incompressible entries; repeated: the same random entries in every batch',
       )
         .choices(['unique', 'repeated'])
         .default('unique'),
     )
-    .option('--seed <number>', 'seed of all random decisions (default: drawn at random)')
-    .option('--purge-interval <duration>', 'time between two purges; 0s: never', '10s')
-    .option('--compact-count <count>', 'entries to keep of each region (default: all, until a purge asks to drop some)')
-    .option('--force-compact-factor <part>', "part of a region's entries that is dropped when a purge asks", '0.5')
-    .option('--reuse-data', 'continue the log that is in the folder')
-    .option('--target-file-size <size>', 'option of the engine: size of a full file', '128MiB')
+    .option('--seed <number>', 'random seed (default: random)')
+    .option('--purge-interval <duration>', 'purge interval; 0s disables purging', '10s')
+    .option('--compact-count <count>', 'entries to keep per region (default: all, until a purge forces compaction)')
+    .option('--force-compact-factor <ratio>', "fraction of a region's entries dropped by a forced compaction", '0.5')
+    .option('--reuse-data', 'append to the existing log in the directory')
+    .option('--target-file-size <size>', 'engine option: target size of a log file', '128MiB')
     .option(
       '--purge-threshold <size>',
-      'option of the engine: size of the log from which old files are removed',
+      'engine option: log size at which old files are purged',
       '10GiB',
     )
-    .option('--purge-rewrite-threshold <size>', 'option of the engine: the same for rewritten entries', '1GiB')
-    .option('--purge-rewrite-garbage-ratio <part>', 'option of the engine: part of garbage in them', '0.6')
-    .option('--compression-threshold <size>', 'option of the engine: smallest batch to compress; 0: none', '8KiB')
+    .option('--purge-rewrite-threshold <size>', 'engine option: purge threshold of the rewrite queue', '1GiB')
+    .option('--purge-rewrite-garbage-ratio <ratio>', 'engine option: garbage ratio at which the rewrite queue is purged', '0.6')
+    .option('--compression-threshold <size>', 'engine option: minimum batch size to compress; 0 disables compression', '8KiB')
     .addOption(new Option('--format-version <version>', 'version of the file format').choices(['1', '2']).default('2'))
-    .option('--no-log-recycle', 'remove old files instead of using them again')
-    .option('--json', 'one JSON object on standard output')
+    .option('--no-log-recycle', 'delete old files instead of recycling them')
+    .option('--json', 'print the result as one JSON object')
     .action(runStress)
 }
 
@@ -158,7 +158,7 @@ function parsedOf<T>(flags: StressFlags, name: string, takes: string, parse: (te
 }
 
 function numberOf(flags: StressFlags, name: string): number {
-  return parsedOf(flags, name, 'a whole number', (text) => (/^\d{1,10}$/.test(text) ? Number(text) : undefined))
+  return parsedOf(flags, name, 'an integer', (text) => (/^\d{1,10}$/.test(text) ? Number(text) : undefined))
 }
 
 function partOf(flags: StressFlags, name: string): number {
@@ -175,7 +175,7 @@ function durationOf(flags: StressFlags, name: string): number {
   return parsedOf(flags, name, 'a duration such as 10s', parseDuration)
 }
 
-/** The report as text for people. Ends in a newline. */
+/** Formats the report as human-readable text that ends in a newline. */
 export function stressText({ elapsedMs, write, read, payloadBytes, writtenBytes, purge }: StressReport): string {
   const seconds = elapsedMs / 1000
   const lines = [
@@ -184,7 +184,7 @@ export function stressText({ elapsedMs, write, read, payloadBytes, writtenBytes,
     ...(read.latency.count === 0 ? [] : sideLines('read', 'entries', read)),
     `payloads  ${mebibytes(payloadBytes)}, ${mebibytes(payloadBytes / seconds)}/s`,
     `log       ${mebibytes(writtenBytes)}, ${mebibytes(writtenBytes / seconds)}/s`,
-    `purge     ${counted(purge.count, 'time')}, the longest ${purge.maxMs.toFixed(1)} ms, ${counted(purge.compactedCount, 'compaction')}`,
+    `purge     ${counted(purge.count, 'time')}, max ${purge.maxMs.toFixed(1)} ms, ${counted(purge.compactedCount, 'compaction')}`,
   ]
   return `${lines.join('\n')}\n`
 }

@@ -1,8 +1,9 @@
-/** Text is collected until it has this many characters, and then written at once. */
+/** Output is buffered up to this many characters. */
 const flushChars = 64 * 1024
 
 /**
- * Writes much text to a pipe, no faster than the other side reads. `isClosed` becomes true when nobody reads any more, as behind `head`.
+ * Writes large output to a pipe with backpressure. `isClosed` becomes true when the reader closes the pipe, as `head`
+ * does.
  */
 export class TextOutput {
   readonly #stream: NodeJS.WritableStream

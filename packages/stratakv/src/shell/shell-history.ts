@@ -4,12 +4,12 @@ import { dirname, join } from 'node:path'
 
 const maxLineCount = 1000
 
-/** Where the lines are that people have typed into the shell, as the XDG base directories say. */
+/** Returns the path of the shell history file, following the XDG base directory specification. */
 export function historyFile(environment: NodeJS.ProcessEnv): string {
   return join(environment.XDG_STATE_HOME || join(homedir(), '.local', 'state'), 'stratakv', 'history')
 }
 
-/** The lines in the file, newest first. None if it cannot be read. */
+/** Returns the history, newest first, or an empty list if the file is unreadable. */
 export function readHistory(file: string): string[] {
   try {
     return readFileSync(file, 'utf8').split('\n').filter(Boolean).reverse()
@@ -19,8 +19,8 @@ export function readHistory(file: string): string[] {
 }
 
 /**
- * Keeps the newest lines. Nobody else may read the file, because there can be values in it. A shell without a history works too, so a directory
- * that cannot be written is no error.
+ * Saves the newest lines. The file is private to the user, because it may contain values. Write errors are ignored,
+ * because the shell works without a history.
  */
 export function saveHistory(file: string, newestFirst: readonly string[]): void {
   try {

@@ -1,4 +1,4 @@
-/** A word of a line, and where it begins. */
+/** A word and its offset in the line. */
 interface Word {
   readonly text: string
   readonly start: number
@@ -6,7 +6,7 @@ interface Word {
 
 const wordPattern = /"((?:[^"\\]|\\.)*)"?|'([^']*)'?|\S+/g
 
-/** Splits a line as shells do: quotes keep blanks in a word. Backslashes stay, because keys are written with them. */
+/** Splits a line like a shell: quotes preserve spaces. Backslashes are kept, because keys use them for escapes. */
 export function wordsOf(line: string): Word[] {
   return [...line.matchAll(wordPattern)].map(({ 0: plain, 1: double, 2: single, index }) => ({
     text: double?.replaceAll('\\"', '"') ?? single ?? plain,
@@ -14,7 +14,7 @@ export function wordsOf(line: string): Word[] {
   }))
 }
 
-/** What the last word of a line may become: a command at the beginning, a key after it. */
+/** The word being completed: a command if it is first on the line, otherwise a key. */
 export interface Unfinished {
   readonly kind: 'command' | 'key'
   readonly text: string
@@ -32,7 +32,7 @@ export function unfinishedWord(line: string): Unfinished {
   return { kind: words.length === 1 ? 'command' : 'key', text: last.text, typed }
 }
 
-/** The word that {@link wordsOf} reads back as `text`. */
+/** Quotes `text` so that {@link splitWords} parses it as one word. */
 export function quoted(text: string): string {
   return text === '' || /[\s"']/.test(text) ? `"${text.replaceAll('"', '\\"')}"` : text
 }

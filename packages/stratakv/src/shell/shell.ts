@@ -12,18 +12,18 @@ export interface ShellDeps {
   readonly client: TikvClient
   readonly input: Readable
   readonly output: Writable
-  /** Where errors and remarks go. */
+  /** Receives errors and notices. */
   readonly errors: Writable
 }
 
 export interface ShellOptions {
   readonly mode: KeyMode
-  /** A person types, so there is a prompt, a history and completion. */
+  /** Enables the prompt, history and tab completion. */
   readonly isInteractive: boolean
   readonly historyFile: string
 }
 
-/** Keys that are offered for one beginning. */
+/** Maximum number of keys offered as completions. */
 const maxOfferedKeys = 50
 
 /** Reads commands line by line until the input ends. */
@@ -76,7 +76,7 @@ export class Shell {
     try {
       await this.#commands().parseAsync([...words], { from: 'user' })
     } catch (error) {
-      // Commander has told its errors already, and ends its help with one.
+      // Commander has already printed its error. It also throws after printing help.
       if (error instanceof CommanderError) {
         if (error.exitCode !== 0) this.#failureCount++
         return
@@ -87,7 +87,7 @@ export class Shell {
     }
   }
 
-  /** Made anew for each line, because commander keeps the flags of the line before. */
+  /** Created for each line, because commander would retain the flags of the previous line. */
   #commands(): Command {
     const { output, errors, client } = this.#deps
     const switchTo = (mode: KeyMode, description: string) =>
@@ -100,9 +100,9 @@ export class Shell {
         print: (line) => output.write(`${line}\n`),
         remark: (line) => errors.write(`${line}\n`),
       }),
-      switchTo('txn', 'From now on, use transactional keys.'),
-      switchTo('raw', 'From now on, use keys that were written without transactions.'),
-      new Command('exit').description('End the shell. Ctrl-D does the same.').action(() => {
+      switchTo('txn', 'Switch to transactional keys.'),
+      switchTo('raw', 'Switch to raw keys.'),
+      new Command('exit').description('Exit the shell (or press Ctrl-D).').action(() => {
         this.#isOver = true
       }),
     ]
@@ -117,7 +117,7 @@ export class Shell {
     return shell
   }
 
-  /** What may stand in place of the last word, and that word. */
+  /** Returns the completions for the last word, and that word. */
   async #complete(line: string): Promise<[string[], string]> {
     const { kind, text, typed } = unfinishedWord(line)
     const names = [...this.#commands().commands.map((command) => command.name()), 'help']
@@ -129,7 +129,7 @@ export class Shell {
       for await (const { key } of this.#keys.scan({ prefix }, wish)) found.push(`${quoted(toEscapedText(key))} `)
       return [found, typed]
     } catch {
-      // Half of an escape, or a cluster that does not answer: there is nothing to offer.
+      // An incomplete escape sequence or an unreachable cluster yields no completions.
       return [[], typed]
     }
   }

@@ -3,7 +3,7 @@ import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
 import { callHttp, type PdHttp, type PdStores } from '@stratakv/server'
 import { readMetrics, type Sample } from './metrics-text.ts'
 
-/** Everything that one look at the cluster gives. Rates need two. */
+/** One sample of the cluster's state and counters. Rates need two samples. */
 export interface ClusterMeasure {
   readonly takenAt: Instant
   readonly stores: readonly StoreMeasure[]
@@ -19,11 +19,11 @@ export interface StoreMeasure {
   readonly regionCount: number
   /** Free space with its unit, such as `1.8TiB`. */
   readonly available: string
-  /** A text says why the store has shown no metrics. */
+  /** A string is the reason why the metrics could not be fetched. */
   readonly metrics: readonly Sample[] | string
 }
 
-/** The traffic of a region in the last report of its leader, which covers up to a minute. */
+/** A region's traffic from its leader's last heartbeat, which covers up to a minute. */
 export interface RegionMeasure {
   readonly id: number
   readonly storeId: number
@@ -51,11 +51,11 @@ export interface MeasureDeps {
   readonly security: ChannelSecurityOptions | undefined
 }
 
-/** A store that does not answer within this time is shown without figures. */
+/** A store that does not respond within this time is shown without metrics. */
 const maxAnswerMs = 3000
 const maxRegionCount = 50
 
-/** Asks the placement driver and all stores. @throws PdHttpUnreachableError, PdHttpRefusedError */
+/** Queries PD and all stores. @throws PdHttpUnreachableError, PdHttpRefusedError */
 export async function measureCluster(
   { clock, pd, security }: MeasureDeps,
   signal?: AbortSignal,
@@ -104,7 +104,7 @@ async function metricsOf(
       signal,
       timeoutMs: maxAnswerMs,
     })
-    return status === 200 ? readMetrics(text) : `its status port answers ${status}`
+    return status === 200 ? readMetrics(text) : `its status port returned HTTP ${status}`
   } catch (error) {
     return error instanceof Error ? error.message : String(error)
   }

@@ -9,7 +9,7 @@ const sampleLine = /^([a-zA-Z_:][\w:]*)(?:\{(.*)\})? (\S+)/
 const labelPair = /([a-zA-Z_]\w*)="((?:[^"\\]|\\.)*)"/g
 const escapes: Readonly<Record<string, string>> = { '\\n': '\n', '\\"': '"', '\\\\': '\\' }
 
-/** Reads Prometheus' text format. Lines of any other form are left out. */
+/** Parses the Prometheus text format, ignoring lines that are not samples. */
 export function readMetrics(text: string): Sample[] {
   return text.split('\n').flatMap((line) => {
     const [, name, labels = '', value] = sampleLine.exec(line) ?? []

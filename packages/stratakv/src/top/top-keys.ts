@@ -1,11 +1,11 @@
 import { columnCountOf, type TopChoice, topTables } from './top-text.ts'
 
-/** Rows are sorted by traffic until somebody chooses otherwise. */
+/** Rows are sorted by traffic by default. */
 export const firstChoice: TopChoice = { table: 'stores', column: 1 }
 
 export const topHelp = 'Tab or 1 2 3: stores, commands, regions   < >: sort by another column   q: quit'
 
-/** The keys in what a terminal has sent. Arrows are three characters, and fast typing comes together. */
+/** Splits terminal input into key presses. Arrow keys are three characters, and fast typing arrives in one chunk. */
 export function keysIn(text: string): string[] {
   const keys: string[] = []
   for (let at = 0; at < text.length; ) {
@@ -16,7 +16,7 @@ export function keysIn(text: string): string[] {
   return keys
 }
 
-/** What a key does. `quit` ends the screen, and other keys change nothing. */
+/** Applies a key press to the selection. Returns `quit` to exit. Unbound keys have no effect. */
 export function afterKey(choice: TopChoice, key: string): TopChoice | 'quit' {
   const { table, column } = choice
   const turn = (by: number) => {

@@ -7,13 +7,13 @@ export const topTables: readonly TopTable[] = ['stores', 'commands', 'regions']
 
 export interface TopChoice {
   readonly table: TopTable
-  /** Number of the column that the rows are sorted by. */
+  /** Index of the sort column. */
   readonly column: number
 }
 
 interface Column<Row> {
   readonly title: string
-  /** Numbers are sorted with the greatest first. */
+  /** Numbers sort in descending order. */
   readonly weigh: (row: Row) => number | string
   readonly show: (row: Row) => string
 }
@@ -28,7 +28,7 @@ function bytes(value: number | undefined): string {
   return `${count(value / 1024 ** power)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][power]}`
 }
 
-/** Columns that say most come first: the others are left out on a narrow terminal. */
+/** Ordered by importance: later columns are dropped on a narrow terminal. */
 const storeColumns: readonly Column<StoreRow>[] = [
   { title: 'STORE', weigh: ({ address }) => address, show: ({ id, address }) => `${id} ${address}` },
   { title: 'COMMANDS/S', weigh: (row) => row.commandsPerSecond ?? -1, show: (row) => count(row.commandsPerSecond) },
@@ -62,7 +62,7 @@ const regionColumns: readonly Column<RegionMeasure>[] = [
   { title: 'READ', weigh: (row) => row.readBytes, show: (row) => bytes(row.readBytes) },
   { title: 'LEADER', weigh: ({ storeId }) => storeId, show: ({ storeId }) => `store ${storeId}` },
   {
-    title: 'FIRST KEY',
+    title: 'START KEY',
     weigh: ({ startKey }) => startKey,
     show: ({ startKey }) => (startKey === '' ? '(first)' : toEscapedText(fromHex(startKey)).slice(0, 60)),
   },
@@ -72,7 +72,7 @@ export function columnCountOf(table: TopTable): number {
   return { stores: storeColumns, commands: commandColumns, regions: regionColumns }[table].length
 }
 
-/** The screen as lines that are no longer than `width`. */
+/** Renders the screen as lines of at most `width` characters. */
 export function topText(
   view: TopView,
   choice: TopChoice,
@@ -84,11 +84,11 @@ export function topText(
     `${count(commandsPerSecond)} commands/s`,
     `p99 ${milliseconds(p99Ms)}`,
     `${count(failuresPerSecond)} failures/s`,
-    `${waitingCount} wait for locks`,
-    ...(slowed > 0 ? [`writes are slowed down on ${slowed} stores`] : []),
+    `${waitingCount} lock waits`,
+    ...(slowed > 0 ? [`writes throttled on ${slowed} stores`] : []),
   ].join('   ')
   const problems = stores.flatMap(({ id, problem }) =>
-    problem === undefined ? [] : [`store ${id} shows no figures: ${problem}`],
+    problem === undefined ? [] : [`no metrics from store ${id}: ${problem}`],
   )
   const head = [summary, ...problems, '']
   const rows = tableOf(view, choice, size.width)
@@ -101,7 +101,7 @@ function tableOf(view: TopView, { table, column }: TopChoice, width: number): st
   return linesOf(regionColumns, view.regions, column, width)
 }
 
-/** The column that sorts the rows has an arrow, and is always shown. */
+/** The sort column is marked with an arrow and is always shown. */
 function linesOf<Row>(
   columns: readonly Column<Row>[],
   rows: readonly Row[],

@@ -1,14 +1,14 @@
 import type { ClusterMeasure, RegionMeasure, StoreMeasure } from './cluster-measure.ts'
 import type { Sample } from './metrics-text.ts'
 
-/** What the cluster did between two looks at it. `stratakv top --json` prints this. Absent figures are not known. */
+/** Cluster activity between two samples, as printed by `stratakv top --json`. Unknown values are omitted. */
 export interface TopView {
   readonly seconds: number
   readonly commandsPerSecond: number
-  /** 99 of 100 commands were answered within this time. */
+  /** 99th percentile of command latency. */
   readonly p99Ms?: number
   readonly failuresPerSecond: number
-  /** Transactions that wait for locks. */
+  /** Number of transactions waiting for locks. */
   readonly waitingCount: number
   readonly stores: readonly StoreRow[]
   readonly commands: readonly CommandRow[]
@@ -24,12 +24,12 @@ export interface StoreRow {
   readonly available: string
   readonly commandsPerSecond?: number
   readonly p99Ms?: number
-  /** Cores that the process uses. */
+  /** CPU usage of the process, in cores. */
   readonly cpu?: number
   readonly waitingCount?: number
-  /** What clients may write while compaction is behind. Absent: they are not slowed down. */
+  /** The flow control write limit while compaction is behind. Omitted if writes are not throttled. */
   readonly writeLimitBytesPerSecond?: number
-  /** Why there are no figures. */
+  /** Why the store's metrics are unavailable. */
   readonly problem?: string
 }
 
@@ -41,7 +41,7 @@ export interface CommandRow {
 
 const duration = 'tikv_grpc_msg_duration_seconds'
 
-/** @param before an earlier measure of the same cluster */
+/** @param before an earlier sample of the same cluster */
 export function topView(before: ClusterMeasure, after: ClusterMeasure): TopView {
   const seconds = (after.takenAt - before.takenAt) / 1000
   const earlier = new Map(before.stores.map((store) => [store.id, store]))
@@ -100,12 +100,12 @@ function latency(change: readonly Sample[], seconds: number): { commandsPerSecon
   }
 }
 
-/** How much each sample has grown. `undefined`: the store did not show its metrics, or has restarted. */
+/** Returns the increase of each metric, or `undefined` if the store returned no metrics or has restarted. */
 function changeOf(before: StoreMeasure | undefined, after: StoreMeasure): readonly Sample[] | undefined {
   if (before === undefined || typeof before.metrics === 'string' || typeof after.metrics === 'string') return undefined
   const known = new Map(before.metrics.map((sample) => [keyOf(sample), sample.value]))
   const change = after.metrics.map((sample) => ({ ...sample, value: sample.value - (known.get(keyOf(sample)) ?? 0) }))
-  // Counters begin again at 0 when a process does.
+  // Counters reset to 0 when the process restarts.
   return change.some(({ name, value }) => name === `${duration}_count` && value < 0) ? undefined : change
 }
 
@@ -114,8 +114,8 @@ function keyOf({ name, labels }: Sample): string {
 }
 
 /**
- * The duration in seconds below which this share of the commands stayed. As in Prometheus, the values of a bucket are taken to be spread evenly. Above
- * the highest bound nothing is known, and then this is the bound. `undefined`: there were no commands.
+ * Returns a latency quantile in seconds, or `undefined` if there were no commands. As in Prometheus, values are
+ * interpolated linearly within a bucket and capped at the highest finite bound.
  */
 function quantile(change: readonly Sample[], share: number): number | undefined {
   const counts = new Map<number, number>()

@@ -7,7 +7,7 @@ import { ApiMigration } from '../../src/api-migration/api-migration.ts'
 
 const state = enter(noMove, 'copying')
 
-it('names clients of API V1 at once, and not when the last key is copied', async () => {
+it('reports active API V1 clients immediately, without waiting for the copy', async () => {
   const records = createMemoryClusterRecords()
   await records.replace(moveStateName, 0, JSON.stringify(state))
   const v1Callers = [{ address: '10.0.0.7:5511', silentSeconds: 3 }]
@@ -20,7 +20,7 @@ it('names clients of API V1 at once, and not when the last key is copied', async
   await expect(migration.commit()).rejects.toThrow('10.0.0.7:5511 sent a request of API V1 to store 1, 3 s ago')
 })
 
-it('does not commit before every store is there and has copied its keys', async () => {
+it('does not commit until every store is reachable and has copied its keys', async () => {
   const clock = simulatedClock()
   const records = createMemoryClusterRecords()
   await records.replace(moveStateName, 0, JSON.stringify(state))
@@ -49,7 +49,7 @@ it('does not commit before every store is there and has copied its keys', async 
   await pass()
   await pass()
   expect(await phase()).toBe('copying')
-  // Store 2 is back, and has to compare its keys anew.
+  // Store 2 has restarted and must verify its keys again.
   await report(2, [])
   await pass()
   expect(await phase()).toBe('copying')

@@ -9,7 +9,10 @@ const writerCount = 4
 const stepCount = 60
 const keysOfWriter = 6
 
-/** Clients of both versions write at any moment of a move that is begun, taken back and committed at random. A map says what must be there. */
+/**
+ * V1 and V2 clients write throughout a migration that is randomly started, rolled back and committed. A map models the
+ * expected data.
+ */
 async function runHistory(seed: number): Promise<void> {
   const moving = await movingNode(seed)
   const { v1, v2, migration, settle, clock } = moving
@@ -18,7 +21,7 @@ async function runHistory(seed: number): Promise<void> {
   let isV2Served = false
   let isV1Served = true
 
-  /** Each writer has keys of its own, so that the map is exact although they run at the same time. */
+  /** Each writer has its own keys, so that the model is exact despite the concurrency. */
   const write = async (writer: number, step: number) => {
     const key = `${'abmrtx'[below(random, 6)]}${writer}-${below(random, keysOfWriter)}`
     const value = `${step}`
@@ -52,7 +55,7 @@ async function runHistory(seed: number): Promise<void> {
       const work = Array.from({ length: writerCount }, (_, writer) => write(writer, step))
       await settle(Promise.all(work))
       if (step % 10 === 5) await settle(checkAll())
-      // The clients go on while the stores work, so the clock moves only a little.
+      // Advance the clock only slightly, so that the clients keep running while the stores work.
       await clock.advance(below(random, 300))
       if (!isV1Served || below(random, 5) > 0) continue
       if (!isV2Served) {
@@ -62,7 +65,7 @@ async function runHistory(seed: number): Promise<void> {
         await settle(migration.rollBack())
         isV2Served = false
       } else if (below(random, 2) === 0) {
-        // Clients of V1 have been switched for a while, and those of V2 write while the cluster commits.
+        // The V1 clients have been idle for a while, and the V2 clients write during the commit.
         isV1Served = false
         await settle(migration.awaitCopied())
         for (let pause = 0; pause < 12; pause++) {
@@ -78,6 +81,6 @@ async function runHistory(seed: number): Promise<void> {
   }
 }
 
-it('both kinds of clients see what a map has, before, during and after a move', async () => {
+it('V1 and V2 clients match the model before, during and after a migration', async () => {
   for (let seed = 1; seed <= 6; seed++) await runHistory(seed)
 }, 60_000)

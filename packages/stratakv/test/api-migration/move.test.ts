@@ -20,7 +20,7 @@ beforeEach(async () => {
 afterEach(() => moving.close())
 
 describe('a cluster with API V1', () => {
-  it('refuses clients of API V2 before the move, and serves both while it runs', async () => {
+  it('rejects API V2 clients before the migration, and serves both versions during it', async () => {
     const { v1, v2, migration, settle } = moving
     for (const key of ['a', 'region', 'z']) await settle(v1.put(key, `${key} of V1`))
     await expect(settle(v2.get('a'))).rejects.toThrow('Api version in request does not match')
@@ -43,7 +43,7 @@ describe('a cluster with API V1', () => {
     expect((await settle(v1.compareAndSwap('a', swap))).swapped).toBe(false)
   })
 
-  it('is committed once V1 clients are silent, and keeps every key', async () => {
+  it('commits once V1 clients are idle, and keeps every key', async () => {
     const { v1, v2, migration, settle, clock } = moving
     for (let at = 0; at < 50; at++) await settle(v1.put(`key ${at}`, `value ${at}`))
     await settle(migration.begin())
@@ -59,14 +59,14 @@ describe('a cluster with API V1', () => {
     await settle(v2.put('key 9', 'newer'))
     expect(text(await settle(v2.get('key 9')))).toBe('newer')
     await expect(settle(v1.get('key 1'))).rejects.toThrow('Api version in request does not match')
-    await expect(settle(migration.rollBack())).rejects.toThrow('it is committed')
+    await expect(settle(migration.rollBack())).rejects.toThrow('it is already committed')
     await settle(migration.awaitFinished())
     expect((await settle(pairs(v2.scan({})))).length).toBe(49)
   })
 
-  it('collects old versions of raw keys after the move, without a restart, and no old value comes back', async () => {
+  it('garbage-collects old raw versions after the migration without a restart, and resurrects no old value', async () => {
     const { v1, v2, migration, settle, clock, storedCount } = moving
-    // A key that begins with r would be taken for a version of API V2 if garbage was collected too early.
+    // If GC ran too early, a key that starts with r would be mistaken for an API V2 version.
     for (const key of ['a', 'b', 'r of V1']) await settle(v1.put(key, 'old'))
     await settle(migration.begin())
     await settle(migration.awaitCopied())
@@ -76,17 +76,17 @@ describe('a cluster with API V1', () => {
     await settle(migration.awaitFinished())
     for (let at = 0; at < 20; at++) await settle(v2.put('b', `${at}`))
     await settle(v2.delete('r of V1'))
-    // A copy of `b` and its 20 values; the value and the deletion of each of the others.
-    // A write may be acknowledged before the engine has it.
+    // Expected: the copy of `b` and its 20 values, plus a value and a tombstone for each other key. A write may be
+    // acknowledged before it reaches the engine.
     await clock.advance(1000)
     expect(await storedCount()).toBe(25)
-    // The safe point is 10 minutes old, and moves every 10 minutes.
+    // The safe point is 10 minutes old, and advances every 10 minutes.
     await clock.advance(40 * 60_000)
     expect(await storedCount()).toBe(1)
     expect(await settle(pairs(v2.scan({})))).toEqual(['b=19'])
   })
 
-  it('offers raw writes as a stream of changes after the move, without a restart', async () => {
+  it('streams raw writes through CDC after the migration, without a restart', async () => {
     const { node, v1, v2, migration, settle, clock } = moving
     await settle(v1.put('a', 'of V1'))
     await settle(migration.begin())
@@ -94,7 +94,7 @@ describe('a cluster with API V1', () => {
     await settle(migration.commit())
     await settle(migration.awaitFinished())
     const { timestamp: from } = await settle(node.snapshot())
-    // Raw writes take timestamps that were fetched up to 3 seconds ahead.
+    // Raw writes use timestamps that were prefetched up to 3 seconds earlier.
     await clock.advance(5000)
     await settle(v2.put('b', 'of V2'))
     const changes = node.changes({ from })[Symbol.asyncIterator]()
@@ -103,7 +103,7 @@ describe('a cluster with API V1', () => {
     await settle(Promise.resolve(changes.return?.()))
   })
 
-  it('moves keys and values of every length', async () => {
+  it('migrates keys and values of every length', async () => {
     const { v1, v2, migration, settle, clock } = moving
     const longest = 'k'.repeat(8192)
     await settle(v1.put(longest, 'v'.repeat(300_000)))
@@ -115,7 +115,7 @@ describe('a cluster with API V1', () => {
     expect(found.map((pair) => pair.length)).toEqual([6, longest.length + 1 + 300_000])
   })
 
-  it('has its old form again after a rollback, with what V2 clients have written', async () => {
+  it('returns to the V1 format after a rollback, keeping the writes of V2 clients', async () => {
     const { v1, v2, migration, settle } = moving
     await settle(v1.put('a', '1'))
     await settle(migration.begin())
@@ -129,7 +129,7 @@ describe('a cluster with API V1', () => {
     expect(await settle(pairs(v2.scan({})))).toEqual(['a=1', 'b=2'])
   })
 
-  it('names the requests that it cannot take during the move', async () => {
+  it('rejects unsupported requests during the migration with a clear error', async () => {
     const { v1, v2, migration, settle } = moving
     await settle(migration.begin())
     await expect(settle(v2.put('a', 'x', { ttlSeconds: 5 }))).rejects.toThrow('ttl is not enabled')
@@ -139,8 +139,8 @@ describe('a cluster with API V1', () => {
   })
 })
 
-describe('a cluster whose values can expire', () => {
-  it('keeps the time at which they do, on the way and afterwards', async () => {
+describe('a cluster with TTL enabled', () => {
+  it('preserves expiry times during and after the migration', async () => {
     const ttl = await movingNode(2, { 'storage.enable-ttl': true })
     const { v1, v2, migration, settle, clock } = ttl
     await settle(v1.put('stays', 'for ever'))
@@ -160,8 +160,8 @@ describe('a cluster whose values can expire', () => {
   })
 })
 
-describe('a check', () => {
-  it('counts what can move, and names the keys in the way', async () => {
+describe('the key check', () => {
+  it('counts the migratable keys and lists the blocking ones', async () => {
     const { v1, node, settle } = moving
     await settle(v1.put('a', '1'))
     await settle(v1.put('r\0\0\0a', '1'))

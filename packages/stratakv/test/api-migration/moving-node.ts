@@ -7,7 +7,7 @@ import { type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/tes
 import { tikvService } from '../../../server/src/edge/tikv-service.ts'
 import { ApiMigration } from '../../src/api-migration/api-migration.ts'
 
-/** One store with API V1, a client of each version, and the command that moves the cluster. All on one simulated clock. */
+/** One API V1 store, a client for each API version, and the migration driver, all on one simulated clock. */
 export interface MovingNode {
   readonly clock: SimulatedClock
   readonly node: ComposedNode
@@ -15,9 +15,9 @@ export interface MovingNode {
   readonly v1Client: TikvClient
   readonly v2: TikvClient['raw']
   readonly migration: ApiMigration
-  /** Number of stored keys in column family `default`: raw keys of API V1, and versions of those of API V2. */
+  /** Number of keys in the `default` column family: API V1 raw keys and API V2 versions. */
   storedCount(): Promise<number>
-  /** Lets time pass until the promise has settled. */
+  /** Advances the clock until the promise settles. */
   settle<T>(promise: Promise<T>): Promise<T>
   close(): Promise<void>
 }
@@ -25,7 +25,7 @@ export interface MovingNode {
 /** Row 1 of TiDB's table 5. */
 export const tidbKey = Uint8Array.from(Buffer.from('7480000000000000055f728000000000000001', 'hex'))
 
-/** A move has to get along with this much time. */
+/** Time limit for a migration. */
 const withinMs = 120_000
 
 export async function movingNode(seed: number, config: Partial<Config> = {}): Promise<MovingNode> {
@@ -65,7 +65,7 @@ export async function movingNode(seed: number, config: Partial<Config> = {}): Pr
       onProgress: () => {},
     }),
     async storedCount() {
-      // The data of regions begins with z. Before it are the store's own records.
+      // Region data has the prefix z. The store's own metadata sorts before it.
       const cursor = engine.iterate('default', { lowerBound: Uint8Array.of(0x7a) })
       let count = 0
       for (let moved = await cursor.seekToFirst(); moved; moved = await cursor.next()) count++

@@ -52,7 +52,7 @@ it("rejects transactions during the migration, except TiDB's, whose data stays r
     await expect(settle(v1Client.txn((txn) => txn.put(key, 'paid')))).rejects.toThrow('during the migration')
   }
   await expect(settle(v1.put(versionOf(tidbKey), 'raw'))).rejects.toThrow('cannot be written')
-  // The rollback records of the rejected transactions are no obstacle.
+  // The rollback records of the rejected transactions do not block the migration.
   await settle(migration.rollBack())
   expect((await settle(checkKeys(v1, () => {}))).inTheWay).toEqual([])
   await settle(migration.begin())
@@ -63,10 +63,10 @@ it("rejects transactions during the migration, except TiDB's, whose data stays r
 
 it.each<[string, () => Promise<unknown>]>([
   ['a committed transaction', () => moving.node.txn((txn) => txn.put('order/1', 'paid'))],
-  ['a transaction whose key only begins like those of TiDB', () => moving.node.txn((txn) => txn.put('task/1', 'x'))],
+  ['a transaction whose key only shares a prefix with TiDB keys', () => moving.node.txn((txn) => txn.put('task/1', 'x'))],
   ['a prewritten transaction', async () => moving.node.storage.execute(await prewriteOf('order/1', false))],
   ['a raw key in another column family', () => moving.v1.put('meta', 'x', { columnFamily: 'write' })],
-  ['a raw key that looks like a value of TiDB', () => moving.v1.put(versionOf(tidbKey), 'x')],
+  ['a raw key that looks like a TiDB value', () => moving.v1.put(versionOf(tidbKey), 'x')],
 ])('does not start after %s', async (_, write) => {
   const { migration, settle } = moving
   await settle(write())
@@ -91,7 +91,7 @@ it('waits for a transaction that was admitted before the migration', async () =>
   expect((await written).onePhaseCommitTs).toBeGreaterThan(0n)
 })
 
-it("keeps a client's key in the place of the copies when the migration is refused or rolled back early", async () => {
+it("keeps a client's key in the API V2 range when the migration is rejected or rolled back early", async () => {
   const { v1, migration, settle, clock } = moving
   await settle(v1.put('r\0\0\0key', 'mine'))
   await expect(settle(migration.begin())).rejects.toThrow('API V2 has no place for key')
@@ -111,7 +111,7 @@ it('rejects range deletions that would remove copies', async () => {
   await expect(settle(node.storage.unsafeDestroyRange(range))).rejects.toThrow('during the migration')
 })
 
-it("rejects a former leader's copy that arrives after the comparison", async () => {
+it("rejects a former leader's copy that arrives after verification", async () => {
   const { node, v2, migration, settle } = moving
   const { timestamp } = await settle(node.snapshot())
   await settle(migration.begin())

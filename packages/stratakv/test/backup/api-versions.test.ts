@@ -37,8 +37,8 @@ async function backupOf(source: MemoryCluster, mode: BackupMode = 'raw') {
   return { disk, manifest, restore }
 }
 
-describe('a backup knows its API version', () => {
-  it('and the times at which values expire', async () => {
+describe('a backup records its API version', () => {
+  it('and the expiry times of its values', async () => {
     const source = clusterOf('V2, shop')
     source.put(bytes('session'), bytes('s'), hourFromNow)
     source.put(bytes('user'), bytes('u'))
@@ -50,7 +50,7 @@ describe('a backup knows its API version', () => {
     expect(target.pairsAt(target.now())).toEqual(source.pairsAt(source.now()))
   })
 
-  it('and goes from V1 to V2, but not back', async () => {
+  it('and restores from V1 to V2, but not the reverse', async () => {
     const outcomes: string[] = []
     for (const from of ['V1', 'V1TTL', 'V2, shop'] as const) {
       const source = clusterOf(from)
@@ -83,7 +83,7 @@ describe('a backup knows its API version', () => {
     ])
   })
 
-  it('and begins anew in another keyspace, when the restore into the first was cut off', async () => {
+  it('and starts over in another keyspace after an interrupted restore into the first', async () => {
     const source = clusterOf('V1')
     for (let index = 0; index < 20; index++) source.put(Uint8Array.of(index), bytes('v'))
     const { restore } = await backupOf(source)
@@ -97,7 +97,7 @@ describe('a backup knows its API version', () => {
 })
 
 describe('a restore', () => {
-  it('does not mind that a value has expired meanwhile', async () => {
+  it('tolerates values that have expired since the backup', async () => {
     const source = clusterOf('V1TTL')
     source.put(bytes('gone'), bytes('v'), 1)
     source.put(bytes('here'), bytes('v'))
@@ -114,18 +114,18 @@ describe('a restore', () => {
   })
 })
 
-describe('the time at which a value expires', () => {
+describe('the expiry time of a value', () => {
   const nowSeconds = 1_790_000_000
   const timestamp = async () => composeTimestamp(nowSeconds * 1000, 0)
 
-  it('goes with the value that it was set for, also when the key is written meanwhile', async () => {
+  it('matches its value even if the key is written concurrently', async () => {
     const stored = new Map([
       ['a', { value: 'a1', ttl: 0 }],
       ['b', { value: 'b1', ttl: 60 }],
       ['c', { value: 'c1', ttl: 60 }],
     ])
     const scanned: Pair[] = [...stored].map(([key, { value }]) => ({ key: bytes(key), value: bytes(value) }))
-    // Between the scan and the first question, "b" is written without a time to live, and "c" is deleted.
+    // Between the scan and the first TTL request, "b" is written without a TTL and "c" is deleted.
     stored.set('b', { value: 'b2', ttl: 0 })
     stored.delete('c')
     const find = (key: unknown) => stored.get(new TextDecoder().decode(key as Uint8Array))

@@ -15,15 +15,15 @@ async function smallDisk(compress: boolean) {
   return { disk, paths: names.map((name) => `/backup/${name}`) }
 }
 
-/** What went wrong must be found, and laid at the file that is wrong. */
+/** Expects the corruption to be detected and attributed to the right file. */
 async function expectNamed(disk: ReturnType<typeof newDisk>, path: string, what: string): Promise<void> {
   const error = await pairsInBackup(disk).catch((thrown: unknown) => thrown)
   expect(error, what).toBeInstanceOf(BackupDamagedError)
   expect((error as BackupDamagedError).path, what).toBe(path)
 }
 
-describe.each([true, false])('a damaged backup (compressed: %s)', (compress) => {
-  it('is found out by each flipped bit of each file', async () => {
+describe.each([true, false])('a corrupted backup (compressed: %s)', (compress) => {
+  it('is detected for every flipped bit of every file', async () => {
     const { disk, paths } = await smallDisk(compress)
     const dice = seededRandom(6)
     for (const path of paths) {
@@ -39,7 +39,7 @@ describe.each([true, false])('a damaged backup (compressed: %s)', (compress) => 
     await pairsInBackup(disk)
   })
 
-  it('is found out by each cut, by bytes behind the end, by files exchanged and lost', async () => {
+  it('is detected for truncated, extended, swapped and missing files', async () => {
     const { disk, paths } = await smallDisk(compress)
     for (const path of paths) {
       const whole = await bytesOfFile(disk, path)

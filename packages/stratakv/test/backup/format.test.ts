@@ -49,7 +49,7 @@ const manifest = {
 } as const
 
 describe('a data file', () => {
-  it('has the bytes that it always had', async () => {
+  it('matches the golden bytes', async () => {
     const disk = newDisk()
     await disk.createDirectory('/b')
     const writer = await DataFileWriter.create({ fs: disk, checksum }, '/b', 1, { compress: false })
@@ -60,7 +60,7 @@ describe('a data file', () => {
     expect(entry).toEqual(manifest.files[0])
   })
 
-  it('of then is read now', async () => {
+  it('in the golden format is still readable', async () => {
     const disk = newDisk()
     await disk.createDirectory('/b')
     await replaceFile(disk, '/b/data-000001.skb', golden)
@@ -69,7 +69,7 @@ describe('a data file', () => {
     expect(pairs.map(({ key, value }) => `${Buffer.from(key)}=${Buffer.from(value)}`)).toEqual(['city=Ulm', 'old='])
   })
 
-  it('of a newer version is refused by number', async () => {
+  it('of a newer version is rejected with the version number', async () => {
     const disk = newDisk()
     await disk.createDirectory('/b')
     const newer = golden.slice()
@@ -81,13 +81,13 @@ describe('a data file', () => {
   })
 })
 
-describe('a data file of a cluster whose values can expire', () => {
+describe('a data file with TTLs', () => {
   const pairs = [
     { key: bytes('city'), value: bytes('Ulm'), expiresAt: 1_790_000_600 },
     { key: bytes('old'), value: bytes('') },
   ]
 
-  it('has the bytes that it always had, and reads back', async () => {
+  it('matches the golden bytes and round-trips', async () => {
     const disk = newDisk()
     await disk.createDirectory('/b')
     const options = { compress: false, formatVersion: 2 }
@@ -95,7 +95,7 @@ describe('a data file of a cluster whose values can expire', () => {
     for (const pair of pairs) await writer.add(pair)
     const entry = await writer.finish()
     expect(toHex(await bytesOfFile(disk, '/b/data-000001.skb'))).toBe(goldenExpiringFile.replaceAll(/\s/g, ''))
-    // The sum is that of the keys and values alone, as the cluster computes it.
+    // The checksum covers only keys and values, as the cluster's does.
     expect(entry.sum).toEqual(manifest.files[0].sum)
     const found = []
     for await (const batch of readDataFile({ fs: disk, checksum }, '/b', entry, 1)) found.push(...batch)
@@ -104,7 +104,7 @@ describe('a data file of a cluster whose values can expire', () => {
 })
 
 describe('the manifest', () => {
-  it('has the bytes that it always had, and reads back', async () => {
+  it('matches the golden bytes and round-trips', async () => {
     const disk = newDisk()
     await disk.createDirectory('/b')
     await writeManifest(disk, '/b', 'backup.json', manifest)
@@ -112,7 +112,7 @@ describe('the manifest', () => {
     expect(await readManifest(disk, '/b', 'backup.json')).toEqual(manifest)
   })
 
-  it('of API V2 names its keyspace', async () => {
+  it('of an API V2 backup records the keyspace', async () => {
     const disk = newDisk()
     await disk.createDirectory('/b')
     const ofShop = { ...manifest, apiVersion: 'v2', keyspace: 'shop' } as const
@@ -128,25 +128,25 @@ describe('the manifest', () => {
     return decodeSealed('/b/backup.json', bytes(encodeSealed({ ...fields, ...changed })))
   }
 
-  it('of a newer version is refused by number', () => {
+  it('of a newer version is rejected with the version number', () => {
     expect(() => decodeManifest('/b/backup.json', fieldsOf({ format: 3 }))).toThrow(BackupTooNewError)
   })
 
-  it('that makes no sense is refused by the field, though its checksum is right', () => {
+  it('with a valid checksum but an invalid field is rejected with the field name', () => {
     const wrong: [object, RegExp][] = [
-      [{ product: 'other' }, /not of a backup/],
-      [{ mode: 'both' }, /its field mode/],
-      [{ ts: 5 }, /its field ts/],
-      [{ clusterId: '-1' }, /its field clusterId/],
-      [{ start: 'XY' }, /its field start/],
-      [{ startedAtMs: 1.5 }, /its field startedAtMs/],
-      [{ files: {} }, /its field files/],
-      [{ format: 2 }, /its field apiVersion/],
-      [{ format: 2, apiVersion: 'v3' }, /its field apiVersion/],
-      [{ format: 2, apiVersion: 'v2' }, /its field keyspace/],
-      [{ files: [null] }, /a list entry is no object/],
-      [{ files: [{ name: '../../etc/passwd' }] }, /its field name/],
-      [{ files: [{ ...JSON.parse(goldenManifest).files[0], sum: 5 }] }, /a list entry is no object/],
+      [{ product: 'other' }, /not a backup manifest/],
+      [{ mode: 'both' }, /invalid field mode/],
+      [{ ts: 5 }, /invalid field ts/],
+      [{ clusterId: '-1' }, /invalid field clusterId/],
+      [{ start: 'XY' }, /invalid field start/],
+      [{ startedAtMs: 1.5 }, /invalid field startedAtMs/],
+      [{ files: {} }, /invalid field files/],
+      [{ format: 2 }, /invalid field apiVersion/],
+      [{ format: 2, apiVersion: 'v3' }, /invalid field apiVersion/],
+      [{ format: 2, apiVersion: 'v2' }, /invalid field keyspace/],
+      [{ files: [null] }, /a file entry is not an object/],
+      [{ files: [{ name: '../../etc/passwd' }] }, /invalid field name/],
+      [{ files: [{ ...JSON.parse(goldenManifest).files[0], sum: 5 }] }, /a file entry is not an object/],
     ]
     for (const [changed, says] of wrong) {
       const decode = () => decodeManifest('/b/backup.json', fieldsOf(changed))

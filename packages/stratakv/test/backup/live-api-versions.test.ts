@@ -47,7 +47,7 @@ interface BackupFlags extends KeyspaceFlags {
   readonly range?: KeyRange
 }
 
-/** As `stratakv backup` does it. */
+/** Backs up the way `stratakv backup` does. */
 async function backUp({ pd }: Served, name: string, { mode = 'raw', range = wholeRange, ...flags }: BackupFlags = {}) {
   await using connection = await connectCluster(tools, [pd], undefined, flags)
   return await takeBackup(
@@ -59,7 +59,7 @@ async function backUp({ pd }: Served, name: string, { mode = 'raw', range = whol
   )
 }
 
-/** As `stratakv restore` does it. */
+/** Restores the way `stratakv restore` does. */
 async function restore({ pd }: Served, name: string, flags: KeyspaceFlags = {}) {
   await using connection = await connectCluster(tools, [pd], undefined, flags)
   const folder = join(directory, name)
@@ -70,7 +70,7 @@ async function restore({ pd }: Served, name: string, flags: KeyspaceFlags = {}) 
 }
 
 describe('a backup of values that expire', () => {
-  it('goes from API V1TTL to a keyspace of API V2, and they expire at the same time', async () => {
+  it('restores from API V1TTL into an API V2 keyspace with the same expiry times', async () => {
     await using source = await serve({ 'storage.enable-ttl': true })
     await source.node.raw.put('for ever', 'f')
     await source.node.raw.put('session', 's', { ttlSeconds: 600 })
@@ -97,19 +97,19 @@ describe('a backup of values that expire', () => {
   })
 })
 
-describe('a backup of API V1', () => {
-  it('of transactional keys goes into a keyspace too', async () => {
+describe('an API V1 backup', () => {
+  it('of transactional keys can be restored into a keyspace', async () => {
     await using source = await serve({})
     await source.node.txn((txn) => txn.put('balance', '7'))
     expect(await backUp(source, 'txn', { mode: 'txn' })).toMatchObject({ apiVersion: 'v1' })
     await using target = await serve({ 'storage.api-version': 2 })
-    // Without a keyspace this is refused, because the keys are not TiDB's.
+    // Without a keyspace this is rejected, because the keys are not TiDB's.
     await expect(restore(target, 'txn')).rejects.toThrow(ApiVersionMismatchError)
     await restore(target, 'txn', { keyspace: 'DEFAULT' })
     expect(text(await (await target.node.snapshot()).get('balance'))).toBe('7')
   })
 
-  it('of raw keys has to know whether values expire, when no store can be asked', async () => {
+  it('of raw keys requires the TTL setting when no store can be queried', async () => {
     await using source = await serve({ 'server.status-addr': '' })
     await source.node.raw.put('k', 'v')
     await expect(backUp(source, 'raw')).rejects.toThrow(TtlUnknownError)
@@ -118,7 +118,7 @@ describe('a backup of API V1', () => {
 })
 
 describe('a cluster with API V2', () => {
-  it("has TiDB's data in no keyspace", async () => {
+  it("keeps TiDB's data outside of any keyspace", async () => {
     await using source = await serve({ 'storage.api-version': 2 })
     await using tidb = await connectCluster(tools, [source.pd])
     const row = { key: new TextEncoder().encode('t1'), value: new TextEncoder().encode('row') }

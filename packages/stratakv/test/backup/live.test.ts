@@ -19,7 +19,7 @@ import { checksum, linesOf, wholeRange } from '../support/backup-disk.ts'
 
 const [clock, random, fs] = [systemClock(), systemRandom(), createNodeFileSystem()]
 
-/** A node with sockets, and a client that knows nothing but the placement driver's address. */
+/** A node that listens on sockets, and a client that knows only the PD address. */
 interface Served extends AsyncDisposable {
   readonly client: TikvClient
   readonly cluster: ClientCluster
@@ -90,7 +90,7 @@ describe('a live cluster', () => {
   /** Some values are long enough to live in the default column family. */
   const amountText = (amount: number) => `${amount}${' '.repeat(amount % 3 === 0 ? 400 : 0)}`
 
-  /** Moves money about until it is told to stop. */
+  /** Transfers money between accounts until it is stopped. */
   async function transfer(client: TikvClient, seed: number, isOver: () => boolean): Promise<number> {
     const dice = seededRandom(seed)
     let doneCount = 0
@@ -106,7 +106,7 @@ describe('a live cluster', () => {
     return doneCount
   }
 
-  it('is backed up as it was at the timestamp while transactions go on, and restored as that', async () => {
+  it('is backed up and restored as a consistent snapshot while transactions run', async () => {
     await using source = await serve()
     await source.client.txn((txn) => {
       for (let index = 0; index < accountCount; index++) txn.put(account(index), amountText(100))
@@ -137,7 +137,7 @@ describe('a live cluster', () => {
     expect(amounts.reduce((total, amount) => total + amount, 0)).toBe(accountTotal)
   })
 
-  it('keeps garbage collection back while it is backed up, and no longer', async () => {
+  it('holds back GC only for the duration of the backup', async () => {
     await using source = await serve()
     await source.client.txn((txn) => {
       for (let index = 0; index < 3000; index++) txn.put(`key ${index}`, 'old')
@@ -146,7 +146,7 @@ describe('a live cluster', () => {
     const { scan } = source.cluster
     source.cluster.scan = async function* (request) {
       for await (const batch of scan.call(source.cluster, request)) {
-        // What a GC worker asks before it moves the safe point.
+        // The request that a GC worker sends before it advances the safe point.
         const asked = await source.placementDriver.updateServiceSafePoint(
           'gc_worker',
           await source.client.timestamp(),
@@ -167,7 +167,7 @@ describe('a live cluster', () => {
     expect(after.safePoint).toBeGreaterThan(manifest.ts)
   })
 
-  it('is not backed up when PD ignores a service safe point that comes too late', async () => {
+  it('is not backed up when PD ignores a service safe point that is set too late', async () => {
     await using source = await serve()
     const { cluster, placementDriver } = source
     const protect = cluster.protect.bind(cluster)
@@ -180,7 +180,7 @@ describe('a live cluster', () => {
     )
   })
 
-  it('gives its raw keys, which a second cluster then has by its own checksum', async () => {
+  it('has its raw keys restored into a second cluster with a matching checksum', async () => {
     await using source = await serve()
     await using target = await serve()
     const pairs = Array.from({ length: 3000 }, (_, index) => ({

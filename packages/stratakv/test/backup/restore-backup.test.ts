@@ -42,7 +42,7 @@ const restore = (target: MemoryCluster, changed: object = {}, deps: object = {})
 const contentOf = (target: MemoryCluster) => linesOf(target.pairsAt(target.now()))
 
 describe('a restore', () => {
-  it('brings another cluster to what the first was, and leaves no journal', async () => {
+  it('reproduces the source data in another cluster and leaves no journal', async () => {
     const target = new MemoryCluster(8n)
     const before = (await disk.list('/backup')).map(({ name }) => name)
     await restore(target)
@@ -50,7 +50,7 @@ describe('a restore', () => {
     expect((await disk.list('/backup')).map(({ name }) => name)).toEqual(before)
   })
 
-  it('that is cut off anywhere, again and again, goes on where it was', () =>
+  it('resumes after repeated interruptions at any point', () =>
     forSeeds(10, async (seed, random) => {
       const target = new MemoryCluster(100n + BigInt(seed))
       for (;;) {
@@ -65,7 +65,7 @@ describe('a restore', () => {
       expect(contentOf(target)).toBe(backedUp)
     }))
 
-  it('that is cut off writes twice no more than what its journal does not name', async () => {
+  it('rewrites only the data after the last checkpoint when interrupted', async () => {
     const target = new MemoryCluster(8n)
     for (let broken = true; broken; ) {
       target.breaksAfter = 8
@@ -78,7 +78,7 @@ describe('a restore', () => {
     }
     const needed = Math.ceil(backedUp.split('\n').length / 10)
     expect(target.writeCount).toBeGreaterThanOrEqual(needed)
-    // Each try gets 8 batches through, and repeats the two or three that make 3000 bytes at most.
+    // Each attempt writes 8 batches and repeats two or three, which is at most 3000 bytes.
     expect(target.writeCount).toBeLessThan(2 * needed)
     expect(contentOf(target)).toBe(backedUp)
   })
@@ -93,7 +93,7 @@ describe('a restore', () => {
     expect(target.writeCount).toBe(0)
   })
 
-  it('into a range with data is refused, with a key; --overwrite leaves other keys alone', async () => {
+  it('into a non-empty range is rejected with a key; --overwrite keeps other keys', async () => {
     const target = new MemoryCluster(8n)
     const [mine, other] = [source.pairsAt(source.now())[3]!.key, Uint8Array.of(0, 9, 9)]
     target.put(mine, Uint8Array.of(1))
@@ -106,7 +106,7 @@ describe('a restore', () => {
     expect(contentOf(target)).toBe(`${toHex(other)} 02\n${backedUp}`)
   })
 
-  it('whose target somebody else writes to is found out, with the key', async () => {
+  it('detects a concurrent write to the target range and reports the key', async () => {
     for (const what of ['missing', 'different', 'extra'] as const) {
       const target = new MemoryCluster(8n)
       const write = target.write.bind(target)
@@ -118,14 +118,14 @@ describe('a restore', () => {
       const refusal = restore(target)
       await expect(refusal).rejects.toThrow(RestoreMismatchError)
       await expect(refusal).rejects.toMatchObject({ key, what })
-      // As the message says.
+      // Follow the advice in the error message.
       target.write = write
       await restore(target, { overwrite: true })
       expect(contentOf(target)).toContain(backedUp)
     }
   })
 
-  it('says how far it is: each phase to its end', async () => {
+  it('reports the progress of each phase through to completion', async () => {
     const seen: BackupProgress[] = []
     await restore(new MemoryCluster(8n), {}, { onProgress: (progress: BackupProgress) => seen.push(progress) })
     const ends = seen.filter(({ isDone }) => isDone)
@@ -133,7 +133,7 @@ describe('a restore', () => {
     for (const { bytes, bytesTotal } of ends) expect(bytes).toBe(bytesTotal)
   })
 
-  it('keeps the pace that is set', async () => {
+  it('respects the rate limit', async () => {
     const clock = simulatedClock()
     const target = new MemoryCluster(8n)
     await clock.settle(restore(target, { maxBytesPerSecond: 1000, compare: false }, { clock }), 1_000_000)
@@ -143,7 +143,7 @@ describe('a restore', () => {
 })
 
 describe('RateLimit', () => {
-  it('makes each wait for what was taken before it', () => {
+  it('delays each caller by the bytes consumed before it', () => {
     const rate = new RateLimit(1000)
     expect(rate.take(500, 0)).toBe(0)
     expect(rate.take(500, 0)).toBe(400)
@@ -151,7 +151,7 @@ describe('RateLimit', () => {
     expect(rate.take(100, 1000)).toBe(400)
   })
 
-  it('saves no more up than a tenth of a second', () => {
+  it('accumulates at most 100 ms of budget', () => {
     const rate = new RateLimit(1000)
     rate.take(100, 0)
     expect(rate.take(100, 1_000_000)).toBe(0)
@@ -159,7 +159,7 @@ describe('RateLimit', () => {
     expect(rate.take(1, 1_000_000)).toBe(1)
   })
 
-  it('lets everything pass when there is none', () => {
+  it('never delays when unlimited', () => {
     const rate = new RateLimit(Number.POSITIVE_INFINITY)
     for (let index = 0; index < 10; index++) expect(rate.take(1e9, 0)).toBe(0)
   })

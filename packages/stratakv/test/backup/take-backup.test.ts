@@ -31,7 +31,7 @@ function filled(seed = 1): MemoryCluster {
 }
 
 describe('a backup', () => {
-  it('is the cluster as it was at its timestamp, whatever is written meanwhile', () =>
+  it('is a snapshot at its timestamp despite concurrent writes', () =>
     forSeeds(10, async (seed, random) => {
       const cluster = filled(seed)
       cluster.onBatch = () => writeAtRandom(cluster, random, 5)
@@ -47,7 +47,7 @@ describe('a backup', () => {
       expect(linesOf(cluster.pairsAt(cluster.now()))).not.toBe(linesOf(expected))
     }))
 
-  it('holds the range that was asked for, at the timestamp that was asked for', async () => {
+  it('contains the requested range at the requested timestamp', async () => {
     const cluster = filled()
     const at = cluster.now()
     writeAtRandom(cluster, seededRandom(9), 100)
@@ -58,21 +58,21 @@ describe('a backup', () => {
     expect(await pairsInBackup(disk)).toEqual(cluster.pairsAt(at).filter(({ key }) => key[0]! >= 10 && key[0]! < 20))
   })
 
-  it('as of a time that has not come is refused, and nothing begun', async () => {
+  it('at a future timestamp is rejected before it starts', async () => {
     const disk = newDisk()
     const refusal = takeBackup(backupDeps(disk, filled()), { ...smallBackup, at: 1_000_000n })
-    await expect(refusal).rejects.toThrow(/as of 1000000: it is only \d+ there/)
+    await expect(refusal).rejects.toThrow(/1000000 is in the future: the current cluster timestamp is \d+/)
     expect(await disk.stat('/backup/progress.json')).toBeUndefined()
   })
 
-  it('of nothing is a backup too', async () => {
+  it('of an empty range is valid', async () => {
     const disk = newDisk()
     const manifest = await takeBackup(backupDeps(disk, new MemoryCluster()), smallBackup)
     expect(manifest.files).toEqual([])
     expect(await pairsInBackup(disk)).toEqual([])
   })
 
-  it('of raw keys has no timestamp and asks for no protection', async () => {
+  it('of raw keys has no timestamp and sets no service safe point', async () => {
     const cluster = filled()
     const disk = newDisk()
     const manifest = await takeBackup(backupDeps(disk, cluster), { ...smallBackup, mode: 'raw' })
@@ -90,8 +90,8 @@ describe('a backup', () => {
   })
 })
 
-describe('a backup that is cut off', () => {
-  it('by the cluster, anywhere and again and again, is finished as of the timestamp it began with', () =>
+describe('an interrupted backup', () => {
+  it('completes at its original timestamp after repeated cluster failures at any point', () =>
     forSeeds(10, async (seed, random) => {
       const cluster = filled(seed)
       const disk = newDisk()
@@ -114,7 +114,7 @@ describe('a backup that is cut off', () => {
       expect(linesOf(await pairsInBackup(disk))).toBe(linesOf(cluster.pairsAt(ts)))
     }))
 
-  it('by the power, at every sync, is never taken for whole and is finished by the next run', async () => {
+  it('is never mistaken for complete after a power loss at any sync, and the next run completes it', async () => {
     const cluster = new MemoryCluster()
     writeAtRandom(cluster, seededRandom(4), 120)
     const disk = newDisk()
@@ -146,7 +146,7 @@ describe('a backup that is cut off', () => {
     expect(ends.anew).toBeGreaterThan(0)
   })
 
-  /** With some files done, and one half done. */
+  /** Leaves a backup with some complete files and one partial file. */
   async function cutOff(): Promise<{ cluster: MemoryCluster; disk: MemoryDisk }> {
     const cluster = filled()
     const disk = newDisk()
@@ -156,7 +156,7 @@ describe('a backup that is cut off', () => {
     return { cluster, disk }
   }
 
-  it('reads nothing twice that is sound, and what is damaged again', async () => {
+  it('keeps intact files and backs up corrupted ones again', async () => {
     const { cluster, disk } = await cutOff()
     const path = '/backup/data-000003.skb'
     const bytes = await bytesOfFile(disk, path)
@@ -166,14 +166,14 @@ describe('a backup that is cut off', () => {
     expect(linesOf(await pairsInBackup(disk))).toBe(linesOf(cluster.pairsAt(ts)))
   })
 
-  it('refuses other settings than it began with', async () => {
+  it('rejects options that differ from the original ones', async () => {
     const { cluster, disk } = await cutOff()
     const refused = (options: object, says: RegExp, other = cluster) =>
       expect(takeBackup(backupDeps(disk, other), { ...smallBackup, ...options })).rejects.toThrow(says)
-    await refused({ mode: 'raw' }, /of mode txn, and raw is asked for/)
-    await refused({ at: 3n }, /of timestamp \d+, and 3 is asked for/)
+    await refused({ mode: 'raw' }, /has mode txn, but raw was requested/)
+    await refused({ at: 3n }, /has timestamp \d+, but 3 was requested/)
     await refused({ range: { start: Uint8Array.of(1), end: Uint8Array.of(2) } }, /of range \[, \), and \[01, 02\)/)
-    await refused({}, /of cluster 7, and 8 is asked for/, new MemoryCluster(8n))
+    await refused({}, /has cluster 7, but 8 was requested/, new MemoryCluster(8n))
     await expect(takeBackup(backupDeps(disk, cluster), { ...smallBackup, mode: 'raw' })).rejects.toThrow(
       BackupResumeError,
     )
@@ -187,8 +187,8 @@ describe('a backup that is cut off', () => {
   })
 })
 
-describe('the protection against garbage collection', () => {
-  it('begins before the first read, is renewed in time, and ends with the backup', async () => {
+describe('the service safe point', () => {
+  it('is set before the first read, renewed in time, and removed at the end', async () => {
     const cluster = filled()
     const clock = simulatedClock()
     cluster.onBatch = () => clock.advance(250_000)
@@ -196,13 +196,13 @@ describe('the protection against garbage collection', () => {
     const calls = cluster.protectCalls
     expect(calls[0]).toEqual({ ts: manifest.ts, ttlSeconds: 3600 })
     expect(calls.at(-1)).toEqual({ ts: manifest.ts, ttlSeconds: 0 })
-    // 250 s a batch, renewed every 1200 s: each fifth batch.
+    // At 250 s per batch and a renewal every 1200 s, it is renewed every fifth batch.
     const batchCount = Math.ceil(sumOf(manifest).count / cluster.scanBatchCount)
     expect(calls.length).toBeGreaterThanOrEqual(2 + Math.floor(batchCount / 5))
     expect(cluster.protections.size).toBe(0)
   })
 
-  it('that was lost on the way is found out, at the latest at the end', async () => {
+  it('is detected as lost no later than the end of the backup', async () => {
     const cluster = filled()
     const disk = newDisk()
     cluster.onBatch = () => {
@@ -210,10 +210,10 @@ describe('the protection against garbage collection', () => {
       cluster.safePoint = cluster.now()
     }
     await expect(takeBackup(backupDeps(disk, cluster), smallBackup)).rejects.toThrow(SnapshotLostError)
-    await expect(completeManifest(disk, '/backup')).rejects.toThrow(/was cut off/)
+    await expect(completeManifest(disk, '/backup')).rejects.toThrow(/contains an interrupted backup/)
   })
 
-  it('stays when the backup breaks, so that it can be resumed', async () => {
+  it('remains when the backup fails, so that it can be resumed', async () => {
     const cluster = filled()
     cluster.breaksAfter = 3
     await expect(takeBackup(backupDeps(newDisk(), cluster), smallBackup)).rejects.toThrow(ClusterGoneError)
@@ -221,13 +221,13 @@ describe('the protection against garbage collection', () => {
   })
 })
 
-describe('a folder', () => {
-  it('with a complete backup, or with something else, is refused and left alone', async () => {
+describe('a backup directory', () => {
+  it('with a complete backup or other files is rejected and left unchanged', async () => {
     const cluster = filled()
     const disk = newDisk()
     await takeBackup(backupDeps(disk, cluster), smallBackup)
     const before = await bytesOfFile(disk, '/backup/backup.json')
-    await expect(takeBackup(backupDeps(disk, cluster), smallBackup)).rejects.toThrow(/it holds a complete one/)
+    await expect(takeBackup(backupDeps(disk, cluster), smallBackup)).rejects.toThrow(/it already contains a complete backup/)
     expect(await bytesOfFile(disk, '/backup/backup.json')).toEqual(before)
     await disk.createDirectory('/home')
     await replaceFile(disk, '/home/letter.txt', Uint8Array.of(1))
@@ -237,7 +237,7 @@ describe('a folder', () => {
     await expect(completeManifest(disk, '/home')).rejects.toThrow(BackupMissingError)
   })
 
-  it('takes one backup at a time', async () => {
+  it('allows only one backup at a time', async () => {
     const disk = newDisk()
     const lock = await disk.createDirectory('/backup').then(() => disk.lock('/backup/LOCK'))
     await expect(takeBackup(backupDeps(disk, filled()), smallBackup)).rejects.toThrow(/locked/)
@@ -245,7 +245,7 @@ describe('a folder', () => {
   })
 })
 
-it('keys that come out of order are refused, with both keys', async () => {
+it('out-of-order keys are rejected, and the error names both', async () => {
   const cluster = filled()
   const scan = cluster.scan.bind(cluster)
   cluster.scan = async function* (request) {

@@ -29,7 +29,7 @@ export function newDisk(): MemoryDisk {
   return createMemoryDisk({ random: systemRandom() })
 }
 
-/** Writes pairs as text, one on each line. Such texts are quick to compare, and a failed test shows the pairs that differ. */
+/** Formats pairs one per line. Strings are fast to compare, and a failed test shows the pairs that differ. */
 export function linesOf(pairs: readonly Pair[]): string {
   return pairs.map(({ key, value }) => `${toHex(key)} ${toHex(value)}`).join('\n')
 }

@@ -1,16 +1,17 @@
 import { spawnSync } from 'node:child_process'
 
-/** The reason why this machine cannot make network namespaces. `undefined` when it can. */
+/** Returns why this machine cannot create network namespaces, or `undefined` if it can. */
 export function whyNoNetwork(): string | undefined {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'network namespaces need Linux and root'
   const name = `strata-probe-${process.pid}`
   const probe = `ip netns add ${name} && ip link add ${name.slice(-12)} type bridge && ip link del ${name.slice(-12)}; s=$?; ip netns del ${name} 2>/dev/null; exit $s`
-  return spawnSync('sh', ['-c', probe]).status === 0 ? undefined : 'ip(8) may not make namespaces and bridges here'
+  return spawnSync('sh', ['-c', probe]).status === 0 ? undefined : 'ip(8) is not permitted to create namespaces and bridges here'
 }
 
 /**
- * Several hosts, each a network namespace with two connections. `hostAddress` is on a network that all hosts and this process share, and
- * from which a host can be cut off. `backDoor` connects the host with this process alone and is never cut.
+ * Several hosts, each a network namespace with two interfaces. `hostAddress` is on a network shared by all hosts and
+ * this process, from which a host can be isolated. `managementAddress` links the host to this process only and is never
+ * partitioned.
  */
 export class CutNetwork implements Disposable {
   /** Address of this process on the shared network. */
@@ -19,7 +20,7 @@ export class CutNetwork implements Disposable {
   readonly #prefix: string
   readonly #count: number
 
-  /** @param third a number that no other test uses at the time: networks are 10.`third`.0 and 10.`third`.1 and on */
+  /** @param subnet a number that no concurrent test uses; the networks are 10.`subnet`.0, 10.`subnet`.1 and so on */
   constructor(count: number, third: number) {
     this.#id = `sk${process.pid % 10_000}`
     this.#prefix = `10.${third}`

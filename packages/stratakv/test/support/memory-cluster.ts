@@ -13,7 +13,7 @@ interface Version {
 /** Thrown by scans and writes after {@link MemoryCluster.breaksAfter} batches. */
 export class ClusterGoneError extends Error {}
 
-/** A cluster in memory: a map from keys to their versions. Tests compare backups with it. */
+/** An in-memory cluster: a map from keys to their versions. It is the model that tests compare backups with. */
 export class MemoryCluster implements Cluster {
   readonly clusterId: bigint
   keyspace: string | undefined
@@ -46,7 +46,7 @@ export class MemoryCluster implements Cluster {
     entry.versions.unshift({ ts: this.now(), value, expiresAt })
   }
 
-  /** All pairs as they were at `ts`, in the order of their keys. */
+  /** All pairs at `ts`, in key order. */
   pairsAt(ts: Timestamp): Pair[] {
     const pairs: Pair[] = []
     for (const { key, versions } of this.#versions.values()) {
@@ -100,7 +100,7 @@ export function randomBytes(random: Random, maxLength: number): Uint8Array {
   return Uint8Array.from({ length: random.uint32() % (maxLength + 1) }, () => random.uint32() & 0xff)
 }
 
-/** Writes and deletes few keys again and again, so that they have many versions. */
+/** Repeatedly writes and deletes a few keys, so that they have many versions. */
 export function writeAtRandom(cluster: MemoryCluster, random: Random, count: number): void {
   for (let index = 0; index < count; index++) {
     const key = Uint8Array.of(1 + (random.uint32() % 40), random.uint32() % 8)

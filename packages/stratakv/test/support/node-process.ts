@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 
-/** How a process ended. */
+/** How a process exited. */
 export interface Exit {
   readonly code: number | null
   readonly signal: NodeJS.Signals | null
@@ -10,25 +10,25 @@ export interface Exit {
   readonly stderr: string
 }
 
-/** The process ended before it said that it was ready. */
+/** The process exited before it was ready. */
 export class NotReadyError extends Error {
   readonly exit: Exit
   constructor(exit: Exit) {
-    super(`the node ended with ${exit.code ?? exit.signal}: ${exit.stderr}`)
+    super(`the node exited with ${exit.code ?? exit.signal}: ${exit.stderr}`)
     this.exit = exit
   }
 }
 
 export interface NodeProcessOptions {
-  /** The bundle of the command. */
+  /** Path of the CLI bundle. */
   readonly command: string
-  /** Default `server`. */
+  /** Default: `server`. */
   readonly subcommand?: 'server' | 'playground' | 'pd'
-  /** After the subcommand. */
+  /** Arguments after the subcommand. */
   readonly flags: readonly string[]
   /** Command that runs node as its child, such as strace with its options. It must pass on the exit code. */
   readonly tracer?: readonly string[]
-  /** Command that replaces itself by node, such as `ip netns exec NAME`. */
+  /** Command that execs node, such as `ip netns exec NAME`. */
   readonly launcher?: readonly string[]
 }
 
@@ -54,7 +54,7 @@ export class NodeProcess implements AsyncDisposable {
     this.store = /store +(\S+)/.exec(output.stdout)?.[1] ?? ''
   }
 
-  /** Resolves when the node has said that it is ready. @throws NotReadyError */
+  /** Resolves when the node has printed its startup banner. @throws NotReadyError */
   static start(options: NodeProcessOptions): Promise<NodeProcess> {
     const launched = launch(options)
     const { child, exited, output } = launched
@@ -64,19 +64,19 @@ export class NodeProcess implements AsyncDisposable {
           resolve(new NodeProcess(launched, options.tracer !== undefined))
         }
       })
-      // Too late if it was ready: the promise is settled then.
+      // No effect if the node was already ready, because the promise is settled.
       exited.then((exit) => reject(new NotReadyError(exit)), reject)
     })
   }
 
   /**
-   * Starts a node whose greeting nobody reads, and stops it when its log says that it was not read.
-   * `flags` must ask for `--log-level debug`.
+   * Starts a node with its standard output closed, and stops it once it logs the failed banner write. `flags` must
+   * include `--log-level debug`.
    */
   static async runUnread(options: NodeProcessOptions, signal: NodeJS.Signals): Promise<Exit> {
     const { child, exited, output } = launch(options)
     child.stdout!.destroy()
-    while (!output.stderr.includes('the greeting was not read')) {
+    while (!output.stderr.includes('failed to write the startup banner')) {
       const isOver = await Promise.race([exited.then(() => true), once(child.stderr!, 'data').then(() => false)])
       if (isOver) return exited
     }
@@ -84,7 +84,7 @@ export class NodeProcess implements AsyncDisposable {
     return exited
   }
 
-  /** Runs a command that is to end by itself. */
+  /** Runs a command that is expected to exit by itself. */
   static run(options: NodeProcessOptions): Promise<Exit> {
     return launch(options).exited
   }
@@ -95,7 +95,7 @@ export class NodeProcess implements AsyncDisposable {
     return this.#isTraced ? Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim()) : pid
   }
 
-  /** What it has printed on standard output so far. */
+  /** The standard output so far. */
   get greeting(): string {
     return this.#output.stdout
   }
@@ -104,12 +104,12 @@ export class NodeProcess implements AsyncDisposable {
     return /status +(\S+)/.exec(this.#output.stdout)![1]!
   }
 
-  /** Resolves when the log has this text. */
+  /** Resolves when the log contains this text. */
   async logged(text: string): Promise<void> {
     while (!this.#output.stderr.includes(text)) await once(this.#child.stderr!, 'data')
   }
 
-  /** Sends a signal; `exited` tells what came of it. */
+  /** Sends a signal. Await `exited` for the result. */
   signal(signal: NodeJS.Signals): void {
     process.kill(this.pid, signal)
   }

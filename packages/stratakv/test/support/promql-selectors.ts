@@ -12,13 +12,15 @@ interface Selector {
   readonly matchers: readonly Matcher[]
 }
 
-/** Labels that Prometheus itself gives to everything that it scrapes. */
+/** Labels that Prometheus adds to everything it scrapes. */
 const labelsOfPrometheus: ReadonlySet<string> = new Set(['instance', 'job'])
 
-/** What a query asks for that none of the samples has: one sentence for each. A query that cannot be parsed is one sentence too. */
+/**
+ * Returns one message for each part of a query that matches no sample, or one message if the query cannot be parsed.
+ */
 export function unansweredParts(query: string, samples: ReadonlyMap<string, readonly Sample[]>): string[] {
   const { selectors, labels, isWrong } = partsOf(query)
-  if (isWrong) return [`no PromQL: ${query}`]
+  if (isWrong) return [`invalid PromQL: ${query}`]
   const missing = selectors.flatMap(({ metric, matchers }) => {
     const found = samples.get(metric)
     if (found === undefined) return [`no metric ${metric}`]
@@ -34,7 +36,7 @@ export function unansweredParts(query: string, samples: ReadonlyMap<string, read
 }
 
 function isMet({ label, operator, value }: Matcher, { labels }: Sample): boolean {
-  // Without this, `type!="read"` would be met by a metric that has no such label.
+  // Without this, `type!="read"` would match a metric that has no such label.
   if (!(label in labels)) return labelsOfPrometheus.has(label)
   const own = labels[label]!
   const isEqual = operator.endsWith('~') ? new RegExp(`^(?:${value})$`).test(own) : own === value

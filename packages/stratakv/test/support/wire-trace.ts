@@ -1,4 +1,4 @@
-/** A gRPC message that the process sent: an answer, or one of several. */
+/** A gRPC response message that the process sent. */
 export interface SentData {
   /** The port that the connection was made to. */
   readonly port: number
@@ -23,8 +23,8 @@ export const wireTraceOptions = [
 ] as const
 
 /**
- * Finds the sent messages in the output of strace. A write counts as done when its call begins, a sync only when its call has ended. So a
- * missing sync is never overlooked.
+ * Extracts the sent messages from strace output. A write counts from the start of its call, but a sync only from the
+ * end of its call, so a missing sync is never overlooked.
  */
 export function readWireTrace(lines: readonly string[]): SentData[] {
   const unsynced = new Map<string, number[]>()
@@ -66,7 +66,7 @@ export function readWireTrace(lines: readonly string[]): SentData[] {
       synced.set(target, bytes)
       unsynced.delete(target)
     } else if (isResumed) {
-      // What it does was seen when it began.
+      // The call was already handled when it started.
     } else if (call.startsWith('unlink')) {
       if (log !== undefined) unsynced.delete(log)
     } else if (log !== undefined) {

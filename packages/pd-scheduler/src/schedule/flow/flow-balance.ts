@@ -13,29 +13,30 @@ export type FlowMeasure = keyof Flow
 
 /** How much imbalance is tolerated, and which moves are worth it. */
 export interface FlowBalanceOptions {
-  /** The measure that has to become more even, and the one that must not become much less even. */
+  /** The primary measure, which must become more balanced, and the secondary one, which must not get much worse. */
   readonly priorities: readonly [FlowMeasure, FlowMeasure]
-  /** Smallest flow that is worth a move, for each second. */
+  /** Minimum per-second flow that justifies a move. */
   readonly minFlow: Flow
-  /** A store gives something away when its load is more than the mean times this. */
+  /** A store is a source if its load exceeds the mean times this ratio. */
   readonly sourceTolerance: number
-  /** A store takes something when its load times this is less than the mean. */
+  /** A store is a target if its load times this ratio is below the mean. */
   readonly targetTolerance: number
-  /** True when both measures have to be beyond the tolerance, on either side. */
+  /** True if both measures must exceed the tolerance, for sources and targets. */
   readonly isStrict: boolean
   /**
-   * After a move, the target's load must not be more than this share of what the source had before. Less than 1, so that each move makes the two
-   * more even and none is undone. PD compares the loads after the move, and then leaves two equally hot regions together.
+   * After a move, the target's load must not exceed this fraction of the source's load before it. Below 1, so that each
+   * move improves the balance and none is undone. PD compares both loads after the move, and so leaves two equally hot
+   * regions together.
    */
   readonly maxRatio: number
   /** The same for the second measure. */
   readonly maxSecondRatio: number
   readonly minHitCount: number
-  /** Regions that are looked at for one store, those with the highest flow first. */
+  /** Maximum number of regions considered per store, hottest first. */
   readonly maxRegionCount: number
 }
 
-/** A move of a hot region that has been ordered, and is not in the reports yet. */
+/** A hot region move that was dispatched but is not yet reflected in heartbeats. */
 export interface HotMove {
   readonly regionId: RegionId
   readonly kind: FlowKind
@@ -51,11 +52,11 @@ export interface PlannedHotMove {
 }
 
 /**
- * Plans to move one hot region so that the traffic of two stores becomes more even: its leader, or one replica. `undefined` when no store is
- * beyond the tolerance, or no region fits.
+ * Plans to move the leader or one replica of a hot region to balance the traffic of two stores. Returns `undefined` if
+ * no store exceeds the tolerance or no region is suitable.
  *
- * @param moving moves that are under way count as made
- * @param isExcluded regions that must stay, such as those that have moved not long ago
+ * @param moving moves in flight, which are counted as complete
+ * @param isExcluded selects regions that must not move, such as recently moved ones
  */
 export function balanceFlow(
   view: ClusterView,
@@ -99,7 +100,7 @@ export function balanceFlow(
   return undefined
 }
 
-/** The hottest regions on a store. @param isLed only those that it leads */
+/** The hottest regions on a store. @param leadersOnly only regions whose leader is on the store */
 function* onStore(view: ClusterView, hot: readonly HotRegion[], id: StoreId, isLed: boolean, maxCount: number) {
   let count = 0
   for (const { regionId, flow } of hot) {
@@ -114,7 +115,7 @@ function* onStore(view: ClusterView, hot: readonly HotRegion[], id: StoreId, isL
 function targetsOf(view: ClusterView, state: RegionState, source: StoreView, role: FlowRole): StoreView[] {
   if (role === 'peer') return replicaTargets(view, state, source)
   if (!isSettled(state, view) || view.hasOperator(state.region.id) || !view.isHeard(state)) return []
-  // Others keep the leaders of a paused store where they are.
+  // Another scheduler controls the leaders of a paused store.
   if (source.isLeaderTransferPaused) return []
   const followers = followersThatCaughtUp(state).filter((id) => mayTakeLead(state, id, view))
   return storesOf(view, followers)
@@ -140,7 +141,7 @@ function loadsOf(
 ): ReadonlyMap<StoreId, Flow> {
   const loads = new Map(stores.map(({ id }) => [id, { ...view.flows.load(kind, role, id) }]))
   for (const move of moving) {
-    // All replicas are written to, but only leaders are read from. So each move of a region that is read changes where the load is.
+    // Writes go to all replicas, but reads only to leaders, so a move of either role shifts read load.
     if (move.kind !== kind || (kind === 'write' && move.role !== role)) continue
     for (const [id, sign] of [
       [move.source, -1],

@@ -1,10 +1,10 @@
 import type { RegionState } from '../../region-state.ts'
 import type { ClusterView } from '../cluster-view.ts'
 
-/** Most regions that are returned for each kind of traffic. */
+/** Maximum number of regions returned per flow kind. */
 const maxCount = 1000
 
-/** The regions with the most traffic, by bytes: those that are written to, then those that are read. Each is there once. */
+/** The hottest regions by bytes, without duplicates: write-hot regions first, then read-hot ones. */
 export function hottestRegions(view: ClusterView): RegionState[] {
   const { hotRegionCacheHitsThreshold } = view.config
   const hot = (['write', 'read'] as const).flatMap((kind) =>

@@ -3,51 +3,51 @@ import type { RegionState } from '../../region-state.ts'
 
 export type FlowKind = 'write' | 'read'
 
-/** What a region or a store takes each second. */
+/** Per-second traffic of a region or store. */
 export interface Flow {
   readonly bytes: number
   readonly keys: number
 }
 
-/** `leader`: the flow of regions that the store leads. `peer`: the flow of all replicas there. Only leaders are read from. */
+/** `leader`: the flow of the store's leaders. `peer`: the flow of all its replicas. Only leaders serve reads. */
 export type FlowRole = 'leader' | 'peer'
 
-/** A region with much traffic. */
+/** A region whose traffic is above the hot threshold. */
 export interface HotRegion {
   readonly regionId: RegionId
-  /** Average of the last measurements; older ones count less. */
+  /** Exponential moving average of the measurements. */
   readonly flow: Flow
-  /** Measurements in a row in which the region had much traffic. */
+  /** Number of consecutive hot measurements (PD's hot degree). */
   readonly hitCount: number
 }
 
-/** The traffic of regions and stores, from the reports of regions. */
+/** Traffic statistics of regions and stores, from region heartbeats. */
 export interface FlowDirectory {
-  /** Regions that had much traffic in at least `minHitCount` measurements in a row, in no order. */
+  /** Regions with at least `minHitCount` consecutive hot measurements, unordered. */
   hot(kind: FlowKind, minHitCount: number): HotRegion[]
-  /** True when the region takes much more than others, by writes or by reads. Only the scheduler for hot regions moves it then. */
+  /** True if the region is write-hot or read-hot. Only the hot region scheduler balances such regions. */
   isHot(id: RegionId, minHitCount: number): boolean
   /** The flow of all regions on a store. */
   load(kind: FlowKind, role: FlowRole, id: StoreId): Flow
 }
 
-/** Less traffic never makes a region hot, for each second (pd v6.1.0, server/statistics/hot_peer_cache.go). */
+/** Minimum per-second flow of a hot region (pd v6.1.0, server/statistics/hot_peer_cache.go). */
 const hotFlows: Readonly<Record<FlowKind, Flow>> = {
   write: { bytes: 1024, keys: 32 },
   read: { bytes: 8 * 1024, keys: 128 },
 }
 
 /**
- * A hot region takes this many times the mean of all regions. PD has no such bound: when all regions have about the same traffic, all are hot there,
- * and the balancers leave all of them alone.
+ * A hot region has at least this multiple of the mean region flow. PD has no such bound: under uniform load it
+ * considers all regions hot, and its balancers then move none of them.
  */
 const hotRatio = 1.5
 /**
- * Reports are added up until they cover this many seconds, which is then one measurement. Regions report every 60 s, but at once when they
- * change, and the few seconds before a change say little.
+ * Heartbeats are accumulated into one measurement until they cover this many seconds. Regions report every 60 s, but
+ * also immediately on a change, and such short intervals are noisy.
  */
 const measureSeconds = 30
-/** One quiet measurement may be chance. After a second one, the region is not hot any more. */
+/** One cold measurement may be noise. After two, the region is no longer hot. */
 const maxQuietCount = 2
 
 const kinds: readonly FlowKind[] = ['write', 'read']
@@ -68,8 +68,8 @@ interface Entry {
 }
 
 /**
- * Measures the traffic of each region, and sums it up for each store. Only regions with traffic take memory, about 300 bytes each. A region that
- * moves takes its flow with it at once, because its figures go on.
+ * Tracks the traffic of each region and sums it per store. Only regions with traffic use memory, about 300 bytes each.
+ * When a region moves, its flow is attributed to the new store immediately.
  */
 export class RegionFlows implements FlowDirectory {
   readonly #entries: Readonly<Record<FlowKind, Map<RegionId, Entry>>> = { write: new Map(), read: new Map() }
@@ -82,18 +82,18 @@ export class RegionFlows implements FlowDirectory {
   }
   readonly #regionCount: () => number
 
-  /** @param regionCount the present number of all regions, with or without traffic */
+  /** @param regionCount returns the total number of regions, with or without traffic */
   constructor(regionCount: () => number) {
     this.#regionCount = regionCount
   }
 
-  /** Handles an accepted report. */
+  /** Handles an accepted heartbeat. */
   note(state: RegionState): void {
     this.#note('write', state, state.bytesWritten, state.keysWritten)
     this.#note('read', state, state.bytesRead, state.keysRead)
   }
 
-  /** The region does not exist any more. */
+  /** Called when a region no longer exists. */
   forget(id: RegionId): void {
     for (const kind of kinds) {
       const entry = this.#entries[kind].get(id)
@@ -183,7 +183,7 @@ export class RegionFlows implements FlowDirectory {
   }
 }
 
-/** Sums of fractions do not come back to exactly 0, and must not fall below it. */
+/** Floating-point sums do not return to exactly 0, so they are clamped. */
 function addTo(sum: { bytes: number; keys: number }, { bytes, keys }: Flow, sign: 1 | -1): void {
   sum.bytes = Math.max(0, sum.bytes + sign * bytes)
   sum.keys = Math.max(0, sum.keys + sign * keys)

@@ -1,8 +1,9 @@
 const groupBytes = 8
 
 /**
- * The reason why a key is not in memcomparable form, in PD's words; `undefined`: it is. Regions of transactional data have such keys: groups
- * of 8 bytes, each followed by 255 minus the number of bytes that are only padding. Bytes behind the last group are allowed.
+ * Returns PD's error message if a key is not memcomparable-encoded, otherwise `undefined`. The encoding, used for
+ * transactional keys, consists of 8-byte groups, each followed by 255 minus its number of padding bytes. Trailing bytes
+ * after the last group are allowed.
  */
 export function encodingProblem(key: Uint8Array): string | undefined {
   for (let at = 0; ; at += groupBytes + 1) {

@@ -6,14 +6,14 @@ import { allowsStore } from './placement-rule.ts'
 import { fitRegion, isAsGood } from './region-fit.ts'
 
 /**
- * True when a peer may move from one store to another, as far as the placement rules go: the new store suits the rule that the peer counts for,
- * and is as far from the other peers of the rule. The region fits its rules afterwards as well as before.
+ * True if moving a peer does not worsen the region's fit: the target store matches the peer's rule, and is at least as
+ * isolated from the rule's other peers.
  */
 export function mayMovePeer(state: RegionState, from: StoreId, to: StoreId, view: ClusterView): boolean {
   const [source, target] = [view.store(from), view.store(to)]
   const rules = view.rules.of(state.region) ?? []
   if (source === undefined || target === undefined) return false
-  // This is asked for many regions and stores, so the search for the fit comes last.
+  // This runs for many regions and stores, so the expensive fit comes last.
   if (!rules.some((rule) => allowsStore(rule, target.labels))) return false
   const fits =
     rules.length === 1 ? [{ rule: rules[0]!, peers: state.region.peers }] : fitRegion(state, rules, view).fits
@@ -29,17 +29,17 @@ export function mayMovePeer(state: RegionState, from: StoreId, to: StoreId, view
   )
 }
 
-/** True when a follower may become the leader, by the state of its store and by the placement rules. */
+/** True if the store's state and the placement rules allow its follower to become the leader. */
 export function mayTakeLead(state: RegionState, storeId: StoreId, view: ClusterView): boolean {
   return mayLead(view.store(storeId)) && rulesAllowLeader(state, storeId, view)
 }
 
-/** True when the region fits its placement rules as well as before if the peer on this store leads it. */
+/** True if making the peer on this store the leader does not worsen the region's fit. */
 export function rulesAllowLeader(state: RegionState, storeId: StoreId, view: ClusterView): boolean {
   const peer = state.region.peers.find((each) => each.storeId === storeId)
   const rules = view.rules.of(state.region)
   if (peer === undefined || peer.role !== 'voter' || rules === undefined) return false
-  // Most regions have no rule for the leader itself. Then any voter may lead.
+  // Most regions have no leader or follower rule, so any voter may become the leader.
   if (rules.every(({ role }) => role === 'voter' || role === 'learner')) return true
   return isAsGood(fitRegion({ ...state, leader: peer }, rules, view), fitRegion(state, rules, view))
 }

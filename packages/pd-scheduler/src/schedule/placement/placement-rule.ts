@@ -2,35 +2,38 @@ import type { Peer, PeerId, StoreLabel } from '@stratakv/core'
 import { isVoter } from '../operator-step.ts'
 import type { KeyRange } from './range-index.ts'
 
-/** `voter`: the peer may lead. `leader`: it should lead. `follower`: it votes, but should not lead. `learner`: it does not vote. */
+/**
+ * `voter`: may be the leader. `leader`: should be the leader. `follower`: votes, but should not be the leader.
+ * `learner`: does not vote.
+ */
 export type RuleRole = 'leader' | 'voter' | 'follower' | 'learner'
 
-/** A condition for the labels of a store. */
+/** A constraint on store labels. */
 export interface LabelConstraint {
   readonly key: string
   readonly op: 'in' | 'notIn' | 'exists' | 'notExists'
   readonly values: readonly string[]
 }
 
-/** Says how many peers of one role the regions of a key range should have, and on which stores. */
+/** Specifies how many peers of one role the regions of a key range should have, and on which stores. */
 export interface PlacementRule extends KeyRange {
   readonly groupId: string
   /** Unique within the group. */
   readonly id: string
   /** Rules of a group apply in the order of this number, then of their ids. */
   readonly index: number
-  /** True: the rules of the group that come before this one do not apply. */
+  /** If true, the preceding rules of the group do not apply. */
   readonly override: boolean
   readonly role: RuleRole
   /** Number of peers, 1 or more. */
   readonly count: number
-  /** A store has to fulfil all of them. */
+  /** A store must satisfy all of them. */
   readonly constraints: readonly LabelConstraint[]
   /** As `replication.location-labels`, for the peers of this rule. */
   readonly locationLabels: readonly string[]
   /** As `replication.isolation-level`, for the peers of this rule; empty: none. */
   readonly isolationLevel: string
-  /** Number of changes since the rule was made. */
+  /** Number of changes since the rule was created. */
   readonly version: number
   /** Unix seconds. */
   readonly createdAt: number
@@ -40,7 +43,7 @@ export interface RuleGroup {
   readonly id: string
   /** Groups apply in the order of this number, then of their ids. */
   readonly index: number
-  /** True: the groups that come before this one do not apply where this one has rules. */
+  /** If true, the preceding groups do not apply where this group has rules. */
   readonly override: boolean
 }
 
@@ -70,12 +73,12 @@ function fulfils(labels: readonly StoreLabel[], { key, op, values }: LabelConstr
   }
 }
 
-/** The value of a label, whose key is compared without case; empty when there is none. */
+/** The value of a label, matching its key case-insensitively; empty if there is none. */
 export function labelValue(labels: readonly StoreLabel[], key: string): string {
   return labels.find((label) => label.key.toLowerCase() === key.toLowerCase())?.value ?? ''
 }
 
-/** True when the peer has the role that the rule asks for. */
+/** True when the peer has the role that the rule requires. */
 export function hasRole({ role }: PlacementRule, peer: Peer, leaderId: PeerId | undefined): boolean {
   if (role === 'learner') return !isVoter(peer)
   if (role === 'leader') return peer.id === leaderId

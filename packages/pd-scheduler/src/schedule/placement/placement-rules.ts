@@ -27,42 +27,42 @@ export interface PlacementRulesDeps {
   readonly settings: PlacementSettings
   /** The stores without tombstones. */
   stores(): readonly StoreRecord[]
-  /** Called after a change. Other rules apply to some regions from this key on. */
+  /** Called after a change that may affect regions from this key on. */
   onChange(startKey: Uint8Array): void
 }
 
-/** What is saved when an operator has removed the default rule. */
+/** The persisted marker for a removed default rule. */
 interface RemovedRule {
   readonly isRemoved: true
 }
 
-/** The rules as they follow from what is saved and from the options. */
+/** The rules derived from the persisted rules and the options. */
 interface PresentRules {
   readonly config: PlacementConfig
   readonly set: RuleSet
   readonly index: RuleIndex
 }
 
-/** Most rules of a cluster. More are refused. */
+/** Maximum number of rules per cluster. */
 const maxRules = 10_000
 
 const defaultKey = ruleKey('pd', 'default')
 
 /**
- * The placement rules of the cluster. They are kept across restarts.
+ * Manages and persists the cluster's placement rules.
  *
- * The rule `default` of the group `pd` is there from the beginning. Its count, location labels and isolation level are the options
- * `max-replicas`, `location-labels` and `isolation-level`: a change of the rule changes the options, and the other way round. With the
- * role `leader`, its count is always 1.
+ * The rule `pd/default` exists from the start. Its count, location labels and isolation level mirror the options
+ * `max-replicas`, `location-labels` and `isolation-level`: changing either side changes the other. With the role
+ * `leader`, its count is always 1.
  */
 export class PlacementRules {
   readonly #deps: PlacementRulesDeps
-  /** The default rule is only here if an operator has changed more than its options. */
+  /** Contains the default rule only if a user has changed more than its mirrored options. */
   #saved: RuleSet
   #isDefaultRemoved: boolean
   #present: PresentRules | undefined
 
-  /** @throws MetadataValueError, RuleCoverageError when what was saved is invalid */
+  /** @throws MetadataValueError, RuleCoverageError if the persisted rules are invalid */
   constructor(deps: PlacementRulesDeps) {
     const { values } = deps
     this.#deps = deps
@@ -76,7 +76,7 @@ export class PlacementRules {
     this.#refresh()
   }
 
-  /** False when an operator has removed the default rule. The options that belong to it have no effect then. */
+  /** False if a user has removed the default rule. Its mirrored options then have no effect. */
   get hasDefault(): boolean {
     return !this.#isDefaultRemoved
   }
@@ -92,8 +92,8 @@ export class PlacementRules {
   }
 
   /**
-   * Changes rules and groups: all that `edit` changes, or nothing. Resolves when the change is saved.
-   * @param edit makes the new set from the present one. It may be called twice.
+   * Changes rules and groups atomically. Resolves when the change is saved.
+   * @param edit derives the new set from the current one. It may be called twice.
    * @throws InvalidPlacementRuleError, RuleCoverageError, InvalidPlacementConfigError, PdLimitError
    */
   async change(edit: (present: RuleSet) => RuleSet): Promise<void> {
@@ -102,7 +102,7 @@ export class PlacementRules {
     const asked = edit(this.set)
     this.#check(asked)
     const rule = asked.rules.get(defaultKey)
-    // The options are changed first. If the process ends here, the rule still agrees with them, because it is made from them.
+    // Change the options first. After a crash here, the rule still agrees with them, because it is derived from them.
     if (rule !== undefined && !isSame(followed(rule), followed(defaultRule(settings.current)))) {
       const { count: maxReplicas, locationLabels, isolationLevel } = rule
       await settings.change({ maxReplicas, locationLabels, isolationLevel })
@@ -136,7 +136,7 @@ export class PlacementRules {
     this.#deps.onChange(firstKey(changed.flatMap((key) => [before.rules.get(key), rules.get(key)])))
   }
 
-  /** The old rule if nothing has changed. Otherwise the new one, with its version and the time at which it was made. */
+  /** Returns the old rule if nothing has changed, otherwise the new one with its version and creation time set. */
   #dated(rule: PlacementRule, old: PlacementRule | undefined): PlacementRule {
     if (old === undefined) return { ...rule, version: 0, createdAt: Math.floor(this.#deps.clock.unixMs() / 1000) }
     const { version, createdAt } = old
@@ -165,7 +165,7 @@ export class PlacementRules {
     }
   }
 
-  /** Makes the set and its index anew when the rules or the options have changed. */
+  /** Rebuilds the set and its index if the rules or the options have changed. */
   #refresh(): PresentRules {
     const config = this.#deps.settings.current
     if (this.#present?.config !== config) {
@@ -187,7 +187,7 @@ export function decodeRule(json: RuleJson | RemovedRule): PlacementRule | undefi
   return 'isRemoved' in json ? undefined : readRule(json)
 }
 
-/** The rule that a cluster has from the beginning. */
+/** The initial rule of every cluster. */
 export function defaultRule({ maxReplicas, locationLabels, isolationLevel }: PlacementConfig): PlacementRule {
   return {
     ...{ groupId: 'pd', id: 'default', index: 0, override: false },
@@ -197,12 +197,12 @@ export function defaultRule({ maxReplicas, locationLabels, isolationLevel }: Pla
   }
 }
 
-/** What the default rule has from the options. */
+/** The fields of the default rule that mirror the options. */
 function followed({ count, locationLabels, isolationLevel }: PlacementRule) {
   return { count, locationLabels, isolationLevel }
 }
 
-/** The lowest start of a rule; the very first key when there is none, because then only groups have changed. */
+/** The lowest start key of the rules. If there are none, only groups have changed, and the empty key is returned. */
 function firstKey(rules: readonly (PlacementRule | undefined)[]): Uint8Array {
   const [first] = rules.flatMap((rule) => (rule === undefined ? [] : [rule.startKey])).sort(compareBytes)
   return first ?? new Uint8Array(0)

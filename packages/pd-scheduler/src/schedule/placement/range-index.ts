@@ -1,6 +1,6 @@
 import { compareBytes } from '@stratakv/core'
 
-/** Keys from `startKey` on, up to but without `endKey`. An empty `endKey` means no limit. */
+/** The half-open range `[startKey, endKey)`. An empty `endKey` means no limit. */
 export interface KeyRange {
   readonly startKey: Uint8Array
   readonly endKey: Uint8Array
@@ -12,13 +12,13 @@ interface Segment<T> {
 }
 
 /**
- * Items with key ranges that may overlap, for fast searches by key. The keys are cut at every border of a range, so each segment has the same
- * items throughout.
+ * Indexes items with possibly overlapping key ranges. The key space is cut into segments at every range boundary, so
+ * all keys of a segment have the same items.
  */
 export class RangeIndex<T> {
   readonly #segments: readonly Segment<T>[]
 
-  /** @param items ranges with what belongs to them. Each segment has its items in this order. */
+  /** @param items each segment lists its items in this order */
   constructor(items: readonly { readonly range: KeyRange; readonly item: T }[]) {
     const borders = items.flatMap(({ range: { startKey, endKey } }) =>
       endKey.length > 0 ? [startKey, endKey] : [startKey],
@@ -49,7 +49,7 @@ export class RangeIndex<T> {
     return this.#segments[lastUpTo(this.#segments, key)]?.items ?? []
   }
 
-  /** The items whose ranges contain all of `range`. `undefined`: a border lies within `range`. */
+  /** The items whose ranges contain all of `range`. `undefined` if `range` crosses a boundary. */
   covering({ startKey, endKey }: KeyRange): readonly T[] | undefined {
     const at = lastUpTo(this.#segments, startKey)
     const next = this.#segments[at + 1]
@@ -57,7 +57,7 @@ export class RangeIndex<T> {
     return this.#segments[at]?.items ?? []
   }
 
-  /** The borders within `range`, in key order. The start of `range` itself is none. */
+  /** The boundaries inside `range`, in key order, excluding its start key. */
   borders({ startKey, endKey }: KeyRange): Uint8Array[] {
     const found: Uint8Array[] = []
     for (let at = lastUpTo(this.#segments, startKey) + 1; at < this.#segments.length; at++) {
@@ -80,7 +80,7 @@ function lastUpTo(segments: readonly Segment<unknown>[], key: Uint8Array): numbe
   return low - 1
 }
 
-/** True when the key lies before the end of a range. */
+/** True when the key is before the end of a range. */
 function isBefore(key: Uint8Array, endKey: Uint8Array): boolean {
   return endKey.length === 0 || compareBytes(key, endKey) < 0
 }

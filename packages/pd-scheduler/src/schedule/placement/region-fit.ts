@@ -5,7 +5,7 @@ import { isHealthy, peerTrouble } from '../peer-health.ts'
 import { isolation } from '../store-choice.ts'
 import { allowsStore, hasRole, type PlacementRule } from './placement-rule.ts'
 
-/** The peers of a region that fulfil one rule. */
+/** The peers of a region that are assigned to one rule. */
 export interface RuleFit {
   readonly rule: PlacementRule
   readonly peers: readonly Peer[]
@@ -13,21 +13,21 @@ export interface RuleFit {
   readonly misfits: readonly Peer[]
 }
 
-/** How the peers of a region fulfil its rules. Each peer counts for one rule at most. */
+/** The assignment of a region's peers to its rules. Each peer counts for at most one rule. */
 export interface RegionFit {
   /** One for each rule, in the same order. */
   readonly fits: readonly RuleFit[]
   /** Peers that no rule needs. */
   readonly strays: readonly Peer[]
   /**
-   * How good the fit is. The first number that differs between two fits of a region decides, and a higher one is better. The numbers are:
-   * minus the missing peers, minus the peers that have to be replaced, minus those with the wrong role, minus those that lag or are silent,
-   * and for each rule how far apart its peers are.
+   * The quality of the fit, compared lexicographically; higher is better. The elements are the negated counts of
+   * missing peers, peers that must be replaced, peers with the wrong role, and pending or down peers, followed by the
+   * isolation score of each rule.
    */
   readonly score: readonly number[]
 }
 
-/** A peer as the fit sees it. `store`: where it is; `undefined` when that store is gone. */
+/** A peer with its store and health. `store` is `undefined` if the store was removed. */
 interface Placed {
   readonly peer: Peer
   readonly store: StoreView | undefined
@@ -35,7 +35,7 @@ interface Placed {
   readonly isHealthy: boolean
 }
 
-/** Finds the best way to share the peers of a region out among its rules. Repairs raise the score, so they come to an end. */
+/** Finds the best assignment of a region's peers to its rules. Each repair raises the score, so repairs converge. */
 export function fitRegion(state: RegionState, rules: readonly PlacementRule[], view: ClusterView): RegionFit {
   const placed = state.region.peers.map(
     (peer): Placed => ({
@@ -53,7 +53,7 @@ export function isFulfilled({ fits, strays }: RegionFit): boolean {
   return strays.length === 0 && fits.every(hasItsPeers)
 }
 
-/** True when the rule has as many peers as it asks for, all in their roles. */
+/** True when the rule has as many peers as it requires, all in their roles. */
 export function hasItsPeers({ rule, peers, misfits }: RuleFit): boolean {
   return peers.length === rule.count && misfits.length === 0
 }
@@ -65,7 +65,7 @@ export function isAsGood({ score: left }: RegionFit, { score: right }: RegionFit
 }
 
 function bestFit(placed: readonly Placed[], rules: readonly PlacementRule[], leaderId: PeerId | undefined): RegionFit {
-  // The order only decides between equal choices: then the leader stays, and the oldest peers.
+  // The order only breaks ties, in favor of keeping the leader and the oldest peers.
   const sorted = [...placed].sort(
     (left, right) =>
       Number(right.peer.id === leaderId) - Number(left.peer.id === leaderId) || left.peer.id - right.peer.id,
@@ -82,7 +82,8 @@ function bestFit(placed: readonly Placed[], rules: readonly PlacementRule[], lea
       return
     }
     const allowed = free.filter(({ store }) => store !== undefined && allowsStore(rule, store.labels))
-    // Peers that have the right role come first. In a region that is as it should be, the first choice is then the best.
+    // Try peers with the right role first. For a region that already satisfies its rules, the first choice is then the
+    // best.
     const hasRightRole = ({ peer }: Placed) => hasRole(rule, peer, leaderId)
     const fitting = [...allowed.filter(hasRightRole), ...allowed.filter((each) => !hasRightRole(each))]
     for (const some of subsets(fitting, Math.min(rule.count, fitting.length))) {

@@ -24,21 +24,21 @@ export interface RegionLabelBookDeps {
   readonly queue: SerialQueue
 }
 
-/** Most rules of a cluster. More are refused. */
+/** Maximum number of rules per cluster. */
 const maxRules = 10_000
 
-/** The rules that give labels to regions. They are kept across restarts. A label whose time has passed does not count, and is not shown. */
+/** Manages and persists region label rules. Expired labels are ignored and not listed. */
 export class RegionLabelBook implements RegionLabels {
   readonly #deps: RegionLabelBookDeps
   #rules: ReadonlyMap<string, RegionLabelRule>
   #index: RangeIndex<RegionLabelRule>
-  /** When the first label ends, Unix ms. */
+  /** When the first label expires, Unix ms. */
   #validUntilMs = Number.POSITIVE_INFINITY
 
   /** @throws MetadataValueError */
   constructor(deps: RegionLabelBookDeps) {
     this.#deps = deps
-    // A rule whose labels have all ended cannot be read any more, so it is read as if no time had passed, and filtered afterwards.
+    // A rule whose labels have all expired would fail to parse, so parse it at time 0 and filter afterwards.
     const rules = deps.values.decodeAll(metadataKeys.regionLabelPrefix, (json: RegionLabelRuleJson) =>
       readRegionLabelRule(json, 0),
     )
@@ -74,7 +74,10 @@ export class RegionLabelBook implements RegionLabels {
     return readRegionLabelRule(json, this.#deps.clock.unixMs())
   }
 
-  /** Adds rules, which replace those with the same id, and removes others. All or none. Resolves when that is saved. @throws PdLimitError */
+  /**
+   * Atomically adds or replaces the rules in `put` and removes those in `removed`. Resolves when the change is durable.
+   * @throws PdLimitError
+   */
   async change(put: readonly RegionLabelRule[], removed: readonly string[]): Promise<void> {
     checkArgument('put', put, is.arrayOf(isRule))
     checkArgument('removed', removed, isStrings)
@@ -82,9 +85,9 @@ export class RegionLabelBook implements RegionLabels {
   }
 
   /**
-   * As `change`, for callers that are in the queue already.
+   * Like `change`, for callers that already run in the queue.
    * @internal
-   * @param others entries that become durable in the same step
+   * @param others entries to include in the same commit
    */
   async changeInQueue(
     put: readonly RegionLabelRule[],
@@ -117,7 +120,10 @@ export class RegionLabelBook implements RegionLabels {
     if (this.#deps.clock.unixMs() > this.#validUntilMs) this.#index = this.#valid()
   }
 
-  /** Drops the labels that have ended. They stay on disk until the rule is changed, because their end is saved with them. */
+  /**
+   * Drops expired labels from memory. They stay on disk until the rule is changed, which is safe because their expiry
+   * is persisted too.
+   */
   #valid(): RangeIndex<RegionLabelRule> {
     const now = this.#deps.clock.unixMs()
     const rules = [...this.#rules.values()]

@@ -4,7 +4,7 @@ import type { KeyRange } from './range-index.ts'
 import type { RegionLabel, RegionLabelRule } from './region-label.ts'
 import { rangeJson, readRange } from './rule-format.ts'
 
-/** A rule for the labels of regions is invalid. Nothing was changed. */
+/** A region label rule is invalid. Nothing was changed. */
 export class InvalidRegionLabelError extends StrataError {
   readonly code = 'PD_INVALID_REGION_LABEL'
   readonly violated: string
@@ -14,16 +14,16 @@ export class InvalidRegionLabelError extends StrataError {
   }
 }
 
-/** A rule in PD's JSON, which tools send and which is also saved (pd v6.1.0, server/schedule/labeler/rules.go). */
+/** A label rule in PD's JSON format, used by the API and on disk (pd v6.1.0, server/schedule/labeler/rules.go). */
 export interface RegionLabelRuleJson {
   readonly id: string
   readonly index: number
   readonly labels: readonly {
     readonly key: string
     readonly value: string
-    /** A duration such as `1h30m`; absent: for ever. */
+    /** A duration such as `1h30m`. If omitted, the label never expires. */
     readonly ttl?: string
-    /** As Go's `time.UnixDate`. */
+    /** In Go's `time.UnixDate` format. */
     readonly start_at?: string
   }[]
   readonly rule_type: string
@@ -42,8 +42,8 @@ export function regionLabelRuleJson({ id, index, labels, ranges }: RegionLabelRu
 }
 
 /**
- * Reads a rule, and refuses it for the reasons and in the words of PD.
- * @param unixMs the present time, at which labels begin that do not say when
+ * Parses a rule, with PD's validation and error messages.
+ * @param unixMs the current time, used for labels without `start_at`
  * @throws InvalidRegionLabelError, InvalidHexKeyError
  */
 export function readRegionLabelRule(json: unknown, unixMs: number): RegionLabelRule {
@@ -52,7 +52,7 @@ export function readRegionLabelRule(json: unknown, unixMs: number): RegionLabelR
   }
   const { id, index = 0, labels = [], rule_type: type, data } = (json ?? {}) as Partial<RegionLabelRuleJson>
   if (typeof id !== 'string' || id === '') return refuse('empty rule id')
-  if (!Number.isSafeInteger(index)) return refuse('the index should be a whole number')
+  if (!Number.isSafeInteger(index)) return refuse('the index should be an integer')
   if (!Array.isArray(labels) || labels.length === 0) return refuse('no region labels')
   const read = labels.map((label: RegionLabelRuleJson['labels'][number] | null): RegionLabel => {
     const { key, value, ttl = '', start_at: startAt = '' } = label ?? { key: '', value: '' }

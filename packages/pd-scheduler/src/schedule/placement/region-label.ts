@@ -4,7 +4,7 @@ import type { KeyRange } from './range-index.ts'
 export interface RegionLabel {
   readonly key: string
   readonly value: string
-  /** How long the label lasts, as the operator has written it: `1h30m`. Empty: for ever. */
+  /** The TTL as the user wrote it, such as `1h30m`. Empty if the label never expires. */
   readonly ttl: string
   /** Unix ms. */
   readonly startedAtMs: number
@@ -12,10 +12,10 @@ export interface RegionLabel {
   readonly expiresAtMs: number
 }
 
-/** Gives labels to the regions in some key ranges. */
+/** Assigns labels to the regions in some key ranges. */
 export interface RegionLabelRule {
   readonly id: string
-  /** If two rules give a region the same label, the one with the higher index counts. */
+  /** If two rules set the same label on a region, the one with the higher index wins. */
   readonly index: number
   readonly labels: readonly RegionLabel[]
   readonly ranges: readonly KeyRange[]
@@ -23,9 +23,9 @@ export interface RegionLabelRule {
 
 /** The labels that regions have now. */
 export interface RegionLabels {
-  /** A region that crosses a border of label rules has no labels. Such regions are split. */
+  /** A region that crosses a label rule boundary has no labels. Such regions are split. */
   of(region: KeyRange): ReadonlyMap<string, string>
-  /** The borders of label rules within a range. Regions are split there, and are not merged across them. */
+  /** The label rule boundaries within a range. Regions are split there, and are not merged across them. */
   borders(range: KeyRange): Uint8Array[]
 }
 
@@ -33,7 +33,7 @@ const none: ReadonlyMap<string, string> = new Map()
 
 export const noRegionLabels: RegionLabels = { of: () => none, borders: () => [] }
 
-/** True for a region with the label `schedule=deny`. Schedulers and checkers leave it alone. */
+/** True for a region with the label `schedule=deny`. Schedulers and checkers skip it. */
 export function isSchedulingDenied(region: KeyRange, labels: RegionLabels): boolean {
   return labels.of(region).get('schedule')?.toLowerCase() === 'deny'
 }

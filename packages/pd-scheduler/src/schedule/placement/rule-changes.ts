@@ -27,7 +27,7 @@ export function withGroup(set: RuleSet, group: RuleGroup): RuleSet {
   return { ...set, groups }
 }
 
-/** Gives a group its default configuration back. Its rules stay. */
+/** Resets a group to its default configuration, keeping its rules. */
 export function withoutGroup(set: RuleSet, id: string): RuleSet {
   return withGroup(set, { id, index: 0, override: false })
 }

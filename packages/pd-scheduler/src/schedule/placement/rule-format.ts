@@ -23,8 +23,8 @@ export class InvalidHexKeyError extends StrataError {
 }
 
 /**
- * A placement rule in PD's JSON, which tools send and which is also saved. Empty fields are left out, as Go's `omitempty` has it (pd v6.1.0,
- * server/schedule/placement/rule.go).
+ * A placement rule in PD's JSON format, used by the API and on disk. Empty fields are omitted, as with Go's `omitempty`
+ * (pd v6.1.0, server/schedule/placement/rule.go).
  */
 export interface RuleJson {
   readonly group_id: string
@@ -83,8 +83,8 @@ const roles: readonly string[] = ['leader', 'voter', 'follower', 'learner'] sati
 const operators: readonly string[] = ['in', 'notIn', 'exists', 'notExists'] satisfies LabelConstraint['op'][]
 
 /**
- * Reads a rule, and refuses it for the reasons and in the words of PD.
- * @param inGroup the group that the rule has to be in, if it does not name one itself
+ * Parses a rule, with PD's validation and error messages.
+ * @param inGroup the group that the rule must belong to; also the default if it names none
  * @throws InvalidPlacementRuleError, InvalidHexKeyError
  */
 export function readRule(json: unknown, inGroup = ''): PlacementRule {
@@ -136,7 +136,7 @@ export function readGroup(json: unknown): RuleGroup {
   return { id: fields.text('id'), index: fields.whole('index'), override: fields.flag('override') }
 }
 
-/** Reads two keys in hex. `undefined`: the end is not behind the start. @throws InvalidHexKeyError */
+/** Parses two hex keys. Returns `undefined` if the end is not greater than the start. @throws InvalidHexKeyError */
 export function readRange(start: string, end: string): KeyRange | undefined {
   const [startKey, endKey] = [readHex(start), readHex(end)]
   return endKey.length > 0 && compareBytes(endKey, startKey) <= 0 ? undefined : { startKey, endKey }
@@ -150,11 +150,11 @@ function readHex(text: string): Uint8Array {
   }
 }
 
-/** The fields of a JSON object. An absent field has its empty value, as in Go. */
+/** The fields of a JSON object. An absent field has its zero value, as in Go. */
 export class Fields {
   readonly #fields: Readonly<Record<string, unknown>>
 
-  /** @throws InvalidPlacementRuleError when it is no object */
+  /** @throws InvalidPlacementRuleError if `json` is not an object */
   constructor(json: unknown) {
     if (typeof json !== 'object' || json === null || Array.isArray(json))
       throw new InvalidPlacementRuleError('an object is expected')
@@ -162,11 +162,11 @@ export class Fields {
   }
 
   text(name: string): string {
-    return this.#read(name, '', 'text', (value) => typeof value === 'string')
+    return this.#read(name, '', 'a string', (value) => typeof value === 'string')
   }
 
   whole(name: string): number {
-    return this.#read(name, 0, 'a whole number', Number.isSafeInteger)
+    return this.#read(name, 0, 'an integer', Number.isSafeInteger)
   }
 
   flag(name: string): boolean {
@@ -179,7 +179,7 @@ export class Fields {
 
   texts(name: string): readonly string[] {
     const isTexts = (value: unknown) => Array.isArray(value) && value.every((each) => typeof each === 'string')
-    return this.#read(name, [], 'a list of texts', isTexts)
+    return this.#read(name, [], 'a list of strings', isTexts)
   }
 
   #read<T>(name: string, empty: T, takes: string, allows: (value: unknown) => boolean): T {

@@ -12,11 +12,11 @@ export class RuleCoverageError extends StrataError {
   }
 }
 
-/** Placement rules and their groups. A change makes a new set. */
+/** Placement rules and their groups. Immutable: a change creates a new set. */
 export interface RuleSet {
-  /** Each under the JSON text of `[groupId, id]`. */
+  /** Keyed by the JSON encoding of `[groupId, id]`. */
   readonly rules: ReadonlyMap<string, PlacementRule>
-  /** Groups that an operator has configured, by id. All others have index 0 and override nothing. */
+  /** Explicitly configured groups, by id. All others have index 0 and override nothing. */
   readonly groups: ReadonlyMap<string, RuleGroup>
 }
 
@@ -69,24 +69,24 @@ export class RuleIndex {
     this.#applied = new RangeIndex(applied)
   }
 
-  /** All rules for a key, also those that others override. */
+  /** All rules for a key, including overridden ones. */
   at(key: Uint8Array): readonly PlacementRule[] {
     return this.#all.at(key)
   }
 
-  /** The rules that apply to a region. `undefined`: the region crosses a border of rules and has to be split there. */
+  /** The rules that apply to a region. `undefined` if the region crosses a rule boundary and must be split there. */
   of(region: KeyRange): readonly PlacementRule[] | undefined {
     return this.#applied.covering(region)
   }
 
-  /** Number of peers that a region should have. @param role only those that vote, or only learners */
+  /** Number of peers that a region should have. @param role counts only voters or only learners */
   peerCount(region: KeyRange, role?: 'voter' | 'learner'): number {
     const rules = this.of(region) ?? []
     const isMeant = (rule: PlacementRule) => role === undefined || (rule.role === 'learner') === (role === 'learner')
     return rules.filter(isMeant).reduce((sum, { count }) => sum + count, 0)
   }
 
-  /** The borders of rules within a range. Regions are split there, and are not merged across them. */
+  /** The rule boundaries within a range. Regions are split there, and are not merged across them. */
   borders(range: KeyRange): Uint8Array[] {
     return this.#all.borders(range)
   }

@@ -7,13 +7,16 @@ export const hotRegionName = 'balance-hot-region-scheduler'
 type Options = Omit<FlowBalanceOptions, 'minHitCount'>
 
 export interface HotRegionSettings {
-  /** For moves of leaders and of replicas of regions that are written to, and for all moves of regions that are read. */
+  /** Options for write-hot leader moves, write-hot peer moves, and all read-hot moves. */
   readonly options: Readonly<Record<'leader' | 'peer' | 'read', Options>>
-  /** The same in the form in which PD's tools show it. */
+  /** The same settings in PD's JSON format. */
   readonly shown: SchedulerSettings
 }
 
-/** PD's fields and defaults (pd v6.1.0, server/schedulers/hot_region_config.go), in two parts: those that do something here, and others. */
+/**
+ * PD's fields and defaults (pd v6.1.0, server/schedulers/hot_region_config.go), split into those that take effect and
+ * those that are ignored.
+ */
 const numbers = {
   'min-hot-byte-rate': 100,
   'min-hot-key-rate': 10,
@@ -31,7 +34,7 @@ const idleNumbers = {
   'query-rate-rank-step-ratio': 0.05,
   'count-rank-step-ratio': 0.01,
 }
-/** Stores report no queries, so these are PD's defaults for stores that do not. */
+/** Stores do not report query counts, so these are PD's defaults for that case. */
 const priorities = {
   'read-priorities': ['byte', 'key'],
   'write-leader-priorities': ['key', 'byte'],
@@ -39,13 +42,16 @@ const priorities = {
 }
 const flags = { 'strict-picking-store': 'true', 'enable-for-tiflash': 'true' }
 
-/** Reads the settings. Absent fields have PD's defaults. @throws InvalidSchedulerError with PD's words, on which tools may match */
+/**
+ * Parses the settings. Omitted fields have PD's defaults. @throws InvalidSchedulerError with PD's messages, on which
+ * tools may match
+ */
 export function hotRegionSettings(given: SchedulerSettings): HotRegionSettings {
   const defaults = { ...numbers, ...idleNumbers, ...priorities, ...flags }
   for (const field of Object.keys(given)) if (!(field in defaults)) throw invalid('config item not found')
   const number = (field: keyof typeof numbers | keyof typeof idleNumbers): number => {
     const value = given[field] ?? defaults[field]
-    if (typeof value !== 'number' || !(value >= 0)) throw invalid(`${field} should be a number of 0 or more`)
+    if (typeof value !== 'number' || !(value >= 0)) throw invalid(`${field} should be a non-negative number`)
     return value
   }
   const flag = (field: keyof typeof flags): string => {

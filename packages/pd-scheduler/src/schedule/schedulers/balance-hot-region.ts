@@ -11,15 +11,18 @@ import { balanceFlow, type HotMove } from '../flow/flow-balance.ts'
 import type { FlowKind, FlowRole } from '../flow/region-flows.ts'
 import { type HotRegionSettings, hotRegionName, hotRegionSettings } from './balance-hot-region-settings.ts'
 
-/** Time between two turns, ms: the shortest after a move. It grows by half while there is nothing to do (pd v6.1.0, hot_region.go). */
+/**
+ * The interval resets to the minimum after a move, and grows by half while there is nothing to do (pd v6.1.0,
+ * hot_region.go).
+ */
 const minTurnMs = 1000
 const maxTurnMs = 20_000
-/** A region that was moved stays for this long, so that its flow is measured anew, ms. */
+/** A moved region is not moved again for this long, so that its flow can be remeasured. */
 const restMs = 180_000
-/** Share of turns in which a region that is written to much moves a replica, and not its leader. */
+/** Probability that a run tries to move a replica of a write-hot region before it tries a leader. */
 const replicaShare = 0.66
 
-/** Spreads the regions with the most traffic over the stores, so that each store has about the same. */
+/** Spreads hot regions over the stores to balance their traffic. */
 export const balanceHotRegionScheduler: SchedulerType = {
   name: hotRegionName,
   isDefault: true,
@@ -71,7 +74,7 @@ class HotRegionBalance implements ClusterScheduler {
   #explain(view: ClusterView): string {
     const minHitCount = view.config.hotRegionCacheHitsThreshold
     const count = view.flows.hot('write', minHitCount).length + view.flows.hot('read', minHitCount).length
-    if (count === 0) return 'no region has much more traffic than others'
-    return `${count} ${count === 1 ? 'region is' : 'regions are'} hot, and no move would make the stores more even`
+    if (count === 0) return 'there are no hot regions'
+    return `${count} ${count === 1 ? 'region is' : 'regions are'} hot, and no move would improve the balance`
   }
 }

@@ -8,30 +8,30 @@ import type { OperatorPlan } from '../operator-plan.ts'
 import { mayLead } from '../store-choice.ts'
 import { type SlowStore, TransferWindow } from '../transfer-window.ts'
 
-/** Moves that one look at the cluster plans. More would keep the event loop busy for longer than a few milliseconds. */
+/** Maximum number of moves planned per cluster scan. More would block the event loop for over a few milliseconds. */
 const maxPlanCount = 1024
-/** Time between two looks at the cluster when nothing has to move or can move, ms. It grows while a look finds nothing that can move. */
+/** Scan interval while idle. It backs off while scans find no movable region. */
 const minIdleMs = 500
 const maxIdleMs = 5000
 
 /**
- * Makes leaders even as fast as the stores can take it. One look at the cluster plans many moves, and they wait in a line for each target. A
- * transfer that has ended makes room for the next one at once: only that one move is checked again. {@link TransferWindow} says how many
- * transfers a store may take part in at a time.
+ * Balances leaders as fast as the stores can handle it. One cluster scan plans many moves, which are queued per target
+ * store. When a transfer finishes, the next move is revalidated and started immediately. {@link TransferWindow} limits
+ * the concurrent transfers per store.
  *
- * PD 6.1 looks at the whole cluster for each batch of four, and three limits bind one behind the other.
+ * In contrast, PD 6.1 scans the cluster for each batch of four, and is bound by three separate limits.
  */
 export class AdaptiveLeaderBalance {
   readonly #ranges: readonly KeyRange[]
   readonly #window = new TransferWindow()
   /** Planned moves by target. */
   readonly #lines = new Map<StoreId, LeaderMove[]>()
-  /** Leaders that still had to move at the last look, without those that have begun since. */
+  /** Moves needed at the last scan, minus those started since. */
   #wantedCount = 0
   #lookAt = 0
   #idleMs = minIdleMs
   #notedAt = Number.NEGATIVE_INFINITY
-  /** The stores that could take leaders when they were last noted. */
+  /** The stores that could accept leaders at the last check. */
   #takers = ''
 
   constructor(ranges: readonly KeyRange[]) {
@@ -59,7 +59,7 @@ export class AdaptiveLeaderBalance {
     return { plans, wantedCount, ...(held !== undefined && { held }), nextMs: minIdleMs, hasLooked }
   }
 
-  /** A store that is back, or has gone, changes what can move: there is no reason to wait for the next look. */
+  /** Rescans immediately when a store becomes available or unavailable, because that changes what can move. */
   #noteTakers({ stores }: ClusterView): void {
     const takers = stores
       .filter(mayLead)
@@ -71,7 +71,7 @@ export class AdaptiveLeaderBalance {
     this.#lookAt = Number.NEGATIVE_INFINITY
   }
 
-  /** Looks at the whole cluster and plans the next moves. */
+  /** Scans the cluster and queues the next moves. */
   #look(view: ClusterView, { now, random }: SchedulerTurn, begun: readonly OperatorPlan[]): void {
     this.#wantedCount = leadersToMove(view, this.#wantedCount > 0)
     if (this.#wantedCount === 0) {
@@ -90,7 +90,10 @@ export class AdaptiveLeaderBalance {
     this.#lookAt = this.#lines.size > 0 ? now : now + this.#idleMs
   }
 
-  /** Takes moves from the lines while their stores have room. Moves that have become impossible or needless are dropped. */
+  /**
+   * Dequeues moves while their stores are within the transfer window. Moves that are no longer possible or needed are
+   * dropped.
+   */
   #take(view: ClusterView, roomCount: number, begun: readonly OperatorPlan[] = []): OperatorPlan[] {
     const plans: OperatorPlan[] = []
     const loads = new LeaderLoads(view)
@@ -118,23 +121,23 @@ export class AdaptiveLeaderBalance {
 
   #explain(view: ClusterView, wantedCount: number, begunCount: number): string | undefined {
     if (wantedCount === 0) {
-      if (!view.stores.some(mayLead)) return 'no store can take leaders now'
+      if (!view.stores.some(mayLead)) return 'no store can accept leaders now'
       // Each transfer has two stores.
       const runningCount = view.stores.reduce((sum, { id }) => sum + view.influence(id).leaderTransferCount, 0) / 2
-      return runningCount === 0 ? 'the leaders are balanced' : `the last ${runningCount} transfers are under way`
+      return runningCount === 0 ? 'the leaders are balanced' : `the last ${runningCount} transfers are in flight`
     }
-    const waiting = `${wantedCount - begunCount} moves wait`
+    const waiting = `${wantedCount - begunCount} moves pending`
     const { slowStore, count } = this.#window
     if (slowStore !== undefined)
       return `${describe(slowStore)}, so at most ${count} transfers run at a time; ${waiting}`
     if (this.#lines.size === 0 && begunCount === 0) {
-      return `${waiting}: no region was found whose replicas have all data and whose leader can go to a store with fewer leaders`
+      return `${waiting}: found no healthy region whose leader can be transferred to a store with fewer leaders`
     }
-    return begunCount > 0 ? undefined : `each store takes part in at most ${count} transfers at a time; ${waiting}`
+    return begunCount > 0 ? undefined : `each store runs at most ${count} transfers at a time; ${waiting}`
   }
 }
 
 function describe({ storeId, measure, ms, usualMs }: SlowStore): string {
-  const what = measure === 'proposeWaitMs' ? 'writes wait' : 'event loop is late by'
+  const what = measure === 'proposeWaitMs' ? 'write wait is' : 'event loop delay is'
   return `store ${storeId} has become slow (its ${what} ${Math.round(ms)} ms, usually ${Math.round(usualMs)} ms)`
 }

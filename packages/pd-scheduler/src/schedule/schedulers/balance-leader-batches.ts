@@ -12,21 +12,22 @@ import { mayTakeLead } from '../placement/permitted-moves.ts'
 import { mayLead } from '../store-choice.ts'
 import type { BalanceLeaderSettings } from './balance-leader-settings.ts'
 
-/** Time between two turns, ms. It is the shortest after a success, and grows by `idleGrowth` while nothing is found. */
+/** The interval resets to the minimum after a success, and grows by `idleGrowth` while nothing is found. */
 const minTurnMs = 10
 const maxTurnMs = 5000
 const idleGrowth = 1.3
-/** Regions that are drawn to find one that can move. */
+/** Random samples taken to find one movable region. */
 const drawCount = 10
-/** Tries for one store in a turn. A store for which none succeeds gets half as many in the next turn. */
+/** Attempts per store and run. A store for which all attempts fail gets half as many in the next run. */
 const maxTryCount = 10
 /** `tolerant-size-ratio = 0` means: stores may differ by this many leaders on either side, with the policy `count`. */
 const toleranceDefault = 5
 
 /**
- * The algorithm of PD 6.1 (server/schedulers/balance_leader.go and utils.go), for those who have tuned it: `batch`,
- * `leader-schedule-limit` and `scheduler-max-waiting-operator` bind here. Three things differ, because they are mistakes there: the store lists
- * stay in order when the loads change; a batch never exceeds what the limit leaves; and the verdict says when a limit cuts the batch.
+ * The algorithm of PD 6.1 (server/schedulers/balance_leader.go and utils.go), for users who have tuned it: `batch`,
+ * `leader-schedule-limit` and `scheduler-max-waiting-operator` all apply. Three PD bugs are fixed: the store lists stay
+ * sorted when the loads change, a batch never exceeds the remaining limit, and the result reports when a limit
+ * truncates the batch.
  */
 export class BatchedLeaderBalance {
   readonly #settings: BalanceLeaderSettings
@@ -40,10 +41,10 @@ export class BatchedLeaderBalance {
   plan(view: ClusterView, { random, roomCount, runningCount = 0 }: SchedulerTurn): SchedulerVerdict {
     const { batch, ranges } = this.#settings
     const { schedulerMaxWaitingOperator: maxWaiting, leaderScheduleLimit: limit } = view.config
-    // PD's default binds here too, though nobody has set it.
+    // PD's default limit applies here even if it was not set explicitly.
     const maxCount = Math.min(batch, maxWaiting, roomCount, limit - runningCount)
     if (maxCount <= 0) {
-      const held = `leader-schedule-limit ${limit} is reached; ${leadersToMove(view, true)} moves wait`
+      const held = `leader-schedule-limit ${limit} is reached; ${leadersToMove(view, true)} moves pending`
       return { plans: [], held, nextMs: this.#turnMs, isPaced: true, hasLooked: false }
     }
     const plans = planBatch(view, random, { maxCount, ranges, tryCounts: this.#tryCounts })
@@ -52,8 +53,8 @@ export class BatchedLeaderBalance {
     if (plans.length === 0) return { ...verdict, held: 'no two stores differ by more than the tolerance' }
     const wantedCount = Math.max(plans.length, leadersToMove(view, true))
     if (plans.length === maxWaiting && maxWaiting < batch) {
-      const held = `scheduler-max-waiting-operator ${maxWaiting} cuts the batch of ${batch}`
-      return { ...verdict, wantedCount, held: `${held}; ${wantedCount - plans.length} moves wait` }
+      const held = `scheduler-max-waiting-operator ${maxWaiting} truncates the batch of ${batch}`
+      return { ...verdict, wantedCount, held: `${held}; ${wantedCount - plans.length} moves pending` }
     }
     return { ...verdict, wantedCount }
   }
@@ -62,13 +63,13 @@ export class BatchedLeaderBalance {
 interface BatchOptions {
   readonly maxCount: number
   readonly ranges: readonly KeyRange[]
-  /** Tries that each store has in this turn. The next turn needs them. */
+  /** Attempts allowed per store. Updated in place for the next run. */
   readonly tryCounts: Map<StoreId, number>
 }
 
 /**
- * Takes turns between the store with the highest score, which gives a leader away, and the one with the lowest, which gets one. A store for
- * which no move is found leaves its list. No region is moved twice.
+ * Alternates between transferring a leader out of the store with the highest score and into the store with the lowest.
+ * A store for which no move is found is dropped from its list. No region is moved twice.
  */
 export function planBatch(view: ClusterView, random: Random, options: BatchOptions): OperatorPlan[] {
   const { maxCount, tryCounts } = options
@@ -81,7 +82,7 @@ export function planBatch(view: ClusterView, random: Random, options: BatchOptio
   while (plans.length < maxCount && sides.some(({ stores }) => stores.length > 0)) {
     for (const side of sides) {
       if (plans.length === maxCount) break
-      // The loads have changed with each planned move, so the first store is looked for anew.
+      // Each planned move changes the loads, so sort again.
       side.stores.sort((left, right) => side.sign * (batch.loads.score(left) - batch.loads.score(right)))
       const store = side.stores[0]
       if (store === undefined) continue

@@ -6,11 +6,11 @@ import type { KeyRange } from '../key-ranges.ts'
 export const balanceLeaderName = 'balance-leader-scheduler'
 
 export interface BalanceLeaderSettings {
-  /** Leaders that one turn may move with `leader-balance = "tikv-6.1"`. */
+  /** Leaders that one run may move with `leader-balance = "tikv-6.1"`. */
   readonly batch: number
   /** Only regions that are completely within one of these are moved. */
   readonly ranges: readonly KeyRange[]
-  /** The same in the form in which PD's tools show it. */
+  /** The same settings in PD's JSON format. */
   readonly shown: SchedulerSettings
 }
 
@@ -18,9 +18,9 @@ const batchDefault = 4
 const maxBatch = 10
 
 /**
- * Reads the settings as PD keeps and shows them: `{"ranges":[{"start-key":"","end-key":""}],"batch":4}`, with keys in base64. An absent batch,
- * or 0, means 4, as in files that older versions have written.
- * @throws InvalidSchedulerError with PD's own words, on which tools may match
+ * Parses the settings from PD's format: `{"ranges":[{"start-key":"","end-key":""}],"batch":4}`, with keys in base64. A
+ * missing or zero batch, as written by older versions, means 4.
+ * @throws InvalidSchedulerError with PD's messages, on which tools may match
  */
 export function balanceLeaderSettings(given: SchedulerSettings): BalanceLeaderSettings {
   const { batch: givenBatch, ranges: givenRanges, ...others } = given

@@ -3,7 +3,7 @@ import { AdaptiveLeaderBalance } from './balance-leader-adaptive.ts'
 import { BatchedLeaderBalance } from './balance-leader-batches.ts'
 import { balanceLeaderName, balanceLeaderSettings } from './balance-leader-settings.ts'
 
-/** Keeps the leaders on the stores even: `schedule.leader-balance` says in which way. */
+/** Balances leaders across the stores, with the algorithm selected by `schedule.leader-balance`. */
 export const balanceLeaderScheduler: SchedulerType = {
   name: balanceLeaderName,
   isDefault: true,

@@ -3,7 +3,7 @@ import type { ClusterScheduler, SchedulerType } from '../cluster-scheduler.ts'
 
 const idleMs = 500
 
-/** Keeps the numbers of replicas on the stores even. */
+/** Balances the replica counts of the stores. */
 export const balanceRegionScheduler: SchedulerType = {
   name: 'balance-region-scheduler',
   isDefault: true,

@@ -4,9 +4,12 @@ import { evictFromUnwellStores, type StoreTrouble } from '../unwell-stores.ts'
 
 const name = 'evict-full-store-scheduler'
 
-/** With less free space a store refuses new data: the default of `storage.reserve-space`. A store that has reserved more reports 0 then. */
+/**
+ * A store with less free space rejects writes: the default of `storage.reserve-space`. A store that reserves more
+ * reports 0 available bytes at that point.
+ */
 const fullBytes = MiB(64)
-/** Twice as much, so that one compaction does not turn the store from full to free and back. */
+/** Twice the threshold, so that a single compaction does not make the store flap between full and recovered. */
 const roomyBytes = MiB(128)
 
 const fullness: StoreTrouble = {
@@ -15,17 +18,17 @@ const fullness: StoreTrouble = {
     const up = stores.filter(({ state }) => state === 'Up')
     // A store without a disk, as in memory, reports no capacity. Nothing is known about its space.
     const full = up.filter(({ capacityBytes, availableBytes }) => capacityBytes > 0 && availableBytes < fullBytes)
-    // When all are full, such as stores that share one disk, no leader has a better place.
+    // If all stores are full, for example because they share a disk, moving leaders does not help.
     return full.length < up.length ? full : []
   },
   isWell: ({ availableBytes }) => availableBytes >= roomyBytes,
   describe: (id) => `store ${id} is out of disk space`,
-  none: 'no store alone is out of disk space',
+  none: 'no store needs eviction for lack of disk space',
 }
 
 /**
- * Moves the leaders off a store that is out of disk space. Such a store refuses new data for the regions that it leads, but as a follower it does
- * no harm. PD has no such scheduler.
+ * Evicts leaders from a store that is out of disk space. Such a store rejects writes as a leader, but does no harm as a
+ * follower. PD has no such scheduler.
  */
 export const evictFullStoreScheduler: SchedulerType = {
   name,

@@ -3,7 +3,7 @@ import { evictFromUnwellStores, type StoreTrouble } from '../unwell-stores.ts'
 
 const name = 'evict-slow-store-scheduler'
 
-/** Slow scores, as in PD 6.1: a store at the highest one loses its leaders, and it is well again at the lowest. */
+/** Slow score thresholds, as in PD 6.1: a store is evicted at the maximum score and has recovered at the minimum. */
 const evictScore = 100
 const suspectScore = 80
 const wellScore = 1
@@ -11,18 +11,18 @@ const wellScore = 1
 const slowness: StoreTrouble = {
   reason: 'evict-slow-store',
   ill(stores) {
-    // When several stores are slow, the load or the network is to blame, and no other store could take more.
+    // If several stores are slow, the cause is the load or the network, and eviction would not help.
     const suspects = stores.filter(({ state, slowScore }) => state === 'Up' && slowScore >= suspectScore)
     return suspects.length === 1 ? suspects.filter(({ slowScore }) => slowScore >= evictScore) : []
   },
   isWell: ({ slowScore }) => slowScore <= wellScore,
   describe: (id) => `store ${id} is slow`,
-  none: 'no store alone is slow',
+  none: 'no store needs eviction for slowness',
 }
 
 /**
- * Moves the leaders off a store whose disk has become slow. Each write waits for its leader's disk, but only for the faster half of the
- * followers. Later versions of PD have this scheduler by default, as here.
+ * Evicts leaders from a store whose disk has become slow. Each write waits for its leader's disk, but only for the
+ * faster half of the followers. Enabled by default, as in later PD versions.
  */
 export const evictSlowStoreScheduler: SchedulerType = {
   name,

@@ -13,7 +13,7 @@ import { replicaMove, replicaTargets } from '../replica-move.ts'
 const name = 'grant-hot-region-scheduler'
 const turnMs = 1000
 
-/** Keeps the regions with the most traffic on chosen stores, and their leaders on one of them. */
+/** Keeps hot regions on the given stores, and their leaders on one of them. */
 export const grantHotRegionScheduler: SchedulerType = {
   name,
   isDefault: false,
@@ -22,7 +22,7 @@ export const grantHotRegionScheduler: SchedulerType = {
     const isSound = Number.isSafeInteger(leader) && Array.isArray(stores) && stores.every(Number.isSafeInteger)
     if (!isSound) throw new InvalidSchedulerError(name, 'missing store id')
     if (!stores.includes(leader))
-      throw new InvalidSchedulerError(name, 'the store for leaders should be one of the stores')
+      throw new InvalidSchedulerError(name, 'store-leader-id must be one of the stores in store-id')
     return {
       name,
       kind: 'hot-region',
@@ -38,7 +38,7 @@ export const grantHotRegionScheduler: SchedulerType = {
       },
     }
   },
-  /** pd-ctl sends ids as text: `{"store-leader-id": "1", "store-id": "1,2,3"}`. */
+  /** pd-ctl sends ids as strings: `{"store-leader-id": "1", "store-id": "1,2,3"}`. */
   change(_present, request, view) {
     const [leader] = idsIn(request, 'store-leader-id', 'missing leader id')
     const stores = idsIn(request, 'store-id', 'missing store id')

@@ -13,7 +13,10 @@ import { requestedStore, type StoreRanges, storeRangesOf, withoutStore, withStor
 const name = 'grant-leader-scheduler'
 const idleMs = 500
 
-/** Gives stores the leaders of all regions of which they have a replica. One scheduler does so for several stores, as in PD. */
+/**
+ * Transfers the leaders of all regions with a replica on the given stores to those stores. One scheduler covers several
+ * stores, as in PD.
+ */
 export const grantLeaderScheduler: SchedulerType = {
   name,
   isDefault: false,
@@ -47,7 +50,8 @@ function grantLeaders(
     for (const state of drawRegions(view.regions.followersOn(id), view, random)) {
       if (plans.length === roomCount) return { plans, nextMs: 0 }
       const { region, leader } = state
-      // A region with replicas on two such stores stays with the one that leads it. Otherwise its leader would swing back and forth.
+      // If a region has replicas on two granted stores, keep its current leader. Otherwise leadership would bounce
+      // between them.
       if (leader === undefined || isGranted(state, leader.storeId) || !isWithin(region, ranges)) continue
       if (taken.has(region.id) || view.hasOperator(region.id) || !view.isHeard(state)) continue
       if (isSchedulingDenied(region, view.labels) || !rulesAllowLeader(state, id, view)) continue
@@ -58,5 +62,5 @@ function grantLeaders(
   }
   if (plans.length > 0) return { plans, wantedCount: plans.length, nextMs: idleMs }
   const names = stores.map(({ id }) => id).join(', ')
-  return { plans, held: `no other leader can go to store ${names} now`, wantedCount: 0, nextMs: idleMs }
+  return { plans, held: `no other leader can be transferred to store ${names} now`, wantedCount: 0, nextMs: idleMs }
 }

@@ -11,17 +11,17 @@ import { isSchedulingDenied } from '../placement/region-label.ts'
 import { replicaMove, replicaTargets } from '../replica-move.ts'
 import { mayLead, storesOf } from '../store-choice.ts'
 
-/** PD's name for the kind. A scheduler is called `scatter-range-NAME`. */
+/** PD's type name. An instance is named `scatter-range-NAME`. */
 const typeName = 'scatter-range'
 const busyMs = 500
-/** Each look costs a walk over all regions of the range. */
+/** Longer, because each run scans all regions of the range. */
 const evenMs = 5000
 /** Moves that run at the same time. */
 const maxMoves = 16
 
 /**
- * Makes the replicas and the leaders of one key range even over the stores, whatever the rest of the cluster looks like. There can be several,
- * one for each range.
+ * Balances the replicas and leaders of one key range across the stores, ignoring the rest of the cluster. There is one
+ * instance per range.
  */
 export const scatterRangeScheduler: SchedulerType = {
   name: typeName,
@@ -31,8 +31,8 @@ export const scatterRangeScheduler: SchedulerType = {
     const range = { start: keyOf(settings, 'start-key'), end: keyOf(settings, 'end-key') }
     if (name === '') throw new InvalidSchedulerError(typeName, 'the range name is empty')
     if (range.end.length > 0 && compareBytes(range.start, range.end) >= 0)
-      throw new InvalidSchedulerError(typeName, 'the range holds no key')
-    // A move counts as made only when it has ended. So the next ones are planned after that.
+      throw new InvalidSchedulerError(typeName, 'the start key must be less than the end key')
+    // Operator influence is not counted here, so new moves are planned only after the previous ones have finished.
     let moving: readonly RegionId[] = []
     return {
       name: `${typeName}-${name}`,
@@ -44,7 +44,7 @@ export const scatterRangeScheduler: SchedulerType = {
         if (moving.length > 0) return underWay(moving.length)
         const plans = new RangeBalance(view, range, name, random).plans(Math.min(roomCount, maxMoves))
         moving = plans.map(({ state }) => state.region.id)
-        if (plans.length === 0) return { plans, wantedCount: 0, held: `range ${name} is even`, nextMs: evenMs }
+        if (plans.length === 0) return { plans, wantedCount: 0, held: `range ${name} is balanced`, nextMs: evenMs }
         return { plans, nextMs: busyMs }
       },
     }
@@ -70,10 +70,10 @@ export const scatterRangeScheduler: SchedulerType = {
 }
 
 function underWay(count: number): SchedulerVerdict {
-  return { plans: [], wantedCount: count, held: `${count} moves are under way`, nextMs: busyMs }
+  return { plans: [], wantedCount: count, held: `${count} moves are in flight`, nextMs: busyMs }
 }
 
-/** Plans the moves of one range. Planned moves count as made. */
+/** Plans the moves of one range. The counts include moves that are already planned. */
 class RangeBalance {
   readonly #view: ClusterView
   readonly #states: readonly RegionState[]
@@ -154,7 +154,7 @@ function isWorthIt(counts: Counts, source: StoreView, target: StoreView): boolea
   return (counts.get(source.id) ?? 0) - (counts.get(target.id) ?? 0) >= 2
 }
 
-/** The stores that have more than the last of them by two or more, those with the most first. */
+/** The stores whose count exceeds the minimum by at least two, highest first. */
 function givers(stores: readonly StoreView[], counts: Counts): StoreView[] {
   const [least] = stores
   return least === undefined ? [] : stores.filter((store) => isWorthIt(counts, store, least)).reverse()
@@ -180,7 +180,8 @@ function textIn(given: SchedulerSettings, field: string): string {
 }
 
 /**
- * Keys stand in the settings as text in which each byte is one character. PD writes them as UTF-8 text, which loses bytes that are not.
+ * Keys are stored in the settings as strings with one character per byte. PD writes them as UTF-8, which loses invalid
+ * bytes.
  */
 function keyOf(settings: SchedulerSettings, field: string): Uint8Array {
   return Uint8Array.from(textIn(settings, field), (unit) => unit.charCodeAt(0))

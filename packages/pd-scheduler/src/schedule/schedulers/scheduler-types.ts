@@ -13,7 +13,7 @@ import { shuffleHotRegionScheduler } from './shuffle-hot-region.ts'
 import { shuffleLeaderScheduler } from './shuffle-leader.ts'
 import { shuffleRegionScheduler } from './shuffle-region.ts'
 
-/** Every kind of scheduler. */
+/** All scheduler types. */
 export const schedulerTypes: readonly SchedulerType[] = [
   balanceHotRegionScheduler,
   balanceLeaderScheduler,

@@ -7,14 +7,14 @@ import { replicaMove, replicaTargets } from '../replica-move.ts'
 const name = 'shuffle-hot-region-scheduler'
 const turnMs = 1000
 
-/** Moves the leaders of regions with much traffic to stores that are drawn by lot, without end. It is for tests. */
+/** Continuously moves the leaders of hot regions to random stores. For testing. */
 export const shuffleHotRegionScheduler: SchedulerType = {
   name,
   isDefault: false,
   create(given): ClusterScheduler {
     const { limit = 1 } = given
     if (typeof limit !== 'number' || !Number.isSafeInteger(limit) || limit < 1)
-      throw new InvalidSchedulerError(name, 'limit should be a whole number of 1 or more')
+      throw new InvalidSchedulerError(name, 'limit should be a positive integer')
     return {
       name,
       kind: 'hot-region',

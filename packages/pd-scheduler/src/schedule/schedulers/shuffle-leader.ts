@@ -13,7 +13,7 @@ const name = 'shuffle-leader-scheduler'
 const shuffleMs = 10
 const idleMs = 500
 
-/** Moves leaders to stores that are drawn by lot, without end. It is for tests that want leaders to change often. */
+/** Continuously transfers leaders to random stores. For tests that need frequent leader changes. */
 export const shuffleLeaderScheduler: SchedulerType = {
   name,
   isDefault: false,
@@ -28,7 +28,7 @@ export const shuffleLeaderScheduler: SchedulerType = {
       plan(view, { random }) {
         const targets = view.stores.filter(mayLead)
         const target = targets.length === 0 ? undefined : targets[below(random, targets.length)]
-        if (target === undefined) return { plans: [], held: 'no store may get a leader', nextMs: idleMs }
+        if (target === undefined) return { plans: [], held: 'no store can accept leaders', nextMs: idleMs }
         for (const state of drawRegions(view.regions.followersOn(target.id), view, random)) {
           if (!isWithin(state.region, ranges) || view.hasOperator(state.region.id) || !view.isHeard(state)) continue
           if (view.store(state.leader!.storeId)?.isLeaderTransferPaused) continue
@@ -36,7 +36,7 @@ export const shuffleLeaderScheduler: SchedulerType = {
           if (!followersThatCaughtUp(state).includes(target.id)) continue
           return { plans: [transferPlan(state, target.id, 'shuffle-leader')], nextMs: shuffleMs, isPaced: true }
         }
-        return { plans: [], held: `store ${target.id} has no follower that could lead`, nextMs: idleMs }
+        return { plans: [], held: `store ${target.id} has no follower that can become the leader`, nextMs: idleMs }
       },
     }
   },

@@ -13,8 +13,8 @@ const idleMs = 500
 const roles = ['leader', 'follower', 'learner']
 
 /**
- * Moves replicas to stores that are drawn by lot, without end. It is for tests that want replicas to move often. `roles` in its settings says
- * which replicas may be moved.
+ * Continuously moves replicas to random stores. For tests that need frequent replica moves. The `roles` setting selects
+ * which replicas may move.
  */
 export const shuffleRegionScheduler: SchedulerType = {
   name,

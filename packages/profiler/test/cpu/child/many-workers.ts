@@ -1,5 +1,5 @@
-// Starts 200 worker threads, a few at a time, that are profiled. Half of them end by themselves, and half are terminated in the middle of their
-// work. Prints what the profiles of the workers hold.
+// Starts 200 profiled worker threads, a few at a time. Half exit normally and half are terminated mid-work. Prints a
+// summary of their profiles.
 import { Worker } from 'node:worker_threads'
 import { seededRandom, systemClock } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'

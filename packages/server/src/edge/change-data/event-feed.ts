@@ -36,27 +36,27 @@ export interface EventFeedDeps {
   readonly clusterId: ClusterId
   apiVersion(): ApiVersion
   readonly capture: Pick<ChangeCapture, 'subscribe'>
-  /** `cdc.sink-memory-quota`, for the streams of the store together. */
+  /** `cdc.sink-memory-quota`, shared by all streams of the store. */
   readonly memory: ByteQuota
-  /** For the log: a subscription has ended with an error that the subscriber cannot mend. */
+  /** Called for logging when a subscription ends with an error. */
   readonly onEnded: (regionId: RegionId, error: StrataError, peer: string) => void
-  /** A client has changes of other stores, and waits for a resolved timestamp of this one. */
+  /** Called when a client has changes from other stores and is waiting for this store's resolved timestamp. */
   readonly onWaiting: () => void
 }
 
 export type ChangeDataStream = RpcStream<cdcpb.ChangeDataRequest, cdcpb.ChangeDataEvent>
 
-/** A stream is ended when its client takes nothing for this long although changes wait for it. (TiKV waits 5 minutes, too.) */
+/** A stream is aborted if its client reads nothing for this long while events are pending. TiKV also uses 5 minutes. */
 const maxStuckMs = 5 * 60 * 1000
-/** Subscriptions of one stream. A store has fewer regions. */
+/** Maximum number of subscriptions per stream, which is more than a store has regions. */
 const maxSubscriptionCount = 65_536
-/** With this many events that the client has not taken, its requests are no longer read. */
+/** With this many unsent events, the stream stops reading requests. */
 const eventsPauseCount = 4096
-/** A single slow stream may take this part of the memory for all. */
+/** The share of the memory quota that one slow stream may use. */
 const partOfMemory = 1 / 2
 /**
- * How long a few rows wait for more of them. A message for each write would cost more than the write. Subscribers who want changes in order wait for the
- * next resolved timestamp anyway, and it takes the rows along.
+ * How long rows are buffered for batching, because one message per write would cost more than the write. Ordered
+ * subscribers wait for the next resolved timestamp anyway, which flushes the rows.
  */
 const gatherMs = 5
 
@@ -69,15 +69,15 @@ export class EventFeed {
   readonly #isMultiplexed: boolean
   readonly #isOpenedBeforeV2: boolean
   readonly #queue: ChangeQueue
-  /** By {@link nameOf}. An ended subscription stays until its last event is sent. */
+  /** Keyed by {@link nameOf}. An ended subscription stays until its last event is sent. */
   readonly #subscriptions = new Map<string, Subscription>()
-  /** Known from the first request on. */
+  /** Determined by the first request. */
   #features: StreamFeatures | undefined
   #isFlushing = false
   #isBlocked = false
   #isOver = false
   #stuck: Timer | undefined
-  /** Until the gathered rows are sent. */
+  /** Flushes the buffered rows. */
   #gathering: Timer | undefined
 
   constructor(deps: EventFeedDeps, stream: ChangeDataStream, isMultiplexed: boolean) {
@@ -105,30 +105,30 @@ export class EventFeed {
     this.#isOver = true
     this.#stuck?.cancel()
     this.#gathering?.cancel()
-    // The queue first: each subscription would search it for its own events.
+    // Close the queue first, or each subscription would scan it for its own events.
     this.#queue.close()
     for (const subscription of this.#subscriptions.values()) subscription.end()
   }
 
   #receive(request: cdcpb.ChangeDataRequest): void {
-    // After the end, the transport may still deliver messages that were on their way.
+    // After closing, the transport may still deliver messages that were in flight.
     if (this.#isOver) return
     if (request.requestId === Number.MAX_SAFE_INTEGER) {
-      // The decoder reads every larger number as this one, so the client's own id is lost and cannot be answered.
-      this.#fail(new RpcStatusError(rpcStatus.invalidArgument, 'a request id is 2^53 - 1 or more'))
+      // The decoder clamps larger ids to this value, so the original id is lost and no response could be matched.
+      this.#fail(new RpcStatusError(rpcStatus.invalidArgument, 'request ids must be less than 2^53 - 1'))
       return
     }
     this.#features ??= streamFeatures(request.header?.ticdcVersion ?? '', this.#isMultiplexed)
     if (request.request?.case === 'deregister') this.#deregister(request)
-    // TiKV has no use for the state of transactions either.
+    // TiKV ignores transaction status notifications too.
     else if (request.request?.case !== 'notifyTxnStatus') this.#register(request)
-    // Every request can add an event. If the client does not take them, its requests have to wait.
+    // Every request can add an event, so stop reading requests while the client is not reading events.
     if (this.#isBlocked && this.#queue.eventCount >= eventsPauseCount) this.#stream.pause()
   }
 
   #register(request: cdcpb.ChangeDataRequest): void {
     const { regionId, requestId, regionEpoch } = request
-    const refusal = this.#refusal(request)
+    const refusal = this.#validate(request)
     if (refusal !== undefined) {
       this.#queue.push({ type: 'ended', of: { regionId, requestId }, error: refusal })
       return
@@ -148,7 +148,7 @@ export class EventFeed {
     this.#subscriptions.set(nameOf(request), subscription)
   }
 
-  #refusal(request: cdcpb.ChangeDataRequest): StrataError | undefined {
+  #validate(request: cdcpb.ChangeDataRequest): StrataError | undefined {
     const { regionId, header, kvApi } = request
     const { clusterId, apiVersion } = this.#deps
     const named = header?.clusterId ?? 0n
@@ -162,14 +162,18 @@ export class EventFeed {
     const present = this.#subscriptions.get(nameOf(request))
     if (present !== undefined && !present.isEnded) return new DuplicateSubscriptionError(regionId)
     if (this.#subscriptions.size >= maxSubscriptionCount) {
-      return new ServerIsBusyError(`a stream has ${maxSubscriptionCount} subscriptions`)
+      return new ServerIsBusyError(`the stream has reached the limit of ${maxSubscriptionCount} subscriptions`)
     }
     return undefined
   }
 
-  /** Ends one subscription, or without a region all of one request. As in TiKV, the client gets `region_not_found` for each. */
+  /**
+   * Ends one subscription or, without a region id, all subscriptions of a request. As in TiKV, the client gets
+   * `region_not_found` for each.
+   */
   #deregister({ regionId, requestId }: cdcpb.ChangeDataRequest): void {
-    // Our own client says with this that it waits: see `EventStream.hurry`. It ends nothing, because client requests are numbered from 1 on.
+    // Our own client uses ids 0/0 to request a resolved timestamp early. They match no subscription, because request
+    // ids start at 1.
     if (regionId === 0 && requestId === 0) this.#deps.onWaiting()
     for (const subscription of this.#subscriptions.values()) {
       const { request } = subscription
@@ -180,7 +184,7 @@ export class EventFeed {
     }
   }
 
-  /** Events of one turn are sent together. */
+  /** Batches the events of one event-loop iteration. */
   #schedule(when: 'soon' | 'now'): void {
     if (this.#isFlushing) return
     if (when === 'soon') {
@@ -227,11 +231,11 @@ export class EventFeed {
     this.#flush()
   }
 
-  /** The client has taken nothing for a long time. */
+  /** Aborts the stream of a client that has stopped reading. */
   #giveUp(): void {
     this.#stuck = undefined
     if (this.#queue.eventCount > 0)
-      this.#fail(new RpcStatusError(rpcStatus.aborted, 'the client does not read its changes'))
+      this.#fail(new RpcStatusError(rpcStatus.aborted, 'the client has stopped reading CDC events'))
   }
 
   #fail(error: RpcStatusError): void {
@@ -257,7 +261,7 @@ function overlapsTidbKeys({ start, end }: RequestRange): boolean {
   )
 }
 
-/** The range of the request, in keys as users write them. As in TiKV, bounds that are not encoded keys count as none. */
+/** The request's range as user keys. As in TiKV, it is unbounded if a bound is not a validly encoded key. */
 function wantedRange({ startKey, endKey }: cdcpb.ChangeDataRequest): RequestRange {
   try {
     return { start: decodedBound(startKey), end: decodedBound(endKey) }

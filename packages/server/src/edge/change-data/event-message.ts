@@ -14,7 +14,7 @@ import { ServerIsBusy } from '@stratakv/proto/errorpb'
 import { DuplicateSubscriptionError, KvApiNotServedError, WrongClusterError } from './errors.ts'
 import type { StreamFeatures } from './stream-features.ts'
 
-/** Size of the rows in one message, about. A single larger row is sent as it is. */
+/** Approximate size limit for the rows in one message. A single larger row is sent whole. */
 export const maxMessageBytes = 256 * 1024
 
 const logTypeOf = {
@@ -28,7 +28,7 @@ const operationOf = { put: cdcpb.Event_Row_OpType.PUT, delete: cdcpb.Event_Row_O
 
 const noBytes = new Uint8Array(0)
 
-/** The messages for some events, in their order. */
+/** Encodes events as messages, preserving their order. */
 export function eventMessages(events: readonly ChangeEvent[], features: StreamFeatures): cdcpb.ChangeDataEvent[] {
   const messages: cdcpb.ChangeDataEvent[] = []
   let together: cdcpb.Event[] = []
@@ -113,7 +113,10 @@ function resolvedMessages(
   return groups.values()
 }
 
-/** The field tells the client how to go on. Every error without a field becomes `region_not_found`, so the client asks where the region is. */
+/**
+ * The error field determines how the client recovers. Errors without a matching field become `region_not_found`, so the
+ * client reloads the region.
+ */
 export function errorMessage(error: StrataError, regionId: RegionId): cdcpb.Error {
   if (error instanceof NotLeaderError) {
     const leader = error.leader && peerToMessage(error.leader)

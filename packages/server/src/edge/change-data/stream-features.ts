@@ -1,18 +1,18 @@
 import { RpcStatusError, rpcStatus } from '@stratakv/core'
 
-/** What the client of a stream understands. (TiKV `components/cdc/src/service.rs`.) */
+/** The protocol features that a stream's client supports. (TiKV `components/cdc/src/service.rs`.) */
 export interface StreamFeatures {
-  /** Resolved timestamps of many regions come in one message. Older clients get an event for each region. */
+  /** Resolved timestamps of many regions are batched in one message. Older clients get an event for each region. */
   readonly batchesResolved: boolean
-  /** The client sends the id of the cluster that it means. */
+  /** The client sends its cluster id. */
   readonly sendsClusterId: boolean
-  /** Resolved timestamps are told apart by request. */
+  /** Resolved timestamps are tagged with their request id. */
   readonly isMultiplexed: boolean
 }
 
 const multiplexing = 'stream-multiplexing'
 
-/** @param ticdcVersion of the first request. Without a version, the client is taken for the oldest one */
+/** @param ticdcVersion from the first request; a client without a version is treated as the oldest one */
 export function streamFeatures(ticdcVersion: string, isMultiplexed: boolean): StreamFeatures {
   return {
     batchesResolved: isAtLeast(ticdcVersion, 4, 0, 8),
@@ -22,9 +22,9 @@ export function streamFeatures(ticdcVersion: string, isMultiplexed: boolean): St
 }
 
 /**
- * Reads the header `features` of EventFeedV2, a list with commas.
+ * Parses the comma-separated `features` header of EventFeedV2.
  * @returns whether the stream is multiplexed
- * @throws RpcStatusError UNIMPLEMENTED for a feature that is not known
+ * @throws RpcStatusError UNIMPLEMENTED for an unknown feature
  */
 export function requestedFeatures(header: string | undefined): boolean {
   const names = (header ?? '').split(',').map((name) => name.trim())

@@ -21,7 +21,7 @@ final class Checks {
     void run() throws Exception;
   }
 
-  /** A check whose claim does not hold. */
+  /** A failed assertion. */
   static final class Failed extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -55,7 +55,7 @@ final class Checks {
     } catch (ExecutionException e) {
       fail(name, e.getCause() instanceof Failed failed ? failed.getMessage() : causes(e.getCause()));
     } catch (TimeoutException e) {
-      fail(name, "no end within " + CHECK_SECONDS_MAX + " s");
+      fail(name, "timed out after " + CHECK_SECONDS_MAX + " s");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       fail(name, "interrupted");
@@ -72,7 +72,7 @@ final class Checks {
     System.out.println("fail " + name + ": " + reason.replace('\n', '|'));
   }
 
-  /** An exception with what caused it: this client wraps. */
+  /** Formats an exception with its causes, because this client wraps them. */
   private static String causes(Throwable thrown) {
     StringBuilder text = new StringBuilder();
     for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {

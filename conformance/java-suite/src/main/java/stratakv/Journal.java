@@ -17,9 +17,9 @@ import org.tikv.shade.com.google.protobuf.ByteString;
 import org.tikv.txn.TwoPhaseCommitter;
 
 /**
- * Writes until it is told to stop, through kills and restarts of the server, and keeps a journal of what was acknowledged. The
- * Go programs' {@code journal-check} reads it and asks the server for every line: names of keys, contents of values and lines of
- * the journal are those of {@code go-suite/journal}.
+ * Writes until it is stopped, through kills and restarts of the server, and keeps a journal of what was acknowledged.
+ * The Go programs' {@code journal-check} reads it and verifies every line against the server: names of keys, contents
+ * of values and lines of the journal are those of {@code go-suite/journal}.
  */
 final class Journal {
   private static final int CALLERS = 16;
@@ -79,12 +79,12 @@ final class Journal {
     }
     System.out.printf("note writer: %d writes acknowledged, %d failed%n", acknowledged.get(), refused.get());
     System.out.flush();
-    // The virtual machine would end with the signal's number.
+    // Otherwise the JVM would exit with the signal's number.
     Runtime.getRuntime().halt(0);
   }
 
   private void writeAs(int caller) {
-    // After a failure the fate of that write is unknown: it may even arrive late. So its key is left alone.
+    // After a failure the outcome of that write is unknown: it may even arrive late. So its key is left alone.
     int latest = 0;
     try {
       for (int number = 1; !stopped; number++) {

@@ -14,7 +14,7 @@ final class Main {
         txn            timestamps, and two-phase commits put together from the client's parts
         journal-write  write until SIGTERM, and keep a journal of what was acknowledged""";
 
-  /** Time for a machine that does other things as well; the client's own 200 ms are meant for one that does not. */
+  /** Generous for a busy machine; the client's default of 200 ms assumes an idle one. */
   private static final int TIMEOUT_MS = 20_000;
 
   private Main() {}

@@ -192,7 +192,7 @@ final class RawApi {
 
   private void batchDelete() {
     List<Pair> pairs = fill("batch-delete", MANY_KEYS);
-    // A list of its own: the client takes from the one it is given.
+    // A copy, because the client removes elements from the list that it is given.
     client.batchDelete(new ArrayList<>(keys(pairs.subList(1, MANY_KEYS))));
     equal("left", pairs.subList(0, 1), Pair.of(client.scan(key("batch-delete", 0), key("batch-delete", MANY_KEYS))));
   }
@@ -232,7 +232,9 @@ final class RawApi {
     equal("batch scan", List.of(pairs.subList(0, 10), pairs.subList(60, 63), List.of()), got);
   }
 
-  /** More than one of the client's scan pages of 10,240 keys: nothing missing, twice, out of order or damaged. */
+  /**
+   * More than one of the client's scan pages of 10,240 keys: nothing missing, duplicated, out of order or corrupted.
+   */
   private void scannedContents() {
     List<Pair> pairs = fill("contents", 25_000);
     List<Pair> got = Pair.of(client.scan(key("contents", 0), key("contents", 25_000)));
@@ -305,7 +307,7 @@ final class RawApi {
               client.compareAndSet(name, Optional.of(value(step)), value(step + 1));
               wins.add(step);
             } catch (RawCASConflictException e) {
-              // Somebody else's step.
+              // Another caller won this step.
             }
           }
         });

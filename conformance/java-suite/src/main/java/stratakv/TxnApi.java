@@ -26,7 +26,7 @@ import org.tikv.txn.TwoPhaseCommitter;
 
 /** Timestamps, and transactions put together from the parts of them that client-java has. */
 final class TxnApi {
-  /** This client asks again for as long even where the answer is final. */
+  /** This client retries for this long even if the response is final. */
   private static final int BACK_OFF_MS = 5_000;
 
   /** A lifetime of locks that no check waits out. */
@@ -76,7 +76,7 @@ final class TxnApi {
     return ConcreteBackOffer.newCustomBackOff(BACK_OFF_MS, session.getPDClient().getClusterId());
   }
 
-  /** Each of these opens a stream of timestamps, asks once, half-closes it and wants its end after the one answer. */
+  /** Each of these opens a TSO stream, sends one request, half-closes it and expects it to end after one response. */
   private long now() {
     return session.getTimestamp().getVersion();
   }
@@ -207,7 +207,7 @@ final class TxnApi {
   private void writeConflict() throws Exception {
     try (Txn late = new Txn(pairs("conflict", 1, 2), LONG_LOCK_MS)) {
       commit(pairs("conflict", 1, 1));
-      throwsA(TiBatchWriteException.class, "a prewrite behind a commit", late::prewrite);
+      throwsA(TiBatchWriteException.class, "a prewrite after a commit", late::prewrite);
     }
     equal("after the conflict", pairs("conflict", 1, 1), scan("conflict", now()));
   }
